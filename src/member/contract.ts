@@ -28,7 +28,7 @@ import type { TxnReading } from "../core/mvcc/txn-reading.js";
 import type { WatchOutlet, WatchStream } from "../core/mvcc/watch/watch-stream.js";
 import type { BackupStatus } from "../core/ports/backups.js";
 import type { LeaseTimes } from "../core/ports/peer-questions.js";
-import type { LinkProblem } from "../core/ports/peer-transport.js";
+import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
@@ -162,12 +162,8 @@ export interface Cluster {
   members(): readonly MemberRecord[];
   /** True if this member or another one that answers is settled (`Standby.isSettled`). */
   isSettled(): Promise<boolean>;
-  /** True for this member, and for others to which the connection stands. */
-  isReachable(id: MemberId): boolean;
-  /** Why there is no connection to another member. Undefined if there is one, or nothing has failed yet. */
-  problemWith(id: MemberId): LinkProblem | undefined;
-  /** How far the clock of another member is ahead of the own one, at least. Undefined if it was not compared. */
-  clockAheadMs(id: MemberId): number | undefined;
+  /** What this member knows about a member and the link to it. */
+  about(id: MemberId): PeerState;
   /** Errors: BadLeaderTransferee, NotLeader, Timeout. */
   moveLeader(target: MemberId, caller: Caller): Promise<void>;
 }

@@ -22,7 +22,7 @@ import { LeaderLoss } from "../net/api/leader-loss.js";
 import { apiMethods } from "../net/api/methods.js";
 import { reflectionMethods } from "../net/api/reflection.js";
 import { type ServiceMethod, served } from "../net/api/service.js";
-import type { EtcdProtocol } from "../net/etcd-peer/etcd-protocol.js";
+import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { etcdPeerHandler } from "../net/etcd-peer/handler.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { PeerMetrics } from "../net/peer/peer-metrics.js";
@@ -162,7 +162,7 @@ interface PeerServicesDeps extends ImageReceiverDeps {
 /** What other members call on the peer URLs. */
 export function peerServices(
   config: ServerConfig,
-  member: RunningMember<PeerLinks<EtcdProtocol>>,
+  member: RunningMember<PeerLinks<EtcdLink>>,
   deps: PeerServicesDeps,
 ): ListenOptions {
   const { logger } = deps;
@@ -193,8 +193,7 @@ export function peerServices(
   } satisfies Partial<PeerServiceDeps>;
   const http = etcdPeerHandler({
     ...common,
-    protocol: peers.otherProtocol,
-    called: (peer) => peers.attachOther(peer),
+    links: peers,
     hashKv: (revision, asker) => member.upkeep.hashKv(revision, asker),
     revision: () => core.state.mvcc.revision,
     storedBytes: () => member.upkeep.status().storeBytes,

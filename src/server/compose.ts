@@ -14,7 +14,7 @@ import type { Member } from "../member/contract.js";
 import { formatId } from "../member/ids.js";
 import type { RunningMember } from "../member/member.js";
 import type { MemberIdentity } from "../member/ports.js";
-import type { EtcdProtocol } from "../net/etcd-peer/etcd-protocol.js";
+import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
 import type { RevisionStoreDeps } from "../storage/leveldb/store-deps.js";
@@ -66,7 +66,7 @@ export interface RunningServer {
   resume(): void;
   /** The URLs of the open client ports. For port 0, they have the port that the system chose. */
   readonly clientUrls: readonly string[];
-  readonly member: RunningMember<PeerLinks<EtcdProtocol>>;
+  readonly member: RunningMember<PeerLinks<EtcdLink>>;
 }
 
 /**
@@ -249,7 +249,7 @@ type Common = Omit<MemberPortsDeps, "applyObserver" | "bootstrap" | "dialers"> &
   };
 
 interface OpenedMember extends OpenedPart {
-  readonly member: RunningMember<PeerLinks<EtcdProtocol>>;
+  readonly member: RunningMember<PeerLinks<EtcdLink>>;
   readonly bootstrap: Bootstrap;
   /** To open another store after an image was received. */
   readonly storeDeps: RevisionStoreDeps;

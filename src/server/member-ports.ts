@@ -8,7 +8,7 @@ import type { RequestTimes } from "../core/apply/request-times.js";
 import { leaseMetrics } from "../core/lease/lease-metrics.js";
 import { flushNow } from "../http2/turn-flush.js";
 import { type MemberObserver, type MemberPorts, noBackups } from "../member/ports.js";
-import { EtcdProtocol } from "../net/etcd-peer/etcd-protocol.js";
+import { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { PeerLinks } from "../net/peer/peer-links.js";
 import { PeerMetrics } from "../net/peer/peer-metrics.js";
 import type { Bootstrap } from "./bootstrap/bootstrap.js";
@@ -38,7 +38,7 @@ export function memberPorts(
   config: ServerConfig,
   storage: Pick<MemberPorts, "store" | "log" | "room" | "nextStores" | "saveWrites">,
   deps: MemberPortsDeps,
-): MemberPorts<PeerLinks<EtcdProtocol>> {
+): MemberPorts<PeerLinks<EtcdLink>> {
   const { host, random, logger, registry, guests, bootstrap, dialers, removed, fail } = deps;
   const { clock, heap } = host;
   return {
@@ -51,11 +51,13 @@ export function memberPorts(
         { ...identity, urls: urlTexts(config.advertisePeerUrls) },
         {
           connect: dialers.connect,
-          otherProtocol: new EtcdProtocol({
-            openRequest: dialers.openRequest,
-            acceptsEtcd: (version) => config.untestedEtcd || isTestedEtcd(version),
-            feedsEtcd,
-          }),
+          openOther: (link) =>
+            new EtcdLink({
+              ...link,
+              openRequest: dialers.openRequest,
+              acceptsEtcd: (version) => config.untestedEtcd || isTestedEtcd(version),
+              feedsEtcd,
+            }),
           clock,
           logger,
           metrics: new PeerMetrics(identity.memberId, registry),

@@ -1,4 +1,5 @@
 /** How the leader decides changes of the members. If these fail, a change can cost the cluster its quorum, or be made twice. */
+
 import { describe, expect, test } from "vitest";
 import { isStoreError, storeError } from "../../src/base/etcd/errors.js";
 import { Alarms } from "../../src/core/apply/alarms.js";
@@ -10,6 +11,7 @@ import {
 } from "../../src/core/membership/member-record.js";
 import { Membership } from "../../src/core/membership/membership.js";
 import type { ChangeDecision } from "../../src/core/ports/peer-questions.js";
+import { withoutLink } from "../../src/core/ports/peer-transport.js";
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { AlarmRequest } from "../../src/gen/etcdserver.js";
 import { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";
@@ -86,8 +88,10 @@ class Leader {
         },
       },
       peers: {
-        isActive: (id: bigint) => !this.unreachable.has(id),
-        activeMs: (id: bigint) => (this.unreachable.has(id) ? 0 : this.newcomers.has(id) ? 1_000 : 60_000),
+        about: (id: bigint) =>
+          this.unreachable.has(id)
+            ? withoutLink
+            : { isActive: true, activeMs: this.newcomers.has(id) ? 1_000 : 60_000 },
       },
       keeper: {
         flushTo: async () => {

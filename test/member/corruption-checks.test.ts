@@ -46,7 +46,7 @@ async function accusedBy(
       state: { mvcc, membership: { members: () => members }, alarms: { list: alarms } },
     },
     peers: {
-      isActive: () => true,
+      about: () => ({ isActive: true }),
       ask: async (member: bigint, question: string): Promise<PeerHash> => {
         expect(question).toBe("hash");
         const answer = answers[Number(member) - 2]!;

@@ -30,7 +30,7 @@ function leaderOf(members: {
       },
     },
     leaders,
-    peers: { isActive: (id: bigint) => members.ended?.includes(id) !== true },
+    peers: { about: (id: bigint) => ({ isActive: members.ended?.includes(id) !== true }) },
     // Each wait ends at once.
     clock: {
       monotonicMs: () => 0,

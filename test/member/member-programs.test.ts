@@ -1,8 +1,10 @@
 /** Which members run etcd must stand in the log. Otherwise one entry has two effects, and the members hold different data. */
+
 import { beforeEach, expect, test } from "vitest";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import type { AppliedRequest } from "../../src/core/apply/applier.js";
 import { decodeEtcdSince } from "../../src/core/membership/member-record.js";
+import { thisMember } from "../../src/core/ports/peer-transport.js";
 import { ClusterMemberAttrSetRequest } from "../../src/gen/membership.js";
 import { MemberPrograms } from "../../src/member/cluster/member-programs.js";
 import type { Parts } from "../../src/member/member.js";
@@ -67,7 +69,7 @@ beforeEach(() => {
         },
       },
     },
-    peers: { programOf: () => state.program },
+    peers: { about: (id: bigint) => (id === 1n ? thisMember : { program: state.program }) },
     requests: {
       propose: async (_field: number, body: Uint8Array): Promise<AppliedRequest | undefined> => {
         const id = ClusterMemberAttrSetRequest.decode(body).memberID;

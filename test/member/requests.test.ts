@@ -13,6 +13,7 @@ import { RequestTimes } from "../../src/core/apply/request-times.js";
 import type { Caller } from "../../src/core/auth/caller.js";
 import type { CoreEvent } from "../../src/core/member/events.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
+import { thisMember } from "../../src/core/ports/peer-transport.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import type { Parts } from "../../src/member/member.js";
@@ -28,7 +29,7 @@ function setUp() {
   const levels = new Map<MemberId, number>();
   const deps = {
     core: member.core,
-    peers: { levelOf: (id: MemberId) => levels.get(id) },
+    peers: { about: (id: MemberId) => (id === 1n ? thisMember : { level: levels.get(id) }) },
     driver: {
       push: (event: CoreEvent) => {
         events.push(event.type);

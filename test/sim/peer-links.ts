@@ -4,9 +4,14 @@
  */
 
 import type { MemberId } from "../../src/base/brand.js";
-import { ownLevel } from "../../src/core/apply/own-requests.js";
 import type { AnswerOf, PeerAsker, PeerQuestion, RequestOf } from "../../src/core/ports/peer-questions.js";
-import type { Peer, PeerTransport } from "../../src/core/ports/peer-transport.js";
+import {
+  type Peer,
+  type PeerState,
+  type PeerTransport,
+  thisMember,
+  withoutLink,
+} from "../../src/core/ports/peer-transport.js";
 import type { StoreImage } from "../../src/core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../src/core/raft/message.js";
 import { encodeMessage } from "../../src/core/raft/message-codec.js";
@@ -38,27 +43,13 @@ export class PeerLinks implements PeerTransport, PeerAsker {
   }
 
   get activeCount(): number {
-    return [...this.peers].filter((id) => this.isActive(id)).length;
+    return [...this.peers].filter((id) => this.about(id).isActive).length;
   }
 
-  isActive(peer: MemberId): boolean {
-    return this.network.reaches(this.process.machine.id, peer);
-  }
-
-  levelOf(): number {
-    return ownLevel;
-  }
-
-  programOf(): "quorate" {
-    return "quorate";
-  }
-
-  clockAheadMs(): undefined {}
-
-  problemWith(): undefined {}
-
-  activeMs(peer: MemberId): number {
-    return this.isActive(peer) ? Number.POSITIVE_INFINITY : 0;
+  about(id: MemberId): PeerState {
+    if (id === this.process.machine.id || this.network.reaches(this.process.machine.id, id))
+      return thisMember;
+    return { ...thisMember, ...withoutLink };
   }
 
   send(messages: readonly Message[]): void {

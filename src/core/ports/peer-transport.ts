@@ -1,5 +1,6 @@
 /** How a member reaches the others. Messages may be lost, doubled or reordered; Raft does not mind. */
 import type { MemberId } from "../../base/brand.js";
+import { ownLevel } from "../apply/own-requests.js";
 import type { Message, SnapshotMessage } from "../raft/message.js";
 import type { StoreImage } from "./revision-store.js";
 import type { ReceivedImage } from "./snapshot-store.js";
@@ -26,6 +27,34 @@ export interface LinkProblem {
   readonly isRefusal: boolean;
 }
 
+export type PeerProgram = "etcd" | "quorate";
+
+/** What this member knows about a member at one moment. */
+export interface PeerState {
+  /** True if the link is up. */
+  readonly isActive: boolean;
+  /** How long the link has stood; 0 if it is down. */
+  readonly activeMs: number;
+  /** Why the link is down. Absent while it is up, or nothing has failed yet. */
+  readonly problem?: LinkProblem | undefined;
+  /** How far the peer's clock is ahead of the own one, at least; below 0 if it is behind. Absent if it was not compared. */
+  readonly clockAheadMs?: number | undefined;
+  /** Known from the protocol in which the peer answers. Absent while it does not. */
+  readonly program?: PeerProgram | undefined;
+  /** What the peer's release knows of the log (apply/own-requests.ts). Absent while it does not answer. */
+  readonly level?: number | undefined;
+}
+
+export const withoutLink: PeerState = { isActive: false, activeMs: 0 };
+
+/** A member always reaches itself, so rules about all members need no exception for it. */
+export const thisMember: PeerState = {
+  isActive: true,
+  activeMs: Number.POSITIVE_INFINITY,
+  program: "quorate",
+  level: ownLevel,
+};
+
 export interface PeerTransport {
   /** Replaces the set of peers; links to those that left are closed, new ones are dialed with backoff. */
   setPeers(peers: readonly Peer[]): void;
@@ -36,17 +65,7 @@ export interface PeerTransport {
    * and never rejects. If the snapshot has data, these are the id under which the peer keeps the image (`NextStores`).
    */
   sendSnapshot(message: SnapshotMessage, image: StoreImage): Promise<boolean>;
-  /** True where a link to `peer` is up; for health and metrics. */
-  isActive(peer: MemberId): boolean;
-  /** Why the link to `peer` is down. Undefined while it is up, or nothing has failed yet. */
-  problemWith(peer: MemberId): LinkProblem | undefined;
-  /** How long the link to `peer` has stood; 0 if there is none. */
-  activeMs(peer: MemberId): number;
-  /** How far the clock of `peer` is ahead of the own one, at least; below 0 if it is behind. Undefined if it was not compared. */
-  clockAheadMs(peer: MemberId): number | undefined;
-  /** The program of a peer: from the protocol in which it answers. Undefined while it does not. */
-  programOf(peer: MemberId): "etcd" | "quorate" | undefined;
-  /** What the release of a peer knows of the log (apply/own-requests.ts). Undefined while it does not answer. */
-  levelOf(peer: MemberId): number | undefined;
+  /** `thisMember` for the own id. */
+  about(id: MemberId): PeerState;
   close(): Promise<void>;
 }

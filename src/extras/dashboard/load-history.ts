@@ -88,7 +88,7 @@ export class LoadHistory {
       leader: String(member.cluster.leader),
       unreachable: member.cluster
         .members()
-        .filter(({ id }) => !member.cluster.isReachable(id))
+        .filter(({ id }) => !member.cluster.about(id).isActive)
         .map(({ id }) => String(id)),
       alarms: [...new Set(member.upkeep.alarms().map(({ alarm }) => alarm))],
     };

@@ -75,13 +75,13 @@ function memberLoad(
         members: member.cluster.members().map(wireMember),
         brokenLinks: member.cluster
           .members()
-          .filter(({ id }) => !member.cluster.isReachable(id))
+          .filter(({ id }) => !member.cluster.about(id).isActive)
           .map(({ id }) => {
-            const { reason = "", isRefusal = false } = member.cluster.problemWith(id) ?? {};
+            const { reason = "", isRefusal = false } = member.cluster.about(id).problem ?? {};
             return { member: id, reason, isRefusal };
           }),
         clocks: member.cluster.members().flatMap(({ id }) => {
-          const aheadMs = member.cluster.clockAheadMs(id);
+          const aheadMs = member.cluster.about(id).clockAheadMs;
           return aheadMs === undefined ? [] : [{ member: id, aheadMs: BigInt(Math.round(aheadMs)) }];
         }),
       };

@@ -107,7 +107,7 @@ function votersOf({ cluster }: Member): readonly Voter[] {
   return cluster
     .members()
     .filter(({ isLearner }) => !isLearner)
-    .map(({ id, name }) => ({ id: formatId(id), name, isUp: cluster.isReachable(id) }));
+    .map(({ id, name }) => ({ id: formatId(id), name, isUp: cluster.about(id).isActive }));
 }
 
 /**

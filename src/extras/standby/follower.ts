@@ -300,7 +300,7 @@ export class Follower {
     const { cluster, memberId } = member;
     const heir = cluster
       .members()
-      .find(({ id, isLearner }) => id !== memberId && !isLearner && cluster.isReachable(id));
+      .find(({ id, isLearner }) => id !== memberId && !isLearner && cluster.about(id).isActive);
     if (heir === undefined) return;
     this.hasPassedOn = true;
     const advice = "give all members of a standby the same --standby flags";

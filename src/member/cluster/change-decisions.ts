@@ -253,11 +253,10 @@ export class ChangeDecisions {
 
   view(): ClusterView {
     const { core, peers } = this.deps;
-    const { memberId } = this.options;
     return {
       members: core.state.membership.members(),
-      isConnected: (id) => id === memberId || peers.activeMs(id) > steadyLinkMs,
-      isReachable: (id) => id === memberId || peers.isActive(id),
+      isConnected: (id) => peers.about(id).activeMs > steadyLinkMs,
+      isReachable: (id) => peers.about(id).isActive,
     };
   }
 

@@ -5,7 +5,7 @@ import { storeError } from "../../base/etcd/errors.js";
 import { ownLevel } from "../../core/apply/own-requests.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
-import type { LinkProblem } from "../../core/ports/peer-transport.js";
+import type { PeerState } from "../../core/ports/peer-transport.js";
 import { askOthers } from "../ask-others.js";
 import type { Cluster } from "../contract.js";
 import type { Parts, Settings } from "../member.js";
@@ -34,9 +34,9 @@ export class ClusterControl implements Cluster {
 
   get isCutOff(): boolean {
     const { leader } = this;
-    if (leader !== this.options.memberId) return leader === 0n || !this.isReachable(leader);
+    if (leader !== this.options.memberId) return leader === 0n || !this.about(leader).isActive;
     const voters = this.members().filter(({ isLearner }) => !isLearner);
-    return 2 * voters.filter(({ id }) => this.isReachable(id)).length <= voters.length;
+    return 2 * voters.filter(({ id }) => this.about(id).isActive).length <= voters.length;
   }
 
   get isLearner(): boolean {
@@ -53,20 +53,12 @@ export class ClusterControl implements Cluster {
     const own = { memberId: this.options.memberId, members: this.members(), peers };
     const answers = await askOthers("describe", undefined, settledMsMax, own);
     // Members of the last release do not say it.
-    const isOld = (id: MemberId): boolean => (peers.levelOf(id) ?? ownLevel) < ownLevel;
+    const isOld = (id: MemberId): boolean => (peers.about(id).level ?? ownLevel) < ownLevel;
     return answers.some(({ id, answer }) => answer !== "silent" && (answer.isSettled || isOld(id)));
   }
 
-  isReachable(id: MemberId): boolean {
-    return id === this.options.memberId || this.deps.peers.isActive(id);
-  }
-
-  problemWith(id: MemberId): LinkProblem | undefined {
-    return this.deps.peers.problemWith(id);
-  }
-
-  clockAheadMs(id: MemberId): number | undefined {
-    return this.deps.peers.clockAheadMs(id);
+  about(id: MemberId): PeerState {
+    return this.deps.peers.about(id);
   }
 
   async moveLeader(target: MemberId, caller: Caller): Promise<void> {
@@ -108,7 +100,7 @@ export class ClusterControl implements Cluster {
   private heirs(): readonly MemberId[] {
     const { core, peers } = this.deps;
     return [...core.raft.state.tracker.progress]
-      .filter(([id, { isLearner }]) => id !== this.options.memberId && !isLearner && peers.isActive(id))
+      .filter(([id, { isLearner }]) => id !== this.options.memberId && !isLearner && peers.about(id).isActive)
       .sort(([, a], [, b]) => b.match - a.match)
       .map(([id]) => id);
   }

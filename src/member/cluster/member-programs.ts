@@ -32,7 +32,7 @@ export class MemberPrograms {
     const { core, peers, logger } = this.deps;
     const { membership } = core.state;
     const others = membership.members().filter(({ id }) => id !== this.options.memberId);
-    const programs = others.map((member) => ({ member, program: peers.programOf(member.id) }));
+    const programs = others.map((member) => ({ member, program: peers.about(member.id).program }));
     const arrives = programs.some(
       ({ member, program }) => program === "etcd" && !membership.runsEtcd(member.id),
     );
@@ -59,7 +59,7 @@ export class MemberPrograms {
   private hasOwnQuorum(): boolean {
     const { core, peers } = this.deps;
     const { voters } = core.state.confState;
-    const own = voters.filter((id) => id === this.options.memberId || peers.programOf(id) === "quorate");
+    const own = voters.filter((id) => peers.about(id).program === "quorate");
     return own.length > voters.length / 2;
   }
 

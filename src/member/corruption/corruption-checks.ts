@@ -231,9 +231,9 @@ export class CorruptionChecks {
 
   private async untilLinked(): Promise<void> {
     const { core, peers, clock } = this.deps;
-    const others = core.state.membership.members().filter(({ id }) => id !== this.options.memberId);
+    const members = core.state.membership.members();
     const untilMs = clock.monotonicMs() + linksMsMax;
-    while (clock.monotonicMs() < untilMs && !others.every(({ id }) => peers.isActive(id))) {
+    while (clock.monotonicMs() < untilMs && !members.every(({ id }) => peers.about(id).isActive)) {
       await pause(clock, linksLookMs);
     }
   }

@@ -4,13 +4,13 @@
  */
 
 import { assert } from "../../base/assert.js";
-import type { MemberId, RequestId, Term } from "../../base/brand.js";
+import type { RequestId, Term } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { notBegunError, StoreError, storeError } from "../../base/etcd/errors.js";
 import { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 import { reusedMemory } from "../../base/reused-memory.js";
-import { ownLevel, ownRequest } from "../../core/apply/own-requests.js";
+import { ownRequest } from "../../core/apply/own-requests.js";
 import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";
 import { subjectOfEntry } from "../../core/apply/request-subject.js";
 import { type Measured, type RequestSubject, requestName } from "../../core/apply/request-times.js";
@@ -87,9 +87,7 @@ export class MemberRequests implements Requests {
       requireOwnProgram(core.state.membership, own.subject);
       // An etcd member is about to get the log.
       if (core.forwarded.expectsEtcd) throw storeError("NotCapable");
-      const levelOf = (id: MemberId) =>
-        id === this.options.memberId ? ownLevel : this.deps.peers.levelOf(id);
-      requireLevel(own.level, core.state.membership, levelOf, own.subject);
+      requireLevel(own.level, core.state.membership, (id) => this.deps.peers.about(id).level, own.subject);
     }
     const isNested = field === RequestField.Txn && dropsRanges(core.state.membership);
     // The applier answers each request with its kind of result.

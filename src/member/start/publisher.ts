@@ -86,7 +86,7 @@ export class Publisher {
     const { core, peers } = this.deps;
     return (
       core.raft.state.role === "leader" &&
-      !this.membership.members().some(({ id }) => peers.programOf(id) === "etcd")
+      !this.membership.members().some(({ id }) => peers.about(id).program === "etcd")
     );
   }
 

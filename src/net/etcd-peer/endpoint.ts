@@ -1,25 +1,21 @@
 /** What the endpoints of the peer port have in common. */
 import type { Logger } from "../../base/logger.js";
-import type { Peer, PeerEvents } from "../../core/ports/peer-transport.js";
+import type { PeerEvents } from "../../core/ports/peer-transport.js";
 import type { EtcdSnapshotReceiver, ImageReceiver } from "../../core/ports/snapshot-store.js";
 import type { HttpRequest, HttpResponse } from "../../http2/server-contract.js";
 import { type AdmissionDeps, admit } from "../peer/admission.js";
+import type { PeerLinks } from "../peer/peer-links.js";
 import type { PeerMetrics } from "../peer/peer-metrics.js";
 import type { RefusalLog } from "../peer/refusal-log.js";
 import type { EtcdEndpointDeps } from "./etcd-endpoints.js";
-import type { EtcdProtocol } from "./etcd-protocol.js";
+import type { EtcdLink } from "./etcd-link.js";
 import { type HttpCaller, HttpRefusal, ownProgramTexts } from "./protocol.js";
 
 export interface EtcdPeerDeps extends EtcdEndpointDeps, AdmissionDeps {
   readonly refusals: RefusalLog;
   /** False for the version of an etcd release that this one must not work with. */
   readonly acceptsEtcd: (version: string) => boolean;
-  /**
-   * A peer calls in this protocol. Gives it a link in `protocol` if it has none, and returns false if it gets none, for example because
-   * it speaks gRPC with this member.
-   */
-  readonly called: (peer: Peer) => boolean;
-  readonly protocol: Pick<EtcdProtocol, "attach" | "hear">;
+  readonly links: Pick<PeerLinks<EtcdLink>, "attachOther" | "otherLink">;
   readonly events: Pick<PeerEvents, "message" | "snapshot">;
   readonly images: ImageReceiver & EtcdSnapshotReceiver;
   readonly logger: Logger;
@@ -54,8 +50,8 @@ export async function admitCaller(
 export function hearMember({ from, urls }: HttpCaller, deps: EtcdPeerDeps): void {
   if (from === undefined) return;
   // A visitor gets a link with its first stream only, because that link ends with its last one.
-  if (deps.directory.isMember(from)) deps.called({ id: from, urls });
-  deps.protocol.hear(from);
+  if (deps.directory.isMember(from)) deps.links.attachOther({ id: from, urls });
+  deps.links.otherLink(from)?.hear();
 }
 
 export function otherMember(): HttpRefusal {

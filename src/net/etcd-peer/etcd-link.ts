@@ -25,7 +25,7 @@ import {
   type PeerHead,
   refusalStatuses,
 } from "./protocol.js";
-import { sendEtcdSnapshot } from "./snapshots.js";
+import { sendEtcdSnapshot } from "./send-snapshot.js";
 import { StreamEnd, StreamReader, StreamRefusal } from "./stream-reader.js";
 import { type PeerStream, StreamWriter } from "./stream-writer.js";
 
@@ -38,7 +38,6 @@ export interface EtcdLinkDeps extends LinkDeps {
   readonly feedsEtcd: (id: MemberId) => boolean;
   /** False for the version of an etcd release that this one must not work with. */
   readonly acceptsEtcd: (version: string) => boolean;
-  readonly closed: () => void;
 }
 
 export class EtcdLink implements Link {
@@ -97,6 +96,7 @@ export class EtcdLink implements Link {
 
   /** The peer has opened a stream to this member. It replaces the one before. */
   attach({ kind, response }: PeerStream): void {
+    this.hear();
     const replaced = this.writers.get(kind);
     const writer: StreamWriter = new StreamWriter(kind, response, {
       clock: this.deps.clock,
@@ -152,7 +152,6 @@ export class EtcdLink implements Link {
     this.writers.clear();
     for (const writer of writers) writer.end();
     this.requests.end();
-    this.deps.closed();
   }
 
   /** A URL of the peer. Throws an Error if no etcd member has been heard there yet. */

@@ -19,7 +19,7 @@ import { etcdRoutes } from "./etcd-endpoints.js";
 import { readWhole } from "./exchange.js";
 import { streamKinds } from "./frames.js";
 import { answerHeaders, etcdPaths, HttpRefusal, readCaller, refusalOf } from "./protocol.js";
-import { takeEtcdSnapshot } from "./snapshots.js";
+import { takeEtcdSnapshot } from "./take-snapshot.js";
 
 const caller = "transport/peer";
 
@@ -41,8 +41,9 @@ const openStream: Endpoint = async ({ url, headers, socket }, response, deps) =>
     deps.refusals.admitted(from);
     // The other members may have been asked about the caller, and it has left meanwhile.
     if (response.destroyed) return;
-    if (deps.called({ id: from, urls })) deps.protocol.attach(from, { kind, response });
-    else response.end();
+    const link = deps.links.attachOther({ id: from, urls });
+    if (link === undefined) response.end();
+    else link.attach({ kind, response });
   } catch (error) {
     const refusal = refusalOf(error);
     if (refusal !== undefined) {

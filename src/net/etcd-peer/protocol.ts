@@ -9,8 +9,9 @@ import type { IncomingHttpHeaders } from "node:http";
 import type { ClusterId } from "../../base/brand.js";
 import { etcdVersion, quorateVersion } from "../../base/etcd/version.js";
 import { ownLevel } from "../../core/apply/own-requests.js";
+import type { PeerProgram } from "../../core/ports/peer-transport.js";
 import { type PeerCaller, Refusal, type RefusalKind } from "../peer/admission.js";
-import { type Introduction, type PeerProgram, readId, readUrls } from "../peer/introduction.js";
+import { type Introduction, readId, readUrls } from "../peer/introduction.js";
 
 export const etcdPaths = {
   raft: "/raft",

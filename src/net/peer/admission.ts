@@ -1,8 +1,8 @@
 /** Which callers may speak with this member. The protocol of the caller decides in which form it hears a refusal. */
 import type { ClusterId, MemberId } from "../../base/brand.js";
 import type { Lineage } from "../../core/membership/lineage.js";
+import type { PeerProgram } from "../../core/ports/peer-transport.js";
 import { noMember } from "../../core/raft/message.js";
-import type { PeerProgram } from "./introduction.js";
 
 /**
  * Why a member refuses a caller. "removed": the caller was removed from the cluster, and its process must end. "unknown": no member

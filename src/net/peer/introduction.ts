@@ -10,9 +10,6 @@ export function readLevel(text: string | undefined): number {
   return /^\d{1,6}$/.test(text ?? "") ? Number(text) : firstLevel;
 }
 
-/** What a member runs. */
-export type PeerProgram = "etcd" | "quorate";
-
 export interface Introduction {
   readonly clusterId: ClusterId;
   readonly from: MemberId;

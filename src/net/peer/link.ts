@@ -4,9 +4,10 @@ import type { Logger } from "../../base/logger.js";
 import type { Lineage } from "../../core/membership/lineage.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+import type { PeerProgram } from "../../core/ports/peer-transport.js";
 import type { StoreImage } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
-import type { Introduction, PeerProgram } from "./introduction.js";
+import type { Introduction } from "./introduction.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 
 export interface Link {
@@ -58,8 +59,5 @@ export interface LinkEvents {
   readonly failed: (url: string, error: Error, isRefusal: boolean) => void;
 }
 
-/** What members speak that know nothing of the gRPC service (etcd-peer/). */
-export interface OtherProtocol {
-  /** Called when such a member answers or calls. */
-  openLink(deps: LinkDeps): Link;
-}
+/** Opens a link to a member that knows nothing of the gRPC service (etcd-peer/). Called when such a member answers or calls. */
+export type OpenOtherLink<Other extends Link> = (deps: LinkDeps) => Other;

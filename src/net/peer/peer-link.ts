@@ -6,21 +6,21 @@ import type { Histogram } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
-import type { LinkProblem, Peer } from "../../core/ports/peer-transport.js";
+import type { LinkProblem, Peer, PeerState } from "../../core/ports/peer-transport.js";
 import type { StoreImage } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { GrpcLink } from "./grpc-link.js";
-import type { PeerProgram } from "./introduction.js";
 import type { ConnectPeer, PeerCall } from "./lane.js";
-import type { Link, LinkDeps, LinkEvents, OtherProtocol } from "./link.js";
+import type { Link, LinkDeps, LinkEvents, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
 import { PeerClock } from "./peer-clock.js";
 
 const caller = "transport/peer";
 
-export interface PeerLinkDeps extends Omit<LinkDeps, "events" | "nextUrl" | "peer" | "urls"> {
+export interface PeerLinkDeps<Other extends Link>
+  extends Omit<LinkDeps, "events" | "nextUrl" | "peer" | "urls"> {
   readonly connect: ConnectPeer;
-  readonly otherProtocol: OtherProtocol;
+  readonly openOther: OpenOtherLink<Other>;
   readonly events: Pick<LinkEvents, "message" | "unreachable" | "removed">;
   /** The peer has ended its last call to this member. */
   readonly left: () => void;
@@ -28,11 +28,12 @@ export interface PeerLinkDeps extends Omit<LinkDeps, "events" | "nextUrl" | "pee
   readonly refused: (reason: string) => void;
 }
 
-export class PeerLink {
+export class PeerLink<Other extends Link> {
   /** In the list of members, for the next connection. One that works stays, because the peer moves only when it starts again. */
   urls: readonly string[];
   private readonly grpc: GrpcLink;
-  private other: Link | undefined;
+  /** The link in the other protocol, while the peer speaks that. */
+  other: Other | undefined;
   /** Where the peer says that it is. It can have moved before the list of members says so. */
   private heardUrls: readonly string[] = [];
   private urlTurn = 0;
@@ -40,7 +41,7 @@ export class PeerLink {
   /** Since when the link stands, on the monotonic clock; undefined while it does not. */
   private sinceMs: number | undefined;
   /** Of the last attempt; undefined while the peer is active. */
-  problem: LinkProblem | undefined;
+  private problem: LinkProblem | undefined;
   /** The same since it was last active. */
   private readonly reasons = new LoggedReasons();
   private readonly roundTrips: Histogram;
@@ -49,7 +50,7 @@ export class PeerLink {
 
   constructor(
     private readonly peer: Peer,
-    private readonly deps: PeerLinkDeps,
+    private readonly deps: PeerLinkDeps<Other>,
   ) {
     this.urls = peer.urls;
     this.roundTrips = deps.metrics.roundTrips(peer.id);
@@ -77,20 +78,17 @@ export class PeerLink {
     return this.grpc.isCalled || this.other?.isCalled === true;
   }
 
-  /** What the peer runs. Undefined while one that runs quorate does not answer. */
-  get program(): PeerProgram | undefined {
+  get state(): PeerState {
+    const { active, sinceMs, problem } = this;
     const { program } = this.link;
-    return program === "etcd" || this.active ? program : undefined;
-  }
-
-  /** How long the link has stood; 0 if it does not. */
-  get activeMs(): number {
-    return this.sinceMs === undefined ? 0 : this.deps.clock.monotonicMs() - this.sinceMs;
-  }
-
-  /** See `PeerTransport.clockAheadMs`. */
-  get clockAheadMs(): number | undefined {
-    return this.active ? this.peerClock.aheadMs : undefined;
+    return {
+      isActive: active,
+      activeMs: sinceMs === undefined ? 0 : this.deps.clock.monotonicMs() - sinceMs,
+      problem,
+      clockAheadMs: active ? this.peerClock.aheadMs : undefined,
+      // A member of etcd that joins gets messages before its link is up.
+      program: active || program === "etcd" ? program : undefined,
+    };
   }
 
   /** The peer is there, and says where. */
@@ -108,11 +106,9 @@ export class PeerLink {
     this.grpc.detach(lane, call);
   }
 
-  /** The peer has called this member in the other protocol. False if it should use gRPC, which it has just answered. */
-  attachOther(): boolean {
-    if (this.grpc.active) return false;
-    this.openOther();
-    return true;
+  /** The peer has called this member in the other protocol. Undefined if it should use gRPC, which it has just answered. */
+  attachOther(): Other | undefined {
+    return this.grpc.active ? undefined : this.openOther();
   }
 
   send(messages: readonly Message[]): void {
@@ -156,8 +152,9 @@ export class PeerLink {
     return this.other ?? this.grpc;
   }
 
-  private openOther(): void {
-    this.other ??= this.deps.otherProtocol.openLink(this.linkDeps);
+  private openOther(): Other {
+    this.other ??= this.deps.openOther(this.linkDeps);
+    return this.other;
   }
 
   private get knownUrls(): readonly string[] {

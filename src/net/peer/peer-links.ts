@@ -13,12 +13,18 @@ import type { Acquaintances, Lineage } from "../../core/membership/lineage.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { AnswerOf, PeerAsker, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
-import type { LinkProblem, Peer, PeerEvents, PeerTransport } from "../../core/ports/peer-transport.js";
+import {
+  type Peer,
+  type PeerEvents,
+  type PeerState,
+  type PeerTransport,
+  thisMember,
+  withoutLink,
+} from "../../core/ports/peer-transport.js";
 import type { StoreImage } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
-import type { PeerProgram } from "./introduction.js";
 import type { ConnectPeer, PeerCall } from "./lane.js";
-import type { OtherProtocol } from "./link.js";
+import type { Link, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
@@ -34,9 +40,9 @@ export interface PeerLinksOptions {
   readonly urls: readonly string[];
 }
 
-export interface PeerLinksDeps<Other extends OtherProtocol> {
+export interface PeerLinksDeps<Other extends Link> {
   readonly connect: ConnectPeer;
-  readonly otherProtocol: Other;
+  readonly openOther: OpenOtherLink<Other>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: PeerMetrics;
@@ -51,10 +57,8 @@ export interface PeerLinksDeps<Other extends OtherProtocol> {
   readonly events: Pick<PeerEvents, "message" | "unreachable" | "removed">;
 }
 
-export class PeerLinks<Other extends OtherProtocol = OtherProtocol>
-  implements PeerTransport, PeerAsker, CalledLinks
-{
-  private readonly links = new Map<MemberId, PeerLink>();
+export class PeerLinks<Other extends Link = Link> implements PeerTransport, PeerAsker, CalledLinks {
+  private readonly links = new Map<MemberId, PeerLink<Other>>();
   /** Those in the list of members. The others are visitors. */
   private listed: ReadonlySet<MemberId> = new Set();
   /** As the peers have said. */
@@ -96,11 +100,16 @@ export class PeerLinks<Other extends OtherProtocol = OtherProtocol>
     this.links.get(peer.id)?.detach(lane, call);
   }
 
-  /** A peer calls in the other protocol, and gets a link for it. False if it gets none. */
-  attachOther(peer: Peer): boolean {
+  /** A peer calls in the other protocol, and gets a link for it. Undefined if it gets none. */
+  attachOther(peer: Peer): Other | undefined {
     const link = this.links.get(peer.id) ?? this.receive(peer);
     link?.hear(peer.urls);
-    return link?.attachOther() ?? false;
+    return link?.attachOther();
+  }
+
+  /** The link to a peer that speaks the other protocol, if it has one. */
+  otherLink(peer: MemberId): Other | undefined {
+    return this.links.get(peer)?.other;
   }
 
   send(messages: readonly Message[]): void {
@@ -131,28 +140,10 @@ export class PeerLinks<Other extends OtherProtocol = OtherProtocol>
       .finally(() => image.close());
   }
 
-  isActive(peer: MemberId): boolean {
-    return this.links.get(peer)?.active ?? false;
-  }
-
-  problemWith(peer: MemberId): LinkProblem | undefined {
-    return this.links.get(peer)?.problem;
-  }
-
-  programOf(peer: MemberId): PeerProgram | undefined {
-    return this.links.get(peer)?.program;
-  }
-
-  levelOf(peer: MemberId): number | undefined {
-    return this.isActive(peer) ? this.levels.get(peer) : undefined;
-  }
-
-  activeMs(peer: MemberId): number {
-    return this.links.get(peer)?.activeMs ?? 0;
-  }
-
-  clockAheadMs(peer: MemberId): number | undefined {
-    return this.links.get(peer)?.clockAheadMs;
+  about(id: MemberId): PeerState {
+    if (id === this.options.memberId) return thisMember;
+    const state = this.links.get(id)?.state ?? withoutLink;
+    return state.isActive ? { ...state, level: this.levels.get(id) } : state;
   }
 
   /** Number of active links to members. */
@@ -191,12 +182,8 @@ export class PeerLinks<Other extends OtherProtocol = OtherProtocol>
     this.links.clear();
   }
 
-  private get toMembers(): readonly PeerLink[] {
+  private get toMembers(): readonly PeerLink<Other>[] {
     return [...this.links].filter(([id]) => this.listed.has(id)).map(([, link]) => link);
-  }
-
-  get otherProtocol(): Other {
-    return this.deps.otherProtocol;
   }
 
   get lineage(): Lineage {
@@ -214,7 +201,7 @@ export class PeerLinks<Other extends OtherProtocol = OtherProtocol>
   }
 
   /** Opens a link to a visitor. Undefined if it gets none. */
-  private receive(peer: Peer): PeerLink | undefined {
+  private receive(peer: Peer): PeerLink<Other> | undefined {
     // This member, for example at the URL of another one that has its address now.
     if (peer.id === this.options.memberId) return undefined;
     // Others may call until the server is closed, too. A new link would call them back for ever.
@@ -234,7 +221,7 @@ export class PeerLinks<Other extends OtherProtocol = OtherProtocol>
     this.levels.delete(id);
   }
 
-  private open(peer: Peer): PeerLink {
+  private open(peer: Peer): PeerLink<Other> {
     const { clusterId, memberId: from, urls } = this.options;
     const introduction = { clusterId, from, to: peer.id, urls, lineage: this.lineage };
     const { events } = this.deps;

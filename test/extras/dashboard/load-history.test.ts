@@ -7,7 +7,11 @@ import { SlowRequests } from "../../../src/net/api/slow-requests.js";
 /** The second of two members, which has lost the first one. */
 const member = {
   memberId: 2n,
-  cluster: { leader: 2n, members: () => [{ id: 1n }, { id: 2n }], isReachable: (id: bigint) => id === 2n },
+  cluster: {
+    leader: 2n,
+    members: () => [{ id: 1n }, { id: 2n }],
+    about: (id: bigint) => ({ isActive: id === 2n }),
+  },
   upkeep: {
     status: () => ({ storeBytesInUse: 7, revision: 5, backup: { ageSeconds: 60 } }),
     alarms: () => [{ memberId: 1n, alarm: "NOSPACE" }],

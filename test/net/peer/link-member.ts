@@ -25,10 +25,11 @@ import type { Message, SnapshotMessage } from "../../../src/core/raft/message.js
 import { connectGrpc } from "../../../src/http2/client.js";
 import { GrpcService, noCalls } from "../../../src/http2/grpc-service.js";
 import { GrpcServer } from "../../../src/http2/server.js";
-import { EtcdProtocol } from "../../../src/net/etcd-peer/etcd-protocol.js";
+import { EtcdLink } from "../../../src/net/etcd-peer/etcd-link.js";
 import type { OpenRequest } from "../../../src/net/etcd-peer/exchange.js";
 import { type StreamKind, streamKinds } from "../../../src/net/etcd-peer/frames.js";
 import { etcdPeerHandler } from "../../../src/net/etcd-peer/handler.js";
+import type { PeerStream } from "../../../src/net/etcd-peer/stream-writer.js";
 import type { ConnectPeer } from "../../../src/net/peer/lane.js";
 import { PeerLinks } from "../../../src/net/peer/peer-links.js";
 import { PeerMetrics } from "../../../src/net/peer/peer-metrics.js";
@@ -118,7 +119,7 @@ export class Member {
   renewLeases: PeerAnswers["renewLeases"] = (leases) => leases.map(() => "gone");
   readonly registry = new MetricRegistry();
   url = "";
-  links!: PeerLinks<EtcdProtocol>;
+  links!: PeerLinks<EtcdLink>;
   private server: GrpcServer | undefined;
   private received = Buffer.alloc(0);
 
@@ -167,21 +168,24 @@ export class Member {
     };
     const isEtcd = this.protocol === "http";
     const open = options.open ?? openRequest;
-    const otherProtocol = new EtcdProtocol({
+    const { streams } = this;
+    class SeenLink extends EtcdLink {
+      override attach(stream: PeerStream): void {
+        super.attach(stream);
+        streams.add(stream.kind);
+      }
+    }
+    const etcdDeps = {
       openRequest: isEtcd ? asEtcd(open) : open,
       acceptsEtcd: () => true,
       feedsEtcd: () => true,
-    });
+    };
     const answer = etcdPeerHandler({
       ...common,
       acceptsEtcd: () => true,
-      called: (peer) => this.links.attachOther(peer),
-      protocol: {
-        hear: (peer) => otherProtocol.hear(peer),
-        attach: (peer, stream) => {
-          otherProtocol.attach(peer, stream);
-          this.streams.add(stream.kind);
-        },
+      links: {
+        attachOther: (peer) => this.links.attachOther(peer),
+        otherLink: (peer) => this.links.otherLink(peer),
       },
       hashKv: () => Promise.reject(new Error("not asked for here")),
       revision: () => 1,
@@ -226,7 +230,7 @@ export class Member {
       { clusterId: cluster, memberId: this.id, urls: options.urls ?? [this.url] },
       {
         connect: isEtcd ? speaksNoGrpc : (options.connect ?? connectTo(options.silenceFactor)),
-        otherProtocol,
+        openOther: (link): EtcdLink => new SeenLink({ ...link, ...etcdDeps }),
         clock: options.clock ?? nodeClock,
         logger: this.logger,
         metrics,
@@ -259,8 +263,7 @@ export class Member {
   takeVisit(peer: Peer): () => void {
     if (this.protocol === "http") {
       const response = new ServerResponse(new IncomingMessage(new Socket()));
-      if (this.links.attachOther(peer))
-        this.links.otherProtocol.attach(peer.id, { kind: "msgapp", response });
+      this.links.attachOther(peer)?.attach({ kind: "msgapp", response });
       return () => response.emit("close");
     }
     const call = { send: () => false, dismiss: () => {} };

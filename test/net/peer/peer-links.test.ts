@@ -73,7 +73,7 @@ async function pair(options: MemberOptions = {}): Promise<readonly [Member, Memb
   one.meets(two);
   two.meets(one);
   await sendUntilReceived(one, two, heartbeat(1n, 2n, 0));
-  await expect.poll(() => one.links.isActive(2n) && two.links.isActive(1n)).toBe(true);
+  await expect.poll(() => one.links.about(2n).isActive && two.links.about(1n).isActive).toBe(true);
   await expect.poll(() => one.isReadByOthers && two.isReadByOthers).toBe(true);
   return [one, two];
 }
@@ -206,7 +206,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       await sendUntilReceived(from, to, heartbeat(1n, 2n, 1));
       const { registry } = from;
       const roundTrips = registry.histogram("etcd_network_peer_round_trip_time_seconds", "2");
-      await expect.poll(() => from.links.isActive(2n)).toBe(true);
+      await expect.poll(() => from.links.about(2n).isActive).toBe(true);
       probe();
       await expect.poll(() => roundTrips.counts.reduce((sum, count) => sum + count, 0)).toBe(1);
       await to.close();
@@ -230,7 +230,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       };
       const [from, first] = await pair({ open, connect });
       await first.close();
-      await expect.poll(() => from.links.isActive(2n)).toBe(false);
+      await expect.poll(() => from.links.about(2n).isActive).toBe(false);
       expect(await from.unreachable.take()).toBe(2n);
       const before = calls;
       for (let count = 0; count < 10_000; count++) from.links.send([heartbeat(1n, 2n, count)]);
@@ -256,7 +256,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       expect(message.entries.map(({ data }) => [data.length, data.at(-1)])).toEqual(
         sizes.map((size) => [size, 7]),
       );
-      expect(from.links.isActive(2n)).toBe(true);
+      expect(from.links.about(2n).isActive).toBe(true);
     });
 
     test("reach a peer that can not call back, because the advertised URL is wrong", async () => {
@@ -323,7 +323,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
         const isWhole = protocol === "http" || cluster === clusterId;
         expect(refusal).toBe(isWhole ? reason : `${reason}: ${clustersText}`);
         expect(await from.refused.take()).toBe(refusal);
-        expect([from.links.isActive(2n), to.messages.size]).toEqual([false, 0]);
+        expect([from.links.about(2n).isActive, to.messages.size]).toEqual([false, 0]);
       },
     );
 
@@ -345,21 +345,21 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       expect(await Promise.race([nextNews(to), nextNews(moved)])).toMatchObject({ commit: 2 });
       await to.close();
       expect(await sendUntilReceived(from, moved, heartbeat(1n, 2n, 3))).toMatchObject({ commit: 3 });
-      await expect.poll(() => from.links.isActive(2n)).toBe(true);
+      await expect.poll(() => from.links.about(2n).isActive).toBe(true);
     });
 
     test("is reached where it says that it is, although the list of members has its old address", async () => {
       const [from, to] = [await member(1n), await member(2n)];
       from.links.setPeers([{ id: 2n, urls: ["http://127.0.0.1:1"] }]);
       to.meets(from);
-      await expect.poll(() => from.links.isActive(2n)).toBe(true);
+      await expect.poll(() => from.links.about(2n).isActive).toBe(true);
     });
 
     test("is reached at its other URL when one fails", async () => {
       const [from, to] = [await member(1n), await member(2n)];
       from.links.setPeers([{ id: 2n, urls: ["http://127.0.0.1:1", to.url] }]);
       to.meets(from);
-      await expect.poll(() => from.links.isActive(2n)).toBe(true);
+      await expect.poll(() => from.links.about(2n).isActive).toBe(true);
       for (let count = 0; count < 4; count++) expect(await from.links.ask(2n, "knows", 2n, 5_000)).toBe(true);
     });
   });
@@ -413,10 +413,10 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       const { lagging, newcomer } = await joined();
       expect(await sendUntilReceived(newcomer, lagging, heartbeat(4n, 2n, 1))).toMatchObject({ commit: 1 });
       expect(await sendUntilReceived(lagging, newcomer, heartbeat(2n, 4n, 7))).toMatchObject({ commit: 7 });
-      await expect.poll(() => lagging.links.isActive(4n)).toBe(true);
+      await expect.poll(() => lagging.links.about(4n).isActive).toBe(true);
       expect(lagging.links.activeCount).toBe(0);
       lagging.meets(newcomer);
-      expect([lagging.links.isActive(4n), lagging.links.activeCount]).toEqual([true, 1]);
+      expect([lagging.links.about(4n).isActive, lagging.links.activeCount]).toEqual([true, 1]);
     });
 
     test("gets a new link if the log adds it with other URLs", async () => {
@@ -428,38 +428,42 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
 
     test("loses its link when it closes its stream", async () => {
       const { lagging, newcomer } = await joined();
-      await expect.poll(() => lagging.links.isActive(4n)).toBe(true);
+      await expect.poll(() => lagging.links.about(4n).isActive).toBe(true);
       await newcomer.links.close();
-      await expect.poll(() => lagging.links.isActive(4n)).toBe(false);
+      await expect.poll(() => lagging.links.about(4n).isActive).toBe(false);
     });
 
     test("gets no link from a member that has closed its own", async () => {
       const { links } = await member(2n);
       await links.close();
       links.setPeers([{ id: 1n, urls: ["http://127.0.0.1:1"] }]);
-      expect(links.attachOther({ id: 4n, urls: ["http://127.0.0.1:1"] })).toBe(false);
-      expect([links.isActive(1n), links.isActive(4n), links.activeCount]).toEqual([false, false, 0]);
+      expect(links.attachOther({ id: 4n, urls: ["http://127.0.0.1:1"] })).toBeUndefined();
+      expect([links.about(1n).isActive, links.about(4n).isActive, links.activeCount]).toEqual([
+        false,
+        false,
+        0,
+      ]);
     });
 
     test("gets no link if it has the id of the called member", async () => {
       const { links } = await member(2n);
-      expect(links.attachOther({ id: 2n, urls: ["http://127.0.0.1:1"] })).toBe(false);
+      expect(links.attachOther({ id: 2n, urls: ["http://127.0.0.1:1"] })).toBeUndefined();
     });
 
     test("loses its link when the log removes it, and gets no new one", async () => {
       const { lagging, newcomer } = await joined();
-      await expect.poll(() => lagging.links.isActive(4n)).toBe(true);
+      await expect.poll(() => lagging.links.about(4n).isActive).toBe(true);
       lagging.removed.add(4n);
       lagging.links.setPeers([{ id: 1n, urls: ["http://127.0.0.1:1"] }]);
-      expect(lagging.links.isActive(4n)).toBe(false);
+      expect(lagging.links.about(4n).isActive).toBe(false);
       expect(await lagging.refusals.take()).toBe("removed member");
       await newcomer.removals.take();
-      expect(lagging.links.isActive(4n)).toBe(false);
+      expect(lagging.links.about(4n).isActive).toBe(false);
     });
 
     test("is not asked who else is a member", async () => {
       const { lagging, newcomer } = await joined();
-      await expect.poll(() => lagging.links.isActive(4n)).toBe(true);
+      await expect.poll(() => lagging.links.about(4n).isActive).toBe(true);
       newcomer.members.add(5n);
       expect(await lagging.links.isKnown(5n)).toBe(false);
     });
@@ -470,7 +474,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
         const { lagging, newcomer } = await joined([url]);
         await expect.poll(() => newcomer.messages.size + newcomer.unreachable.size).toBe(0);
         lagging.links.send([heartbeat(2n, 4n, 7)]);
-        expect([lagging.links.isActive(4n), lagging.unreachable.size]).toEqual([false, 0]);
+        expect([lagging.links.about(4n).isActive, lagging.unreachable.size]).toEqual([false, 0]);
       },
     );
 
@@ -520,7 +524,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
     const two = await member(2n, { ...ends, urls: urls[1]! });
     one.links.setPeers([{ id: 2n, urls: urls[1]! }]);
     two.links.setPeers([{ id: 1n, urls: urls[0]! }]);
-    await expect.poll(() => one.links.isActive(2n) && two.links.isActive(1n)).toBe(true);
+    await expect.poll(() => one.links.about(2n).isActive && two.links.about(1n).isActive).toBe(true);
     const isAsked = new Promise<void>((resolve) => {
       two.renewLeases = () => {
         resolve();
@@ -532,7 +536,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
     for (const way of ways) way.fail();
     // The streams notice it first. The question alone would wait for its time limit.
     await expect(asked).rejects.toThrow(protocol === "grpc" ? "the connection was lost" : "the peer is gone");
-    await expect.poll(() => one.links.isActive(2n) || two.links.isActive(1n)).toBe(false);
+    await expect.poll(() => one.links.about(2n).isActive || two.links.about(1n).isActive).toBe(false);
     for (const way of ways) way.close();
   });
 
@@ -546,12 +550,12 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
     const two = await member(2n, { ...ends, open, clock, urls: [way.url] });
     one.links.setPeers([{ id: 2n, urls: [way.url] }]);
     two.meets(one);
-    await expect.poll(() => one.links.isActive(2n) && two.links.isActive(1n)).toBe(true);
+    await expect.poll(() => one.links.about(2n).isActive && two.links.about(1n).isActive).toBe(true);
     way.fail();
     // What is written into the broken connection is lost, until its silence is noticed.
     if (protocol === "grpc")
       expect(await sendUntilReceived(one, two, heartbeat(1n, 2n, 7))).toMatchObject({ from: 1n, commit: 7 });
-    else await expect.poll(() => one.links.isActive(2n)).toBe(false);
+    else await expect.poll(() => one.links.about(2n).isActive).toBe(false);
     way.close();
   });
 
@@ -629,7 +633,7 @@ describe("members of quorate", () => {
     const [one, two] = [await member(1n, { connect }), await member(2n)];
     one.meets(two);
     two.meets(one);
-    await expect.poll(() => one.links.isActive(2n)).toBe(true);
+    await expect.poll(() => one.links.about(2n).isActive).toBe(true);
     isCallable = true;
     expect(
       await one.links.sendSnapshot(
@@ -651,7 +655,7 @@ describe("members of quorate", () => {
     const text = /^member 2 \(m2\) has other data than before: .* run "etcdctl member repair 2"/;
     expect(await restored.refused.take()).toMatch(text);
     expect(await one.refusals.take()).toMatch(text);
-    expect(restored.links.isActive(1n)).toBe(false);
+    expect(restored.links.about(1n).isActive).toBe(false);
   });
 
   test("a member whose release does not know the whole log is refused, and hears that it needs an update", async () => {
@@ -660,7 +664,7 @@ describe("members of quorate", () => {
     one.meets(two);
     two.meets(one);
     expect(await two.refused.take()).toMatch(/^member 2 has a release that does not know .* update it/);
-    expect([one.links.levelOf(2n), two.links.levelOf(1n)]).toEqual([undefined, undefined]);
+    expect([one.links.about(2n).level, two.links.about(1n).level]).toEqual([undefined, undefined]);
   });
 
   describe("changes of the members go to the leader", () => {
@@ -746,9 +750,9 @@ describe("members of quorate", () => {
       expect(await sendUntilReceived(one, two, heartbeat(1n, 2n, 1))).toMatchObject({ from: 1n });
       expect(await sendUntilReceived(two, one, heartbeat(2n, 1n, 1))).toMatchObject({ from: 2n });
       const name = program === "http" ? "etcd" : "quorate";
-      await expect.poll(() => one.links.programOf(2n)).toBe(name);
+      await expect.poll(() => one.links.about(2n).program).toBe(name);
       await two.close();
-      await expect.poll(() => one.links.isActive(2n)).toBe(false);
+      await expect.poll(() => one.links.about(2n).isActive).toBe(false);
     }
   });
 });
