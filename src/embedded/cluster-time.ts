@@ -42,7 +42,8 @@ export class ClusterTime {
   private async settled(): Promise<void> {
     for (let quiet = 0; quiet < quietTurns; quiet++) {
       await new Promise((resolve) => setImmediate(resolve));
-      if (!this.servers().every(({ member }) => member.parts.driver.isIdle)) quiet = -1;
+      if (!this.servers().every(({ member: { parts } }) => parts.driver.isIdle && !parts.output.isWriting))
+        quiet = -1;
     }
   }
 }

@@ -11,14 +11,17 @@ import type { RangeRequest, TxnRequest } from "../core/mvcc/requests.js";
 import type { TxnResult } from "../core/mvcc/results.js";
 import type { MvccStore } from "../core/mvcc/store.js";
 import type { TxnReading } from "../core/mvcc/txn-reading.js";
+import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { WatchOutlet, WatchStream } from "../core/mvcc/watch/watch-stream.js";
 import type { KeyNames, Keys } from "./contract.js";
-import type { Parts, Settings } from "./member.js";
+import type { Ground } from "./ground.js";
+import type { Settings } from "./settings.js";
+import type { StoreKeeper } from "./store-keeper.js";
 
 export class LocalKeys implements Keys {
   constructor(
     private readonly options: Settings<"quotaBytes">,
-    private readonly deps: Parts<"core" | "keeper" | "hub">,
+    private readonly deps: Ground<"core"> & { readonly keeper: StoreKeeper; readonly hub: WatchHub },
   ) {}
 
   /** Dead revisions do not count: the store drops them by itself, and no client could make it do so. */

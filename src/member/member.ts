@@ -9,7 +9,7 @@ import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
 import type { PeerAnswers } from "../core/ports/peer-questions.js";
-import type { AssembleOptions } from "./assemble.js";
+import type { ArrivedImages } from "./arrived-images.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { ClusterControl } from "./cluster/cluster-control.js";
 import type { ClusterVersions } from "./cluster/cluster-versions.js";
@@ -32,24 +32,27 @@ import type {
 import type { CorruptionChecks } from "./corruption/corruption-checks.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { Driver } from "./driver.js";
+import type { MemberPeers } from "./ground.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { LocalKeys } from "./local-keys.js";
-import type { MemberIdentity, MemberObserver, MemberPeers, MemberPorts } from "./ports.js";
+import type { RaftOutput } from "./raft-output.js";
 import type { MemberRequests } from "./requests/requests.js";
 import type { Publisher } from "./start/publisher.js";
 import type { StoreKeeper } from "./store-keeper.js";
 import type { StoreSwitch } from "./switch-store.js";
 import type { Compactor } from "./upkeep/compactor.js";
-import type { Signs } from "./upkeep/signs.js";
+import type { RaftWarnings } from "./upkeep/raft-warnings.js";
 
 /** What a member consists of: for metrics, for the transport between members, and for the checks of the simulator. */
 export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly core: MemberCore;
   readonly driver: Driver;
+  readonly output: RaftOutput;
+  readonly images: ArrivedImages;
   readonly keeper: StoreKeeper;
   readonly compactor: Compactor;
   readonly leaders: LeaderWatch;
-  readonly signs: Signs;
+  readonly warnings: RaftWarnings;
   readonly hub: WatchHub;
   readonly keys: LocalKeys;
   readonly peers: Peers;
@@ -67,17 +70,6 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly backups: MemberBackups;
   readonly stores: StoreSwitch;
 }
-
-type PartsAndPorts = MemberParts & Omit<MemberPorts, keyof MemberParts> & MemberObserver;
-
-/** What a part of a member works with: other parts, ports, and what sees its work. */
-export type Parts<Name extends keyof PartsAndPorts = keyof PartsAndPorts> = Pick<PartsAndPorts, Name>;
-
-/** The settings that a part needs. */
-export type Settings<Name extends keyof (AssembleOptions & MemberIdentity)> = Pick<
-  AssembleOptions & MemberIdentity,
-  Name
->;
 
 export interface RunningMemberDeps<Peers extends MemberPeers> {
   readonly parts: MemberParts<Peers>;
@@ -193,7 +185,9 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.giveUpRequests();
     parts.leaders.stop();
     parts.compactor.stop();
-    await parts.driver.stop();
+    parts.driver.stop();
+    await parts.output.finished();
+    await parts.images.discardAll();
     await parts.keeper.close();
     await parts.peers.close();
     await log.close();

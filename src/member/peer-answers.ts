@@ -1,8 +1,14 @@
 /** Answers the questions of other members (ports/peer-questions.ts). */
 
 import { offeredVersion } from "../core/membership/cluster-version.js";
+import type { MemberBackups } from "../core/ports/backups.js";
 import type { PeerAnswers } from "../core/ports/peer-questions.js";
-import type { Parts, Settings } from "./member.js";
+import type { ChangeDecisions } from "./cluster/change-decisions.js";
+import type { Hashes } from "./corruption/hash.js";
+import type { Ground } from "./ground.js";
+import type { LeaseRouter } from "./leases/lease-router.js";
+import type { Settings } from "./settings.js";
+import type { StoreSwitch } from "./switch-store.js";
 
 export function peerAnswers(
   { clusterId, clusterVersion }: Settings<"clusterId" | "clusterVersion">,
@@ -14,7 +20,13 @@ export function peerAnswers(
     backups,
     stores,
     clock,
-  }: Parts<"core" | "leases" | "decisions" | "hashes" | "backups" | "stores" | "clock">,
+  }: Ground<"core" | "clock"> & {
+    readonly leases: LeaseRouter;
+    readonly decisions: ChangeDecisions;
+    readonly hashes: Hashes;
+    readonly backups: MemberBackups;
+    readonly stores: StoreSwitch;
+  },
 ): PeerAnswers {
   return {
     renewLeases: (asked) => Promise.all(asked.map((lease) => leases.renewHere(lease))),

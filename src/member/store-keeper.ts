@@ -1,6 +1,5 @@
 /**
- * Keeps the durable store in step with the log, from behind: flushes applied entries, cuts the log where the store is durable, sends
- * and installs images of the store.
+ * Keeps the durable store in step with the log, from behind: flushes applied entries, and sends and installs images of the store.
  *
  * Invariant: what the store holds durably is never ahead of the member's own durable log, because only entries that are durable there are
  * applied.
@@ -10,16 +9,12 @@ import { DamageError, isStoreError, StoreError } from "../base/etcd/errors.js";
 import { sleepAt } from "../base/etcd/failpoint.js";
 import { limits } from "../base/limits.js";
 import { reusedMemory } from "../base/reused-memory.js";
-import type { CoreEvent, PendingAppend } from "../core/member/events.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
-import type { LogArchive } from "../core/ports/backups.js";
-import type { DurableLog, LogMark } from "../core/ports/durable-log.js";
-import type { PeerTransport } from "../core/ports/peer-transport.js";
-import type { RevisionStore, StoreImage } from "../core/ports/revision-store.js";
+import type { RevisionStore, StoreImage, StoreView } from "../core/ports/revision-store.js";
 import type { ReceivedImage } from "../core/ports/snapshot-store.js";
 import type { Message } from "../core/raft/message.js";
-import type { Parts } from "./member.js";
-import type { Apart } from "./start/apart.js";
+import type { Ground } from "./ground.js";
+import type { Joining } from "./start/joining.js";
 
 const caller = "member/store";
 /**
@@ -34,16 +29,9 @@ const copiesWritten = 2;
  * it was last read.
  */
 const dropUnreadTicks = 120;
-/** Heartbeats between two cuts of a log that fills the disk and stays as large. Otherwise the next cut needs no pause. */
-const earlyCutTicks = 20;
 
-export interface StoreKeeperDeps extends Parts<"logger" | "room" | "fail"> {
-  readonly state: () => ReplicatedState;
-  readonly apart: Pick<Apart, "reason">;
-  /** Gives the core an event, by way of the driver. */
-  readonly push: (event: CoreEvent) => void;
-  readonly log: DurableLog;
-  readonly archive: Pick<LogArchive, "beforeCut">;
+export interface StoreKeeperDeps extends Ground<"core" | "driver" | "peers" | "logger" | "room" | "fail"> {
+  readonly joining: Pick<Joining, "obstacle">;
   /** Builds the state in memory over a store that was just installed. */
   readonly rebuild: (store: RevisionStore) => Promise<ReplicatedState>;
 }
@@ -59,13 +47,11 @@ export class StoreKeeper {
   private current: RevisionStore;
   private flushing: Promise<void> | undefined;
   private waiters: FlushWaiter[] = [];
-  private cutting = false;
   private checking = false;
   /** Pending while the store is being replaced. */
   private installation: Promise<void> | undefined;
   private ticksPending = 0;
   private ticksToDrop = dropUnreadTicks;
-  private ticksToEarlyCut = 0;
   private closed = false;
 
   constructor(
@@ -73,6 +59,11 @@ export class StoreKeeper {
     private readonly deps: StoreKeeperDeps,
   ) {
     this.current = store;
+    deps.driver.on("behind", ({ snapshotMessages }) => {
+      for (const message of snapshotMessages) this.sendImage(message);
+      this.flushIfDue();
+    });
+    deps.driver.onTick(() => this.tick());
   }
 
   get store(): RevisionStore {
@@ -99,7 +90,7 @@ export class StoreKeeper {
 
   /** Why this member does not know the data of its cluster; undefined if it does. */
   get apart(): string | undefined {
-    return this.deps.apart.reason;
+    return this.deps.joining.obstacle;
   }
 
   /** Throws StoreError Unavailable if this member does not know the data of its cluster. */
@@ -127,22 +118,20 @@ export class StoreKeeper {
     reusedMemory.dropUnused();
   }
 
-  /** A heartbeat passed: cuts the log before --snapshot-count if it fills the disk. */
-  cutLargeLog(enqueue: (pending: PendingAppend) => void): void {
-    const { logIsLarge } = this.deps.room;
-    this.ticksToEarlyCut = logIsLarge ? this.ticksToEarlyCut - 1 : 0;
-    if (!logIsLarge || this.ticksToEarlyCut > 0) return;
-    this.ticksToEarlyCut = earlyCutTicks;
-    this.cut(enqueue);
-  }
-
-  /** After a turn: flushes when much waits. Calls `onRoom` when there is room to apply more. */
-  afterApply(onRoom: () => void): void {
+  /** Flushes when much waits. If the core has stopped applying for lack of room, it gets a turn afterwards. */
+  private flushIfDue(): void {
     this.flushForWaiters();
     if (this.current.pendingBytes < limits.flushBytes) return;
     this.flushBehind();
     if (this.current.pendingBytes > limits.pendingRevisionBytesMax)
-      void this.flushing?.then(onRoom, () => {});
+      void this.flushing?.then(() => this.deps.driver.schedule(), reportedByFlush);
+  }
+
+  /** Makes the store durable as it is, after a flush that is under way. */
+  async flush(): Promise<void> {
+    while (this.flushing !== undefined) await this.flushing;
+    // While an image replaces the store, there is nothing to flush: the image has all that was applied to the old one.
+    if (!this.busy) await this.startFlush();
   }
 
   /** Resolves when the store holds everything up to `index`, which is applied. */
@@ -153,19 +142,16 @@ export class StoreKeeper {
     await done;
   }
 
-  /** Makes the store durable as it is, marks that place in the log, and drops old entries and segments. */
-  cut(enqueue: (pending: PendingAppend) => void): void {
-    if (this.cutting || this.closed || this.busy) return;
-    this.cutting = true;
-    this.cutNow(enqueue)
-      .catch(this.deps.fail)
-      .finally(() => {
-        this.cutting = false;
-      });
+  /** The store with everything that is applied now. Errors: as `checkJoined`. */
+  async openView(): Promise<StoreView> {
+    await this.installed();
+    this.checkJoined();
+    await this.flushTo(this.deps.core.applied);
+    return this.current.openView();
   }
 
   /** Streams an image of the store to the peer that `message` is for. The message gets the metadata of that image. */
-  sendImage(message: Message, peers: PeerTransport): void {
+  sendImage(message: Message): void {
     if (message.type !== "MsgSnap") return;
     const failed = (error: unknown): false => {
       this.deps.logger.warn(caller, "failed to send database snapshot", {
@@ -175,11 +161,8 @@ export class StoreKeeper {
       return false;
     };
     const report = (arrived: boolean): void =>
-      this.deps.push({ type: "snapshotSent", peer: message.to, arrived });
-    this.flushAlone().then(
-      () => this.openSnapshot(message, peers).catch(failed).then(report),
-      reportedByFlush,
-    );
+      this.deps.driver.push({ type: "snapshotSent", peer: message.to, arrived });
+    this.flush().then(() => this.openSnapshot(message).catch(failed).then(report), reportedByFlush);
   }
 
   /** Replaces the store by a received image, and gives `adopt` the state in memory that was built over it. */
@@ -208,7 +191,7 @@ export class StoreKeeper {
   /** Flushes everything that the log has, to stable storage, and closes the store. */
   async close(): Promise<void> {
     this.closed = true;
-    await this.flushAlone();
+    await this.flush();
     await this.current.close();
   }
 
@@ -228,19 +211,13 @@ export class StoreKeeper {
 
   private flushForWaiters(): void {
     if (this.waiters.length === 0) return;
-    const { sealedIndex } = this.deps.state();
+    const { sealedIndex } = this.deps.core.state;
     if (this.waiters.some(({ index }) => index <= sealedIndex)) this.flushNow();
   }
 
   /** Flushes although nothing may be pending: the applied index must be stored even where no key changed. */
   private flushNow(): void {
     if (this.flushing === undefined && !this.closed && !this.busy) this.startFlush().catch(reportedByFlush);
-  }
-
-  private async flushAlone(): Promise<void> {
-    while (this.flushing !== undefined) await this.flushing;
-    // While an image replaces the store, there is nothing to flush: the image has all that was applied to the old one.
-    if (!this.busy) await this.startFlush();
   }
 
   private flushBehind(): void {
@@ -282,37 +259,10 @@ export class StoreKeeper {
     this.flushForWaiters();
   }
 
-  private async cutNow(enqueue: (pending: PendingAppend) => void): Promise<void> {
-    const { state, push, log, logger, archive } = this.deps;
-    await this.flushAlone();
-    if (this.busy) return;
-    const applied = this.current.durableApplied;
-    await archive.beforeCut(applied.index);
-    if (this.busy || this.closed) return;
-    // The mark needs the configuration at its index, but only the newest is kept. If that one is newer, a later turn cuts.
-    if (applied.index < state().confStateIndex) return;
-    const mark: LogMark = { ...applied, confState: state().confState };
-    await new Promise<void>((resolve) =>
-      enqueue({
-        append: { entries: [], mark },
-        mustSync: true,
-        snapshot: undefined,
-        responses: [],
-        durable: resolve,
-      }),
-    );
-    push({ type: "cut", mark });
-    await log.release();
-    logger.info(caller, "saved snapshot", { "snapshot-index": mark.index });
-  }
-
-  private async openSnapshot(
-    message: Message & { readonly type: "MsgSnap" },
-    peers: PeerTransport,
-  ): Promise<boolean> {
-    const { logger } = this.deps;
+  private async openSnapshot(message: Message & { readonly type: "MsgSnap" }): Promise<boolean> {
+    const { core, peers, logger } = this.deps;
     const image = await this.current.openImage();
-    const state = this.deps.state();
+    const { state } = core;
     if (image.applied.index < Math.max(state.confStateIndex, message.snapshot.metadata.index)) {
       await image.close();
       throw new Error("the store is behind the configuration; raft asks again");

@@ -2,7 +2,7 @@
  * Another store takes the place of the one in use: that of the cluster which a standby follows from now on (core/apply/standby.ts).
  *
  * 1. The leader makes the new store beside the old one, and sends it to the others (`offer`). All serve the old one meanwhile.
- * 2. When a majority has it, one entry of the log switches all members (`look`). A member that lacks the store then asks the others for it.
+ * 2. When a majority has it, one entry of the log switches all members. A member that lacks the store then asks the others for it.
  *
  * Writes that only the old store has are saved in a file before. The members of the cluster stay, and what belongs to its log. A crash
  * leaves the old store or the new one, and the entry is then applied again.
@@ -24,8 +24,10 @@ import type { GivenUpWrites } from "../gen/quorate.js";
 import { askOthers } from "./ask-others.js";
 import type { Stores } from "./contract.js";
 import { givenUpLines } from "./given-up.js";
-import type { Parts, Settings } from "./member.js";
+import type { Ground } from "./ground.js";
 import { pause } from "./pause.js";
+import type { Settings } from "./settings.js";
+import type { StoreKeeper } from "./store-keeper.js";
 
 const caller = "member/switch-store";
 /** The others know the store by this name while an empty one replaces it. It is never sent. */
@@ -52,10 +54,14 @@ export class StoreSwitch implements Stores {
 
   constructor(
     private readonly options: Settings<"memberId">,
-    private readonly deps: Parts<
-      "core" | "keeper" | "peers" | "nextStores" | "saveWrites" | "clock" | "logger" | "fail"
-    >,
-  ) {}
+    private readonly deps: Ground<
+      "core" | "driver" | "peers" | "nextStores" | "saveWrites" | "clock" | "logger" | "fail"
+    > & { readonly keeper: StoreKeeper },
+  ) {
+    deps.driver.on("behind", ({ replacement }) => {
+      if (replacement !== undefined) this.switchTo(replacement);
+    });
+  }
 
   make(id: string, fill: (store: RevisionStore) => Promise<void>): Promise<void> {
     return this.deps.nextStores.make(id, fill);
@@ -118,10 +124,8 @@ export class StoreSwitch implements Stores {
     this.isClosed = true;
   }
 
-  /** Called after each turn. */
-  look(): void {
-    const { replacement } = this.deps.core.state.standby;
-    if (this.isBusy || replacement === undefined) return;
+  private switchTo(replacement: Replacement): void {
+    if (this.isBusy) return;
     this.isBusy = true;
     this.replace(replacement)
       .catch(this.deps.fail)

@@ -1,48 +1,47 @@
 /** Runs the watch hub beside a member: after each turn of the core, and in steps while watches catch up. */
 import { limits } from "../base/limits.js";
-import type { Parts } from "./member.js";
+import { WatchHub } from "../core/mvcc/watch/watch-hub.js";
+import type { Ground } from "./ground.js";
+import type { StoreKeeper } from "./store-keeper.js";
 
-export class MemberWatches {
-  private scheduled = false;
+export function openWatchHub(
+  deps: Ground<"core" | "driver" | "flush"> & { readonly keeper: StoreKeeper },
+): WatchHub {
+  const { core, driver, keeper } = deps;
+  let isScheduled = false;
+  const hub: WatchHub = new WatchHub({
+    source: () => ({ store: core.state.mvcc, history: keeper.store, readable: keeper.readable }),
+    wake: () => {
+      if (isScheduled) return;
+      isScheduled = true;
+      setImmediate(() => {
+        isScheduled = false;
+        driver.guard(() => hub.catchUp());
+      });
+    },
+  });
+  deliverEvents(hub, deps);
+  return hub;
+}
 
-  constructor(private readonly deps: Parts<"hub" | "flush" | "fail">) {}
-
-  /**
-   * Delivers the results of a turn, before anything else can change the store: events go to the watches, and `answer`
-   * answers the requests.
-   *
-   * The events of few watches are sent first, because a client waits for them. Otherwise the time from a put to its event
-   * doubles (6.8 to 12.7 ms on a busy machine). With many watches the answers go first, so that the writers can prepare
-   * their next requests meanwhile. Ten writers to a key with 1,000 watches then make 570,000 events a second, not 450,000.
-   */
-  deliver(answer: () => void): void {
-    const { hub, flush } = this.deps;
-    if (hub.fanOut > limits.watchesServedFirstMax) {
-      answer();
-      flush();
-      this.guard(() => hub.deliver());
-    } else {
-      this.guard(() => hub.deliver());
-      if (hub.fanOut > 0) flush();
-      answer();
-    }
-  }
-
-  /** The hub has something to catch up with: a step of it runs in the next turn of the event loop. */
-  wake(): void {
-    if (this.scheduled) return;
-    this.scheduled = true;
-    setImmediate(() => {
-      this.scheduled = false;
-      this.guard(() => this.deps.hub.catchUp());
-    });
-  }
-
-  private guard(action: () => void): void {
-    try {
-      action();
-    } catch (error) {
-      this.deps.fail(error);
-    }
-  }
+/**
+ * Delivers the events of each turn, before anything else can change the store.
+ *
+ * The events of few watches are sent before the answers, because a client waits for them. Otherwise the time from a put to its event
+ * doubles (6.8 to 12.7 ms on a busy machine). With many watches the answers go first, so that the writers can prepare
+ * their next requests meanwhile. Ten writers to a key with 1,000 watches then make 570,000 events a second, not 450,000.
+ */
+export function deliverEvents(hub: WatchHub, { driver, flush }: Ground<"driver" | "flush">): void {
+  let areMany = false;
+  driver.on("early events", () => {
+    areMany = hub.fanOut > limits.watchesServedFirstMax;
+    if (areMany) return;
+    hub.deliver();
+    if (hub.fanOut > 0) flush();
+  });
+  driver.on("late events", () => {
+    if (!areMany) return;
+    flush();
+    hub.deliver();
+  });
 }

@@ -183,7 +183,7 @@ export function peerServices(
     },
     events: {
       message: (message) => driver.push({ type: "message", message }),
-      snapshot: (message, image) => driver.pushSnapshot(message, image),
+      snapshot: (message, image) => member.parts.images.take(message, image),
     },
     images: imageReceiver(config, member.parts.keeper, deps),
     answers: member.parts.answers,

@@ -13,7 +13,7 @@ import { assembleMember } from "../member/assemble.js";
 import type { Member } from "../member/contract.js";
 import { formatId } from "../member/ids.js";
 import type { RunningMember } from "../member/member.js";
-import type { MemberIdentity } from "../member/ports.js";
+import type { MemberIdentity } from "../member/settings.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";

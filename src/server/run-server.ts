@@ -7,7 +7,7 @@ import { shadowedMessage } from "../base/go/flags.js";
 import { setOptimization } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { shownArguments } from "../base/shown-arguments.js";
-import type { MemberIdentity } from "../member/ports.js";
+import type { MemberIdentity } from "../member/settings.js";
 import { ProcessorWait } from "../storage/wal/processor-wait.js";
 import { type RunningServer, startServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";

@@ -137,7 +137,7 @@ export function applyObserver(
 
 /** The counts of puts, ranges and so on restart at 0 when an image replaces the store, like after a restart. */
 export function showMember(registry: MetricRegistry, parts: MemberParts): void {
-  const { requests, decisions, keeper, leaders, signs, core, hub } = parts;
+  const { requests, decisions, keeper, leaders, warnings, core, hub } = parts;
   registry.gauge("etcd_debugging_mvcc_watcher_total").follow(() => hub.watchCount);
   registry.gauge("etcd_debugging_mvcc_watch_stream_total").follow(() => hub.streamCount);
   registry.gauge("etcd_debugging_mvcc_slow_watcher_total").follow(() => hub.laggingCount);
@@ -154,7 +154,7 @@ export function showMember(registry: MetricRegistry, parts: MemberParts): void {
   registry.follow("etcd_server_proposals_failed_total", () => requests.failures.proposals);
   registry.follow("etcd_server_read_indexes_failed_total", () => requests.failures.reads);
   registry.follow("etcd_server_slow_read_indexes_total", () => core.readsRepeated);
-  registry.follow("etcd_server_heartbeat_send_failures_total", () => signs.lateHeartbeats);
+  registry.follow("etcd_server_heartbeat_send_failures_total", () => warnings.lateHeartbeats);
   registry.follow("etcd_server_learner_promote_successes", () => decisions.promotions);
   registry.follow("etcd_server_leader_changes_seen_total", () => leaders.changesSeen);
   registry.gauge("etcd_server_snapshot_apply_in_progress_total").follow(() => (keeper.busy ? 1 : 0));

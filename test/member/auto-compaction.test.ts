@@ -5,8 +5,9 @@ import { Later } from "../../src/base/later.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { decodeCompactionRequest } from "../../src/core/mvcc/codec.js";
-import type { Parts } from "../../src/member/member.js";
-import { type AutoCompaction, autoCompact } from "../../src/member/upkeep/auto-compaction.js";
+import type { AutoCompaction } from "../../src/member/settings.js";
+import { autoCompact } from "../../src/member/upkeep/auto-compaction.js";
+import type { Parts } from "./fakes.js";
 
 const byRevision: AutoCompaction = { mode: "revision", revisions: 100 };
 const byTime: AutoCompaction = { mode: "periodic", retentionMs: 2_000 };

@@ -15,8 +15,8 @@ import { withoutLink } from "../../src/core/ports/peer-transport.js";
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { AlarmRequest } from "../../src/gen/etcdserver.js";
 import { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";
-import type { Parts } from "../../src/member/member.js";
 import { MemoryState } from "../support/memory-state.js";
+import type { Parts } from "./fakes.js";
 
 const url = (id: number): string => `http://127.0.0.1:${id}`;
 const add = (id: number, isLearner = false): MemberChange => ({

@@ -9,9 +9,9 @@ import { ownServer } from "../../src/core/auth/caller.js";
 import { Membership } from "../../src/core/membership/membership.js";
 import { ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../../src/gen/membership.js";
 import { ClusterVersions } from "../../src/member/cluster/cluster-versions.js";
-import type { Parts } from "../../src/member/member.js";
 import { Waiter } from "../../src/member/requests/waiters.js";
 import { MemoryState } from "../support/memory-state.js";
+import type { Parts } from "./fakes.js";
 
 /** Of the second member; an error if it does not answer. */
 let release: string | undefined | Error;

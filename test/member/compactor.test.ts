@@ -13,12 +13,13 @@ import {
 import { HeldRevisions } from "../../src/core/mvcc/held-revisions.js";
 import { ampleRoom } from "../../src/core/ports/disk-room.js";
 import type { RevisionAlive } from "../../src/core/ports/revision-store.js";
-import { type Parts, RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
-import type { MemberPeers } from "../../src/member/ports.js";
+import type { MemberPeers } from "../../src/member/ground.js";
+import { RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
 import type { StoreKeeper } from "../../src/member/store-keeper.js";
 import { Compactor } from "../../src/member/upkeep/compactor.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { freshStore, put } from "../core/mvcc/fakes.js";
+import { fakeDriver, type Parts } from "./fakes.js";
 
 // Found by the simulator (seed 3776). The process ended before the newer compaction was durable, but the revisions were
 // already freed for it. They were missing at the next start.
@@ -37,7 +38,7 @@ test("a compaction that is decided while an older one runs frees nothing before 
       if (appliedIndex === 1) {
         mvcc.compact(5);
         appliedIndex = 2;
-        compactor.poke();
+        compactor.start();
       }
       await Promise.resolve();
       log.compact((record) => record.main > upTo || alive(record));
@@ -45,6 +46,7 @@ test("a compaction that is decided while an older one runs frees nothing before 
     },
   };
   const compactor = new Compactor({
+    driver: fakeDriver(),
     room: ampleRoom,
     keeper: {
       busy: false,
@@ -98,11 +100,12 @@ function compactorOf(compact: (upTo: Revision) => Promise<void>) {
   const deps = {
     keeper,
     core: { state, applied: 1 } as Parts["core"],
+    driver: fakeDriver(),
     room: ampleRoom,
     clock: nodeClock,
     logger: silentLogger,
   };
-  return { compactor: new Compactor({ ...deps, fail }), mvcc, failures };
+  return { compactor: new Compactor({ ...deps, fail }), driver: deps.driver, mvcc, failures };
 }
 
 test("a physical compaction that is decided while an older one runs is answered when its own space is free", async () => {
@@ -111,10 +114,21 @@ test("a physical compaction that is decided while an older one runs is answered 
     await nextTurn();
     freed.push(upTo);
   });
-  compactor.poke();
+  compactor.start();
   mvcc.compactedRevision = 5;
   await compactor.finished();
   expect(freed).toEqual([3, 5]);
+});
+
+test("a compaction that is decided while an older one runs is carried out although no turn follows", async () => {
+  const freed: Revision[] = [];
+  const { driver, mvcc } = compactorOf(async (upTo) => {
+    mvcc.compactedRevision = 5;
+    driver.report({ compactionDue: upTo < 5 });
+    freed.push(upTo);
+  });
+  driver.report({ compactionDue: true });
+  await expect.poll(() => freed).toEqual([3, 5]);
 });
 
 test("a compaction waits for answers that are still being sent from the revisions that it frees", async () => {
@@ -146,7 +160,7 @@ test("a member that stops does not wait for the end of a long compaction", async
         endCompaction = reject;
       }),
   );
-  compactor.poke();
+  compactor.start();
   await nextTurn();
   const part = { stop: async () => {}, close: async () => {} };
   // As in the store: its end is also that of the compaction.
@@ -155,6 +169,8 @@ test("a member that stops does not wait for the end of a long compaction", async
     compactor,
     keeper,
     driver: part,
+    output: { finished: async () => {} },
+    images: { discardAll: async () => {} },
     requests: part,
     leases: part,
     changes: part,

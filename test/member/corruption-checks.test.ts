@@ -8,8 +8,8 @@ import type { PeerHash } from "../../src/core/ports/peer-questions.js";
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../src/gen/etcdserver.js";
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { CorruptionChecks } from "../../src/member/corruption/corruption-checks.js";
-import type { Parts } from "../../src/member/member.js";
 import { freshStore, put } from "../core/mvcc/fakes.js";
+import type { Parts } from "./fakes.js";
 
 /** "elected": it agrees, and leads now. */
 type Answer = "equal" | "other" | "older" | "behind" | "compacted" | "down" | "elected";

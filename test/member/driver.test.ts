@@ -4,7 +4,6 @@ import { expect, test } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
 import { type FailpointName, failpoints } from "../../src/base/etcd/failpoint.js";
 import { limits } from "../../src/base/limits.js";
-import { silentLogger } from "../../src/base/logger.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
 import { anonymous } from "../../src/core/auth/caller.js";
@@ -12,8 +11,11 @@ import type { MemberCore } from "../../src/core/member/core.js";
 import type { CoreEvent, Effects } from "../../src/core/member/events.js";
 import type { DurableLog } from "../../src/core/ports/durable-log.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
-import { Driver, type DriverDeps } from "../../src/member/driver.js";
+import { Driver } from "../../src/member/driver.js";
+import { withFailpoints } from "../../src/member/failpoints.js";
+import { RaftOutput } from "../../src/member/raft-output.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
+import type { Parts } from "./fakes.js";
 
 /** The driver of a leader without other members. */
 function drive(
@@ -31,21 +33,13 @@ function drive(
   const turns: Effects[] = [];
   const failures: unknown[] = [];
   // Only the dependencies that a single member needs while its log is not cut.
-  const deps = {
-    core,
-    log,
-    keeper: { advanceDurable: () => {}, afterApply: () => {}, tick: () => {} },
-    peers: { send: () => {} },
-    clock: { monotonicMs: () => 0, every: () => () => {}, after: () => () => {} },
-    logger: silentLogger,
-    durableIndex: core.raft.state.log.lastIndex(),
-    observe: (effects: Effects) => turns.push(effects),
-    flush,
-    fail: (error: unknown) => failures.push(error),
-  } as unknown as DriverDeps;
+  const clock = { monotonicMs: () => 0, every: () => () => {} } as unknown as Parts["clock"];
   const options = { memberId: cluster.leader.id, heartbeatMs: 100, fsync: true };
-  const driver = new Driver(options, deps);
-  cluster.leader.applyResumed = () => driver.schedule();
+  const driver = new Driver(options, { core, clock, fail: (error) => failures.push(error) });
+  const ground = { core, driver, log, peers: { send: () => {} }, flush } as unknown as Parts;
+  new RaftOutput(options, { ...ground, ...withFailpoints(ground) });
+  driver.on("answers", (effects) => turns.push(effects));
+  cluster.leader.applyPause.onEnd(() => driver.schedule());
   return { driver, core, turns, failures };
 }
 
@@ -93,7 +87,7 @@ test.for(Object.entries(disks))(
     await settle();
     expect(failures).toEqual([]);
     expect(turns.map(({ applied }) => applied.map(({ id }) => id))).toEqual([[], [7n]]);
-    await driver.stop();
+    driver.stop();
   },
 );
 
@@ -113,7 +107,7 @@ test("while many leases end, other events are handled in between", async () => {
   expect(leases.count).toBe(0);
   expect(Math.max(...endedAtOnce)).toBeLessThanOrEqual(2 * limits.leaseRevokesPerTurnMax);
   expect(failures).toEqual([]);
-  await driver.stop();
+  driver.stop();
 });
 
 test("the next entries are written while the disk syncs the last ones, and are applied after them", async () => {
@@ -140,7 +134,7 @@ test("the next entries are written while the disk syncs the last ones, and are a
   await settle();
   expect(turns.flatMap(({ applied }) => applied.map(({ id }) => id))).toEqual([7n, 8n, 9n]);
   expect(failures).toEqual([]);
-  await driver.stop();
+  driver.stop();
 });
 
 test("messages leave before the disk can block the event loop", async () => {
@@ -152,7 +146,7 @@ test("messages leave before the disk can block the event loop", async () => {
   driver.push(put);
   await settle();
   expect(order.slice(0, 2)).toEqual(["flush", "write"]);
-  await driver.stop();
+  driver.stop();
 });
 
 test.for(["raftBeforeSave", "raftAfterSave"] as const)(
@@ -175,7 +169,7 @@ test.for(["raftBeforeSave", "raftAfterSave"] as const)(
     expect(driver.isPaused).toBe(false);
     expect(turns.flatMap(({ applied }) => applied.map(({ id }) => id))).toEqual([7n]);
     expect(turns.flatMap(({ reads }) => reads)).toEqual([1]);
-    await driver.stop();
+    driver.stop();
   },
 );
 
@@ -210,7 +204,7 @@ test("while a failpoint delays the application of entries, raft commits more of 
     failpoints.beforeApplyOneEntryNormal = undefined;
   }
   expect(failures).toEqual([]);
-  await driver.stop();
+  driver.stop();
 });
 
 test("a failed write to the log stops the member, whether the error comes at once or later", async () => {
@@ -225,6 +219,6 @@ test("a failed write to the log stops the member, whether the error comes at onc
     await settle();
     expect(failures).toEqual([broken]);
     expect(turns.flatMap(({ applied }) => applied)).toEqual([]);
-    await driver.stop();
+    driver.stop();
   }
 });

@@ -7,14 +7,17 @@ import { RequestField } from "../../src/core/apply/raft-request.js";
 import type { CoreEvent } from "../../src/core/member/events.js";
 import { ampleRoom } from "../../src/core/ports/disk-room.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
-import type { Driver } from "../../src/member/driver.js";
+import { withFailpoints } from "../../src/member/failpoints.js";
 import { LeaseRouter } from "../../src/member/leases/lease-router.js";
-import type { Parts } from "../../src/member/member.js";
+import { LogCutter } from "../../src/member/log-cutter.js";
+import { noBackups } from "../../src/member/ports.js";
+import { RaftOutput } from "../../src/member/raft-output.js";
 import { Publisher } from "../../src/member/start/publisher.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../src/member/store-keeper.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
+import { fakeDriver, type Parts } from "./fakes.js";
 
 afterEach(() => {
   for (const name of failpointNames) failpoints[name] = undefined;
@@ -55,7 +58,7 @@ function routerOf(cluster: CoreCluster, pushed: CoreEvent[]): LeaseRouter {
   const deps: Partial<Parts> = {
     core,
     clock: nodeClock,
-    driver: { push: (event: CoreEvent) => pushed.push(event) } as unknown as Driver,
+    driver: fakeDriver((event) => pushed.push(event)),
     leaders: { current: id } as Parts["leaders"],
     peers: {} as Parts["peers"],
   };
@@ -95,6 +98,7 @@ describe("requests for the time left of a lease", () => {
     cluster.grant(5n, 60);
     const { core, id } = cluster.leader;
     const deps: Partial<Parts> = {
+      driver: fakeDriver(),
       core,
       clock: nodeClock,
       peers: {} as Parts["peers"],
@@ -167,7 +171,8 @@ test("applyAfterOpenSnapshot: the image is installed as the store, and the state
   const cluster = ledCluster();
   const { core } = cluster.leader;
   const deps: Partial<StoreKeeperDeps> = {
-    state: () => core.state,
+    core,
+    driver: fakeDriver(),
     logger: silentLogger,
     room: ampleRoom,
     rebuild: async () => {
@@ -208,16 +213,21 @@ test("a member that cuts its own log reaches no failpoint of a received snapshot
   const { core } = cluster.leader;
   const store = { flush: async () => {}, durableApplied: { index: core.applied, term: 1 } };
   await new Promise<void>((resolve) => {
-    const deps: Partial<StoreKeeperDeps> = {
-      state: () => core.state,
-      push: () => {},
-      log: { release: async () => resolve() } as unknown as StoreKeeperDeps["log"],
-      archive: { beforeCut: async () => {} } as unknown as StoreKeeperDeps["archive"],
+    const driver = fakeDriver();
+    const log = { append: () => undefined, release: async () => resolve() };
+    const ground = {
+      core,
+      driver,
+      log,
+      flush: () => {},
       logger: silentLogger,
       room: ampleRoom,
-    };
-    const keeper = new StoreKeeper(store as unknown as RevisionStore, deps as StoreKeeperDeps);
-    keeper.cut((pending) => pending.durable?.());
+    } as unknown as Parts;
+    const keeper = new StoreKeeper(store as unknown as RevisionStore, ground as unknown as StoreKeeperDeps);
+    Object.assign(driver, { turnNow: () => {} });
+    const output = new RaftOutput({ memberId: 1n, fsync: true }, { ...ground, ...withFailpoints(ground) });
+    new LogCutter({ ...ground, keeper, output, archive: noBackups });
+    driver.report({ cutDue: true });
   });
   await new Promise((resolve) => setImmediate(resolve));
   expect(order).toEqual([]);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { CoreEvent } from "../../src/core/member/events.js";
 import { ClusterControl } from "../../src/member/cluster/cluster-control.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
-import type { Parts } from "../../src/member/member.js";
+import type { Parts } from "./fakes.js";
 
 /** Member 1 leads. Members take over if they are in `answering`; raft still counts those in `ended` as active. */
 function leaderOf(members: {

@@ -6,10 +6,10 @@ import { nextTurn } from "../../src/base/next-turn.js";
 import { encodeNumber, finishedCompactionKey } from "../../src/core/member/replicated-state.js";
 import { CompactionHash } from "../../src/core/mvcc/compaction-hash.js";
 import { Hashes } from "../../src/member/corruption/hash.js";
-import type { Parts } from "../../src/member/member.js";
 import { del, freshStore, type MemoryLog, put, sliceOf } from "../core/mvcc/fakes.js";
 import type { StoreAtOnce } from "../core/mvcc/store-at-once.js";
 import { MemoryState } from "../support/memory-state.js";
+import type { Parts } from "./fakes.js";
 
 interface HashedMember {
   readonly mvcc: StoreAtOnce;

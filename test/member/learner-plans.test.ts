@@ -7,9 +7,9 @@ import { Membership } from "../../src/core/membership/membership.js";
 import type { ChangeRequest } from "../../src/core/ports/peer-questions.js";
 import { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";
 import { LearnerPlans } from "../../src/member/cluster/learner-plans.js";
-import type { Parts } from "../../src/member/member.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { MemoryState } from "../support/memory-state.js";
+import type { Parts } from "./fakes.js";
 
 /** A leader with the learners 2 and 3, which shall get a vote. Learner 2 is down. */
 function setUp() {

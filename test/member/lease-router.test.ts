@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { Later } from "../../src/base/later.js";
 import { LeaseRouter } from "../../src/member/leases/lease-router.js";
-import type { Parts } from "../../src/member/member.js";
 import { CoreCluster, tickMs } from "../core/lease/core-cluster.js";
+import { fakeDriver, type Parts } from "./fakes.js";
 
 test("as soon as a lease of 90 s is granted or renewed, 89 s are left, and 88 a second later", async () => {
   const cluster = new CoreCluster(1);
@@ -11,6 +11,7 @@ test("as soon as a lease of 90 s is granted or renewed, 89 s are left, and 88 a 
   const { core, id } = cluster.leader;
   let sinceTickMs = 0;
   const deps = {
+    driver: fakeDriver(),
     core,
     clock: { monotonicMs: () => cluster.nowMs + sinceTickMs },
     requests: { linearize: () => Later.of(undefined) },

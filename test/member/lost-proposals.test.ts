@@ -11,17 +11,17 @@ import { RequestTimes } from "../../src/core/apply/request-times.js";
 import { type CoreEvent, noEffects } from "../../src/core/member/events.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
-import type { Parts } from "../../src/member/member.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster, electionTimeoutMs, type TestMember } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
+import { fakeDriver, type Parts } from "./fakes.js";
 
 const putBody = PutRequest.encode(newMessage(PutRequest, { key: latin1ToBytes("k") })).finish();
 
 function requestsOf(member: TestMember, push = (event: CoreEvent) => member.core.step(event)) {
   const deps = {
     core: member.core,
-    driver: { push, isPaused: false },
+    driver: fakeDriver(push),
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => 0 },
     requestTimes: new RequestTimes(() => new Histogram([])),

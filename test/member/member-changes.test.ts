@@ -6,8 +6,8 @@ import type { Clock } from "../../src/core/ports/clock.js";
 import type { ChangeDecision, ChangeRequest } from "../../src/core/ports/peer-questions.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberChanges } from "../../src/member/cluster/member-changes.js";
-import type { Parts } from "../../src/member/member.js";
 import { patientClient } from "../support/callers.js";
+import type { Parts } from "./fakes.js";
 
 const noEtcd = { runsEtcd: () => false, members: () => [] };
 

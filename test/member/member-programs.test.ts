@@ -7,7 +7,7 @@ import { decodeEtcdSince } from "../../src/core/membership/member-record.js";
 import { thisMember } from "../../src/core/ports/peer-transport.js";
 import { ClusterMemberAttrSetRequest } from "../../src/gen/membership.js";
 import { MemberPrograms } from "../../src/member/cluster/member-programs.js";
-import type { Parts } from "../../src/member/member.js";
+import type { Parts } from "./fakes.js";
 
 const [own, other] = [1n, 2n];
 let written: { readonly id: bigint; readonly etcd: boolean }[];

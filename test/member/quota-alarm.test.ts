@@ -9,8 +9,8 @@ import { silentLogger } from "../../src/base/logger.js";
 import type { AlarmRecord } from "../../src/core/apply/alarms.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../src/gen/etcdserver.js";
-import type { Parts } from "../../src/member/member.js";
 import { keepQuotaAlarm } from "../../src/member/upkeep/quota-alarm.js";
+import type { Parts } from "./fakes.js";
 
 const own = 7n;
 const other = 8n;

@@ -16,10 +16,10 @@ import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import { thisMember } from "../../src/core/ports/peer-transport.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
-import type { Parts } from "../../src/member/member.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
+import { fakeDriver, type Parts } from "./fakes.js";
 
 function setUp() {
   const cluster = new CoreCluster(3);
@@ -30,13 +30,10 @@ function setUp() {
   const deps = {
     core: member.core,
     peers: { about: (id: MemberId) => (id === 1n ? thisMember : { level: levels.get(id) }) },
-    driver: {
-      push: (event: CoreEvent) => {
-        events.push(event.type);
-        member.core.step(event);
-      },
-      isPaused: false,
-    },
+    driver: fakeDriver((event) => {
+      events.push(event.type);
+      member.core.step(event);
+    }),
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => clock.nowMs },
     requestTimes: new RequestTimes(() => new Histogram([])),

@@ -5,10 +5,11 @@
 import { expect, test } from "vitest";
 import { storeError } from "../../src/base/etcd/errors.js";
 import { silentLogger } from "../../src/base/logger.js";
-import { type Parts, RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
-import type { MemberPeers } from "../../src/member/ports.js";
+import type { MemberPeers } from "../../src/member/ground.js";
+import { RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
 import { Publisher } from "../../src/member/start/publisher.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
+import type { Parts } from "./fakes.js";
 
 /** Refuses reads until some other event was handled. */
 function fullMember() {

@@ -9,29 +9,34 @@ import { ampleRoom } from "../../src/core/ports/disk-room.js";
 import type { PeerTransport } from "../../src/core/ports/peer-transport.js";
 import type { RevisionStore, StoreImage } from "../../src/core/ports/revision-store.js";
 import type { Message } from "../../src/core/raft/message.js";
-import type { Parts } from "../../src/member/member.js";
+import { LogCutter } from "../../src/member/log-cutter.js";
+import { noBackups } from "../../src/member/ports.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../src/member/store-keeper.js";
 import { LocalUpkeep } from "../../src/member/upkeep/local-upkeep.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
+import { type FakeDriver, fakeDriver, type Parts } from "./fakes.js";
 
 /** A leader's store keeper with `store`. Errors that must stop the member go to `failures`. */
 function keeperOf(
   store: Partial<RevisionStore>,
   room = ampleRoom,
+  peers: Partial<PeerTransport> = {},
 ): {
   readonly keeper: StoreKeeper;
+  readonly driver: FakeDriver;
   readonly failures: unknown[];
 } {
   const cluster = new CoreCluster(1);
   cluster.elect(cluster.members[0]!);
   const failures: unknown[] = [];
+  const driver = fakeDriver();
   const deps: Partial<StoreKeeperDeps> = {
-    state: () => cluster.leader.core.state,
+    core: cluster.leader.core,
+    driver,
+    peers: peers as Parts["peers"],
     rebuild: async () => cluster.leader.core.state,
-    push: () => {},
     logger: silentLogger,
     room,
-    archive: { beforeCut: async () => {} },
     fail: (error) => failures.push(error),
   };
   const idle: Partial<RevisionStore> = {
@@ -39,17 +44,16 @@ function keeperOf(
     durableApplied: { index: 0, term: 0 },
     check: async () => {},
   };
-  return {
-    keeper: new StoreKeeper({ ...idle, ...store } as RevisionStore, deps as StoreKeeperDeps),
-    failures,
-  };
+  const keeper = new StoreKeeper({ ...idle, ...store } as RevisionStore, deps as StoreKeeperDeps);
+  new LogCutter({ ...(deps as Parts), keeper, archive: noBackups });
+  return { keeper, driver, failures };
 }
 
 const image = { type: "MsgSnap", to: 2n, snapshot: { metadata: { index: 1, term: 1 } } } as Message;
-const triggers: Readonly<Record<string, (keeper: StoreKeeper) => void>> = {
-  "an image must be sent": (keeper) => keeper.sendImage(image, {} as PeerTransport),
+const triggers: Readonly<Record<string, (keeper: StoreKeeper, driver: FakeDriver) => void>> = {
+  "an image must be sent": (_, driver) => driver.report({ snapshotMessages: [image] }),
   "a caller waits for the flush": (keeper) => void keeper.flushTo(1),
-  "the log must be cut": (keeper) => keeper.cut(() => {}),
+  "the log must be cut": (_, driver) => driver.report({ cutDue: true }),
   "changes have waited for a long time": (keeper) => {
     for (let tick = 0; tick < 100; tick++) keeper.tick();
   },
@@ -57,8 +61,8 @@ const triggers: Readonly<Record<string, (keeper: StoreKeeper) => void>> = {
 
 test.for(Object.entries(triggers))("a failed flush stops the member if %s", async ([, trigger]) => {
   const broken = new Error("the disk is broken");
-  const { keeper, failures } = keeperOf({ flush: () => Promise.reject(broken) });
-  trigger(keeper);
+  const { keeper, driver, failures } = keeperOf({ flush: () => Promise.reject(broken) });
+  trigger(keeper, driver);
   await new Promise((resolve) => setImmediate(resolve));
   expect(failures[0]).toBe(broken);
 });
@@ -73,11 +77,11 @@ test("on a full disk a flush is put off until there is room, and gets the reserv
     },
     dropUnread: () => {},
   };
-  const { keeper } = keeperOf(store, { ...ampleRoom, fits: (_bytes, reserve) => room[reserve] });
-  const wait = () => triggers["changes have waited for a long time"]!(keeper);
+  const { keeper, driver } = keeperOf(store, { ...ampleRoom, fits: (_bytes, reserve) => room[reserve] });
+  const wait = () => triggers["changes have waited for a long time"]!(keeper, driver);
   wait();
   expect(flushes).toBe(0);
-  triggers["a caller waits for the flush"]!(keeper);
+  triggers["a caller waits for the flush"]!(keeper, driver);
   await new Promise((resolve) => setImmediate(resolve));
   expect(flushes).toBe(0);
   room.used = true;
@@ -89,22 +93,24 @@ test("on a full disk a flush is put off until there is room, and gets the reserv
   expect(flushes).toBe(2);
 });
 
-test("a log that fills the disk is cut each time it is large again, but seldom if a cut does not make it small", () => {
+test("a log that fills the disk is cut each time it is large again, but seldom if a cut does not make it small", async () => {
   const room = { ...ampleRoom, logIsLarge: true };
-  const { keeper } = keeperOf({}, room);
   const cuts: number[] = [];
-  const heartbeats = (from: number, count: number) => {
-    for (let at = from; at < from + count; at++) {
-      keeper.cut = () => cuts.push(at);
-      keeper.cutLargeLog(() => {});
+  let heartbeat = 0;
+  // A cut begins with a flush, and nothing else is pending.
+  const { driver } = keeperOf({ pendingBytes: 0, flush: async () => void cuts.push(heartbeat) }, room);
+  const heartbeats = async (count: number) => {
+    for (const end = heartbeat + count; heartbeat < end; heartbeat++) {
+      driver.passTick();
+      await new Promise((resolve) => setImmediate(resolve));
     }
   };
-  heartbeats(0, 21);
+  await heartbeats(21);
   expect(cuts).toEqual([0, 20]);
   room.logIsLarge = false;
-  heartbeats(21, 1);
+  await heartbeats(1);
   room.logIsLarge = true;
-  heartbeats(22, 5);
+  await heartbeats(5);
   expect(cuts).toEqual([0, 20, 22]);
 });
 
@@ -117,18 +123,15 @@ test("damage found while an image is sent stops the member, so that another one 
       throw damage;
     },
   };
-  const { keeper, failures } = keeperOf({
-    flush: async () => {},
-    openImage: async () => damaged as StoreImage,
-  });
+  const peers: Partial<PeerTransport> = {};
+  const store = { flush: async () => {}, openImage: async () => damaged as StoreImage };
+  const { keeper, failures } = keeperOf(store, ampleRoom, peers);
   const sent = await new Promise<StoreImage>((resolve) => {
-    const peers: Partial<PeerTransport> = {
-      sendSnapshot: async (_message, guarded) => {
-        resolve(guarded);
-        return true;
-      },
+    peers.sendSnapshot = async (_message, guarded) => {
+      resolve(guarded);
+      return true;
     };
-    keeper.sendImage(image, peers as PeerTransport);
+    keeper.sendImage(image);
   });
   const readAll = async (): Promise<void> => {
     for await (const _chunk of sent.chunks());

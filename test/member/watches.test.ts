@@ -2,11 +2,13 @@
  * The order of events and answers after a turn. If this fails, a client waits twice as long for an event, or writers
  * to a key with many watches get slower.
  */
+
 import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
-import { MemberWatches } from "../../src/member/watches.js";
+import { deliverEvents } from "../../src/member/watches.js";
 import { put } from "../core/mvcc/fakes.js";
 import { WatchBench } from "../core/mvcc/watch/fixture.js";
+import { fakeDriver } from "./fakes.js";
 
 /** Returns a function that puts a key with `count` watches, and lists what the turn sends, in order. */
 function turnsWith(count: number): () => readonly string[] {
@@ -14,18 +16,17 @@ function turnsWith(count: number): () => readonly string[] {
   const client = bench.client();
   for (let made = 0; made < count; made++) client.create("a");
   const happened: string[] = [];
-  const watches = new MemberWatches({
-    hub: bench.hub,
+  const driver = fakeDriver();
+  driver.on("answers", () => happened.push(`answer after ${client.eventBytes.length} events`));
+  deliverEvents(bench.hub, {
+    driver,
     flush: () => happened.push(`flush after ${client.eventBytes.length} events`),
-    fail: (error) => {
-      throw error;
-    },
   });
   return () => {
     happened.length = 0;
     client.eventBytes.length = 0;
     bench.store.put(put("a", "v"));
-    watches.deliver(() => happened.push(`answer after ${client.eventBytes.length} events`));
+    driver.report();
     expect(client.eventBytes).toHaveLength(count);
     return [...happened];
   };

@@ -12,11 +12,11 @@ import { RequestTimes, requestName } from "../../src/core/apply/request-times.js
 import { type Effects, noEffects } from "../../src/core/member/events.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
-import type { Parts } from "../../src/member/member.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { ReadTimes } from "../../src/net/api/read-times.js";
 import { SlowRequests } from "../../src/net/api/slow-requests.js";
 import { applyObserver, LoggedRequestTimes } from "../../src/server/show-metrics.js";
+import { fakeDriver, type Parts } from "../member/fakes.js";
 import { patientClient } from "../support/callers.js";
 
 let registry: MetricRegistry;
@@ -47,9 +47,7 @@ describe("requests that go through the log", () => {
     const deps: Partial<Parts> = {
       clock: clock as Parts["clock"],
       core: { state: { auth: {}, membership: {} } } as Parts["core"],
-      driver: {
-        push: (event: { readonly id?: bigint }) => ids.push(event.id!),
-      } as unknown as Parts["driver"],
+      driver: fakeDriver((event: { readonly type: string; readonly id?: bigint }) => ids.push(event.id!)),
       leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
       random: seededRandom(1),
       requestTimes: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),

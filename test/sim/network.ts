@@ -201,7 +201,7 @@ export class Network {
       this.deps.coverage.message("MsgSnap");
       if (to.running?.keeper.busy === true)
         this.deps.coverage.hit("snapshot/second arrived while installing");
-      const working = to.running?.driver.pushSnapshot(message, image);
+      const working = to.running?.images.take(message, image);
       // A next store must be on disk before the sender counts this member.
       if (message.snapshot.data.length === 0) report(true);
       else void working?.then(() => report(true));

@@ -2,9 +2,8 @@
  * Failpoints: named places in the code where a test can make the process crash, sleep or fail. Tests set them with etcd's
  * gofail protocol. A failpoint that is not set costs one property read: `failpoints.walBeforeSync?.()`.
  *
- * Their names and places are etcd's, so they stand between two steps of one call: after the write to the log and before its sync, or within
- * a flush of the store. A wrapper around the ports would see only the beginning and the end of such a call, and would put a promise
- * where a fast disk needs none.
+ * Their names and places are etcd's. Those around raft wrap its ports (member/failpoints.ts). The others stand between two steps of one
+ * call, where no wrapper sees them: after the write to the log and before its sync, or within a flush of the store.
  */
 export const failpointNames = [
   "raftBeforeSave",

@@ -11,7 +11,7 @@ import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { LogMark } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
-import type { MemberIdentity } from "../../member/ports.js";
+import type { MemberIdentity } from "../../member/settings.js";
 import { encodeIdentity } from "../../member/start/log-identity.js";
 import { lookupAll } from "../../server/bootstrap/host-resolver.js";
 import { foundingOf, parseInitialCluster, verifyCluster } from "../../server/bootstrap/initial-cluster.js";

@@ -23,7 +23,7 @@ import type { ReplicatedState } from "./replicated-state.js";
 export interface ApplyQueueDeps {
   readonly raft: RaftNode;
   readonly observer: ApplyObserver;
-  /** False while committed entries must wait (apply-pause.ts); asked once for each page of them. */
+  /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
   readonly mayApply: () => boolean;
   readonly state: () => ReplicatedState;
   readonly entryApplied: (entry: Entry) => void;
@@ -150,7 +150,8 @@ export class ApplyQueue {
     for (; this.done < entries.length && this.entriesLeft > 0; this.done++) {
       const entry = entries[this.done]!;
       if (!this.applyEntry(entry, effects)) {
-        if (this.deps.state().standby.replacement !== undefined) this.sealUpTo(entries[this.done - 1]);
+        effects.replacement = this.deps.state().standby.replacement;
+        if (effects.replacement !== undefined) this.sealUpTo(entries[this.done - 1]);
         return false;
       }
       this.appliedIndex = entry.index;
@@ -204,7 +205,9 @@ export class ApplyQueue {
     const last = page.entries.at(-1);
     if (last !== undefined) {
       const { index, term } = last;
-      this.deps.state().seal({ index, term });
+      const state = this.deps.state();
+      if (state.hasUnsealedCompaction) effects.compactionDue = true;
+      state.seal({ index, term });
       if (term > this.appliedTerm) effects.termBegun = term;
       this.appliedTerm = term;
     }

@@ -16,7 +16,6 @@ import { takesLong } from "../apply/long-requests.js";
 import { ownRequest } from "../apply/own-requests.js";
 import { requestFieldOf } from "../apply/raft-request.js";
 import type { KeptSeconds } from "../lease/renewal.js";
-import type { LogArchive } from "../ports/backups.js";
 import type { LogMark } from "../ports/durable-log.js";
 import type { MemoryLog } from "../raft/log-store.js";
 import { isLocalTarget, type Message, noMember, type StorageAppendMessage } from "../raft/message.js";
@@ -46,9 +45,8 @@ export interface CoreDeps {
   readonly log: MemoryLog;
   readonly state: ReplicatedState;
   readonly applyObserver: ApplyObserver;
-  /** False while committed entries must wait (apply-pause.ts); asked once for each page of them. */
+  /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
   readonly mayApply: () => boolean;
-  readonly archive: Pick<LogArchive, "archivedIndex">;
 }
 
 /** After so many ticks without a heartbeat, something may be wrong with the leader. */
@@ -66,7 +64,7 @@ export class MemberCore {
    * with the same index and term (Raft thesis, section 3.8).
    */
   private voteRequests: Message[] = [];
-  private effects: Effects = noEffects();
+  private effects: Effects = { ...noEffects(), compactionDue: true };
   /** The entry for which `mayCommit` last returned false. */
   private heldIndex: Index = 0;
   private replicated: ReplicatedState;
@@ -224,7 +222,11 @@ export class MemberCore {
         for (const response of event.responses) raft.step(response);
         return;
       case "cut":
-        this.cut(event.mark);
+        this.deps.log.createSnapshot(event.mark);
+        this.cuts.cut(event.mark.index, this.applied, this.logReaders(event));
+        return;
+      case "trim":
+        this.cuts.trim(this.applied, this.logReaders(event));
         return;
       case "unreachable":
         raft.reportUnreachable(event.peer);
@@ -286,8 +288,8 @@ export class MemberCore {
     this.releaseReads();
     this.effects.renewals = this.leases.takeAnswers();
     this.effects.more = this.leases.wantsTurn || raft.hasReady() || this.committed.wantsTurn;
-    if (this.cuts.isDue(this.applied, this.state.membership)) this.effects.cutAt = this.applied;
-    if (this.cuts.isGrown) this.cuts.trim(this.applied, this.logReaders);
+    this.effects.cutDue = this.cuts.isDue(this.applied, this.state.membership);
+    this.effects.trimDue = this.cuts.isGrown;
     const effects = this.effects;
     this.effects = noEffects();
     return effects;
@@ -296,23 +298,18 @@ export class MemberCore {
   /** Goes on from an installed snapshot: `state` is the result of the log up to `mark`. */
   adopt(state: ReplicatedState, mark: LogMark): void {
     this.committed.restart(mark);
-    this.use(state);
-    this.leases.adopt(state.leases);
+    this.replace(state);
     this.cuts.restart(mark.index);
-    this.effects.membershipChanged = true;
     this.effects.entriesSkipped = true;
   }
 
-  /** Another store has replaced that of a standby, in the middle of the entry that asks for it. */
+  /** Goes on with another store. For a standby, that happens in the middle of the entry that asks for it. */
   replace(state: ReplicatedState): void {
-    this.use(state);
-    this.leases.adopt(state.leases);
-    this.effects.membershipChanged = true;
-  }
-
-  private use(state: ReplicatedState): void {
     state.agreeWith(this.replicated);
     this.replicated = state;
+    this.leases.adopt(state.leases);
+    this.effects.membershipChanged = true;
+    this.effects.compactionDue = true;
   }
 
   private propose(): void {
@@ -382,17 +379,8 @@ export class MemberCore {
     });
   }
 
-  private cut(mark: LogMark): void {
-    this.deps.log.createSnapshot(mark);
-    this.cuts.cut(mark.index, this.applied, this.logReaders);
-  }
-
-  private get logReaders(): LogReaders {
-    const { raft, archive } = this.deps;
-    const { role, tracker } = raft.state;
-    return {
-      followers: role === "leader" ? tracker.progress.values() : [],
-      archivedIndex: archive.archivedIndex,
-    };
+  private logReaders({ archivedIndex }: Pick<LogReaders, "archivedIndex">): LogReaders {
+    const { role, tracker } = this.deps.raft.state;
+    return { followers: role === "leader" ? tracker.progress.values() : [], archivedIndex };
   }
 }

@@ -5,6 +5,7 @@
 
 import type { Index, LeaseId, MemberId, RequestId, Term } from "../../base/brand.js";
 import type { AppliedRequest } from "../apply/applier.js";
+import type { Replacement } from "../apply/standby.js";
 import type { RenewalTicket } from "../lease/lease.js";
 import type { RenewalAnswer } from "../lease/lease-countdowns.js";
 import type { LogAppend, LogMark } from "../ports/durable-log.js";
@@ -29,7 +30,9 @@ export type CoreEvent =
   /** An append is durable. `responses` are its messages to this member; the driver has sent the others. */
   | { readonly type: "persisted"; readonly responses: readonly Message[] }
   /** The store is durable up to `mark`, and the log has the mark: earlier entries may leave memory. */
-  | { readonly type: "cut"; readonly mark: LogMark }
+  | { readonly type: "cut"; readonly mark: LogMark; readonly archivedIndex: Index }
+  /** The answer to `Effects.trimDue`. `archivedIndex`: as in ports/backups.ts. */
+  | { readonly type: "trim"; readonly archivedIndex: Index }
   | { readonly type: "unreachable"; readonly peer: MemberId }
   | { readonly type: "snapshotSent"; readonly peer: MemberId; readonly arrived: boolean }
   | { readonly type: "transferLeadership"; readonly target: MemberId }
@@ -94,8 +97,14 @@ export interface Effects {
   membershipChanged: boolean;
   /** Set when the leader, or this member's role, changed. */
   leaderChanged: boolean;
-  /** Set when enough entries were applied that the log should be cut here. */
-  cutAt: Index | undefined;
+  /** Set when so many entries were applied that the log should be cut. */
+  cutDue: boolean;
+  /** Set when the entries in memory have grown so much that old ones should go before the next cut. */
+  trimDue: boolean;
+  /** Set when a compaction was decided, or the state is new and may have one that is not finished. */
+  compactionDue: boolean;
+  /** The store that must take the place of the one in use. Set in each turn until it has (`MemberCore.replace`). */
+  replacement: Replacement | undefined;
   /** Work is left for another turn, after other events. */
   more: boolean;
 }
@@ -115,7 +124,10 @@ export function noEffects(): Effects {
     renewals: [],
     membershipChanged: false,
     leaderChanged: false,
-    cutAt: undefined,
+    cutDue: false,
+    trimDue: false,
+    compactionDue: false,
+    replacement: undefined,
     more: false,
   };
 }

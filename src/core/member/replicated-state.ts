@@ -99,6 +99,11 @@ export class ReplicatedState {
     return this.lastSealed;
   }
 
+  /** True if a compaction was decided since the last `seal`. */
+  get hasUnsealedCompaction(): boolean {
+    return this.mvcc.compactedRevision !== this.sealedCompaction;
+  }
+
   /** The Raft configuration after the last applied entry. It becomes durable together with that entry's effects. */
   get confState(): ConfState {
     return this.configuration;
@@ -132,7 +137,7 @@ export class ReplicatedState {
       this.sealedRevision = mvcc.revision;
       records.setState(revisionKey, encodeNumber(mvcc.revision));
     }
-    if (mvcc.compactedRevision !== this.sealedCompaction) {
+    if (this.hasUnsealedCompaction) {
       this.sealedCompaction = mvcc.compactedRevision;
       records.setState(scheduledCompactionKey, encodeNumber(mvcc.compactedRevision));
     }

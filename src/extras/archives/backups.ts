@@ -279,7 +279,8 @@ export function openBackups(
   const { cluster, peers } = member;
   const isStandby = (): boolean => member.core.state.standby.follows;
   const log = archivedLog(member);
-  return new Backups(options, { clock, logger, upkeep: member, cluster, peers, isStandby, log });
+  const upkeep = { openStore: () => member.keeper.openView() };
+  return new Backups(options, { clock, logger, upkeep, cluster, peers, isStandby, log });
 }
 
 /** The log of a running member, for the archive. */

@@ -1,8 +1,9 @@
 /** Repeats a question to the leader, whichever member leads, until a leader answers it. */
 import type { MemberId } from "../../base/brand.js";
 import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
-import type { Parts } from "../member.js";
+import type { Ground } from "../ground.js";
 import { pause } from "../pause.js";
+import type { LeaderWatch } from "./leader-watch.js";
 
 /** Both on the monotonic clock. */
 export interface Deadline {
@@ -17,7 +18,11 @@ const retryPauseMs = 50;
 export async function askLeader<Answer>(
   { startedMs, untilMs }: Deadline,
   ask: (leader: MemberId, timeoutMs: number) => PromiseLike<Answer | "notLeader">,
-  { leaders, clock, isStopped }: Parts<"leaders" | "clock"> & { readonly isStopped: () => boolean },
+  {
+    leaders,
+    clock,
+    isStopped,
+  }: Ground<"clock"> & { readonly leaders: LeaderWatch; readonly isStopped: () => boolean },
 ): Promise<Answer> {
   while (true) {
     if (isStopped()) throw storeError("Stopped");

@@ -20,10 +20,14 @@ import type { Membership } from "../../core/membership/membership.js";
 import { type ClusterView, checkStrictly } from "../../core/membership/strict-checks.js";
 import type { ChangeDecision, ChangeRequest } from "../../core/ports/peer-questions.js";
 import { type ConfChange, ConfChangeType } from "../../core/raft/changes/conf-change.js";
+import type { Ground } from "../ground.js";
 import { memberIdOf } from "../ids.js";
-import type { Parts, Settings } from "../member.js";
 import { pause } from "../pause.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings } from "../settings.js";
+import type { StoreKeeper } from "../store-keeper.js";
 import { endAlarm } from "../upkeep/alarm-request.js";
+import type { ClusterControl } from "./cluster-control.js";
 
 type Repair = Extract<MemberChange, { readonly kind: "repair" }>;
 /** One change of raft's configuration. */
@@ -49,9 +53,11 @@ export class ChangeDecisions {
 
   constructor(
     private readonly options: Settings<"memberId" | "learnersMax" | "strictChanges">,
-    private readonly deps: Parts<
-      "core" | "cluster" | "peers" | "requests" | "keeper" | "clock" | "promotionRefused"
-    >,
+    private readonly deps: Ground<"core" | "peers" | "clock" | "promotionRefused"> & {
+      readonly cluster: ClusterControl;
+      readonly requests: MemberRequests;
+      readonly keeper: StoreKeeper;
+    },
   ) {}
 
   /** Errors: RequestTooManyRequests, Timeout, TimeoutDueToLeaderFail, Stopped. */

@@ -8,7 +8,9 @@ import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
 import { askOthers } from "../ask-others.js";
 import type { Cluster } from "../contract.js";
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
+import type { Settings } from "../settings.js";
+import type { LeaderWatch } from "./leader-watch.js";
 
 /** The process must be gone 1.5 s after SIGTERM. A hand-over usually takes two round trips and two disk writes. */
 const handOverMsMax = 700;
@@ -20,7 +22,7 @@ const settledMsMax = 500;
 export class ClusterControl implements Cluster {
   constructor(
     private readonly options: Settings<"memberId" | "requestTimeoutMs">,
-    private readonly deps: Parts<"core" | "driver" | "leaders" | "peers" | "clock">,
+    private readonly deps: Ground<"core" | "driver" | "peers" | "clock"> & { readonly leaders: LeaderWatch },
   ) {}
 
   get leader(): MemberId {

@@ -16,7 +16,9 @@ import type { Membership } from "../../core/membership/membership.js";
 import { ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../../gen/membership.js";
 import { askOthers } from "../ask-others.js";
 import type { Versions } from "../contract.js";
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings } from "../settings.js";
 
 const caller = "member/cluster-versions";
 /** As in etcd. */
@@ -30,7 +32,7 @@ export class ClusterVersions implements Versions {
 
   constructor(
     private readonly options: Settings<"memberId" | "clusterVersion">,
-    private readonly deps: Parts<"core" | "peers" | "requests" | "logger">,
+    private readonly deps: Ground<"core" | "peers" | "logger"> & { readonly requests: MemberRequests },
   ) {}
 
   async validateDowngrade(target: string, caller: Caller): Promise<string> {

@@ -2,6 +2,7 @@
 import type { MemberId } from "../../base/brand.js";
 import { type StoreError, storeError } from "../../base/etcd/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
+import type { Ground } from "../ground.js";
 
 type LeaderTest = (leader: MemberId) => boolean;
 
@@ -28,6 +29,14 @@ export class LeaderWatch {
     },
   ) {
     this.lostMs = options.startedMs;
+  }
+
+  /** Follows the turns of a member. */
+  follow({ core, driver, clock }: Ground<"core" | "driver" | "clock">): this {
+    driver.on("note", ({ leaderChanged }) => {
+      if (leaderChanged) this.changed(core.raft.state.leader, clock.monotonicMs());
+    });
+    return this;
   }
 
   get current(): MemberId {

@@ -11,8 +11,11 @@ import type { Caller } from "../../core/auth/caller.js";
 import type { LearnerPlan } from "../../core/membership/member-record.js";
 import { checkReplace } from "../../core/membership/strict-checks.js";
 import { ConfChangeTransition, ConfChangeType } from "../../core/raft/changes/conf-change.js";
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
 import { pause } from "../pause.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings } from "../settings.js";
+import type { ChangeDecisions } from "./change-decisions.js";
 
 export const planIntervalMs = 1_000;
 /** For one attempt, which includes questions to the other members. */
@@ -25,7 +28,10 @@ export class LearnerPlans {
 
   constructor(
     private readonly options: Settings<"memberId">,
-    private readonly deps: Parts<"core" | "decisions" | "requests" | "clock" | "logger">,
+    private readonly deps: Ground<"core" | "clock" | "logger"> & {
+      readonly decisions: ChangeDecisions;
+      readonly requests: MemberRequests;
+    },
   ) {}
 
   /** To be called every second, but not while an earlier call is under way. */

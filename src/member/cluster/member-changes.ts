@@ -7,9 +7,12 @@ import type { ChangedMembers, MemberChange } from "../../core/membership/change.
 import { requireOwnProgram } from "../../core/membership/own-program.js";
 import type { ChangeDecision } from "../../core/ports/peer-questions.js";
 import type { Changes } from "../contract.js";
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
 import { pause } from "../pause.js";
+import type { Settings } from "../settings.js";
 import { askLeader } from "./ask-leader.js";
+import type { ChangeDecisions } from "./change-decisions.js";
+import type { LeaderWatch } from "./leader-watch.js";
 
 /**
  * A repair goes on for so long without its caller. Its first step removes a member, and after that nobody else knows the URLs
@@ -24,7 +27,10 @@ export class MemberChanges implements Changes {
 
   constructor(
     private readonly options: Settings<"memberId" | "requestTimeoutMs">,
-    private readonly deps: Parts<"core" | "decisions" | "leaders" | "peers" | "clock">,
+    private readonly deps: Ground<"core" | "peers" | "clock"> & {
+      readonly decisions: ChangeDecisions;
+      readonly leaders: LeaderWatch;
+    },
   ) {}
 
   async change(change: MemberChange, caller: Caller): Promise<ChangedMembers> {

@@ -13,7 +13,9 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { type MemberRecord, withEtcdSince } from "../../core/membership/member-record.js";
 import { ClusterMemberAttrSetRequest } from "../../gen/membership.js";
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings } from "../settings.js";
 
 const caller = "member/member-programs";
 export const programsIntervalMs = 500;
@@ -24,7 +26,7 @@ export class MemberPrograms {
 
   constructor(
     private readonly options: Settings<"memberId">,
-    private readonly deps: Parts<"core" | "peers" | "requests" | "logger">,
+    private readonly deps: Ground<"core" | "peers" | "logger"> & { readonly requests: MemberRequests },
   ) {}
 
   /** To be called regularly, but not while an earlier call is under way. */

@@ -17,11 +17,14 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { askOthers } from "../ask-others.js";
 import type { HashKvResult } from "../contract.js";
+import type { Ground } from "../ground.js";
 import { formatId } from "../ids.js";
-import type { Parts, Settings } from "../member.js";
 import { pause } from "../pause.js";
 import { repeat } from "../repeat.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings } from "../settings.js";
 import { endAlarm, raiseAlarm } from "../upkeep/alarm-request.js";
+import type { Hashes } from "./hash.js";
 
 const caller = "member/corruption";
 /** Time for the links to the other members to open before the check at start. */
@@ -42,7 +45,10 @@ export class CorruptionChecks {
   constructor(
     /** With an interval of 0, a check is never made. */
     private readonly options: Settings<"memberId" | "corruptCheckMs" | "compactHashCheckMs">,
-    private readonly deps: Parts<"core" | "hashes" | "peers" | "requests" | "clock" | "logger" | "fail">,
+    private readonly deps: Ground<"core" | "peers" | "clock" | "logger" | "fail"> & {
+      readonly hashes: Hashes;
+      readonly requests: MemberRequests;
+    },
   ) {}
 
   /** Starts the checks that a leader repeats. Call the result to end them. */

@@ -11,10 +11,9 @@ import { otherMember } from "../../core/auth/caller.js";
 import { finishedCompactionKey } from "../../core/member/replicated-state.js";
 import type { HashQuestion, PeerHash } from "../../core/ports/peer-questions.js";
 import type { Asker, HashKvResult } from "../contract.js";
-import type { Parts } from "../member.js";
-
-/** What a hash covers: the keys up to a revision, or the whole store. */
-export type Hashed = "keys" | "store";
+import type { Ground } from "../ground.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { StoreKeeper } from "../store-keeper.js";
 
 /**
  * Makes the hashes. A pass over millions of keys takes a while, and clients repeat a call that takes long. So passes run one after the
@@ -23,7 +22,12 @@ export type Hashed = "keys" | "store";
 export class Hashes {
   private last: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly deps: Parts<"core" | "keeper" | "requests">) {}
+  constructor(
+    private readonly deps: Ground<"core"> & {
+      readonly keeper: StoreKeeper;
+      readonly requests: MemberRequests;
+    },
+  ) {}
 
   /**
    * The hash of the keys at a revision, as etcd answers it. `revision` 0 is the current one. For one of the last compacted
@@ -95,7 +99,10 @@ export class Hashes {
 
 const patientAsker: Asker = { onCancel: () => {} };
 
-async function hashStore(deps: Parts<"core" | "keeper">, isWanted: () => boolean): Promise<number> {
+async function hashStore(
+  deps: Ground<"core"> & { readonly keeper: StoreKeeper },
+  isWanted: () => boolean,
+): Promise<number> {
   while (true) {
     const records = deps.keeper.store.allState();
     const keys = await tryHashKv(0, deps, isWanted);
@@ -119,7 +126,7 @@ async function hashStore(deps: Parts<"core" | "keeper">, isWanted: () => boolean
  */
 async function tryHashKv(
   revision: Revision,
-  { core, keeper }: Parts<"core" | "keeper">,
+  { core, keeper }: Ground<"core"> & { readonly keeper: StoreKeeper },
   isWanted: () => boolean,
 ): Promise<HashKvResult | undefined> {
   if (!isWanted()) throw storeError("Canceled");

@@ -20,9 +20,12 @@ import type { KeptSeconds, RenewalOutcome } from "../../core/lease/renewal.js";
 import type { Effects } from "../../core/member/events.js";
 import type { LeaseTimes } from "../../core/ports/peer-questions.js";
 import { askLeader, type Deadline } from "../cluster/ask-leader.js";
+import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { Leases } from "../contract.js";
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
+import type { MemberRequests } from "../requests/requests.js";
 import { Waiter, WaitTable } from "../requests/waiters.js";
+import type { Settings } from "../settings.js";
 import { RenewalBatches } from "./renewal-batches.js";
 
 /** Below a second, so that slow ticks do not take one more off the time left. */
@@ -41,10 +44,15 @@ export class LeaseRouter implements Leases {
 
   constructor(
     private readonly options: Settings<"memberId" | "requestTimeoutMs" | "renewalTimeoutMs" | "heartbeatMs">,
-    private readonly deps: Parts<"core" | "driver" | "leaders" | "peers" | "clock" | "requests">,
+    private readonly deps: Ground<"core" | "driver" | "peers" | "clock"> & {
+      readonly leaders: LeaderWatch;
+      readonly requests: MemberRequests;
+    },
   ) {
     this.wallTime = new WallTime(suspendedMsMin, deps.clock);
     this.batches = new RenewalBatches({ timeoutMs: options.renewalTimeoutMs }, { peers: deps.peers });
+    deps.driver.on("answers", (effects) => this.observe(effects));
+    deps.driver.onTick((nowMs) => this.expire(nowMs));
   }
 
   renew(id: LeaseId, caller: Caller): Later<KeptSeconds | "gone"> {
@@ -92,7 +100,7 @@ export class LeaseRouter implements Leases {
     if (leaderChanged) this.batches.leaderChanged(this.deps.leaders.current);
   }
 
-  /** Gives up the keep-alives whose deadline has passed; to be called at every heartbeat. */
+  /** Gives up the keep-alives whose deadline has passed. */
   expire(nowMs: number): void {
     this.renewals.expire(nowMs, ({ startedMs }) => this.deps.leaders.timeoutError(startedMs));
   }

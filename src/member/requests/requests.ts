@@ -22,8 +22,10 @@ import type { Effects, ProposedRequests } from "../../core/member/events.js";
 import { requireLevel, requireOwnProgram } from "../../core/membership/own-program.js";
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
 import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-change.js";
+import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { Requests } from "../contract.js";
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
+import type { Settings } from "../settings.js";
 import { RequestIds } from "./request-ids.js";
 import { Waiter, WaitTable } from "./waiters.js";
 
@@ -64,11 +66,13 @@ export class MemberRequests implements Requests {
 
   constructor(
     private readonly options: Settings<"memberId" | "requestBytesMax" | "requestTimeoutMs">,
-    private readonly deps: Parts<
-      "core" | "driver" | "peers" | "leaders" | "clock" | "random" | "requestTimes"
-    >,
+    private readonly deps: Ground<"core" | "driver" | "peers" | "clock" | "random" | "requestTimes"> & {
+      readonly leaders: LeaderWatch;
+    },
   ) {
     this.ids = new RequestIds(options.memberId, deps.random);
+    deps.driver.on("answers", (effects) => this.observe(effects));
+    deps.driver.onTick((nowMs) => this.expire(nowMs));
   }
 
   /** Writes on their way through the log. */
@@ -161,7 +165,7 @@ export class MemberRequests implements Requests {
     for (const ticket of effects.reads) this.reads.resolve(ticket, undefined);
   }
 
-  /** Gives up the requests whose deadline has passed; to be called at every heartbeat. */
+  /** Gives up the requests whose deadline has passed. */
   expire(nowMs: number): void {
     const { leaders, driver } = this.deps;
     const expired = this.proposals.expire(nowMs, (proposal) => {

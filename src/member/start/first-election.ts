@@ -4,7 +4,8 @@
  * pre-votes keep it from disturbing a leader in any case.
  */
 
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
+import type { Settings } from "../settings.js";
 
 /** A new member waits for this before it leads: mostly one that a test starts. */
 const lookIntervalMs = 10;
@@ -14,7 +15,7 @@ const looksMax = 500;
 /** Call the result to stop looking. */
 export function hurryFirstElection(
   options: Settings<"electionTicks" | "advanceFirstElection">,
-  { core, driver, peers, clock }: Parts<"core" | "driver" | "peers" | "clock">,
+  { core, driver, peers, clock }: Ground<"core" | "driver" | "peers" | "clock">,
 ): () => void {
   let looks = 0;
   let stop = (): void => {};

@@ -1,7 +1,7 @@
 /** Which member of which cluster a log belongs to: written once, when the log is founded, into its metadata. */
 import { DamageError } from "../../base/etcd/errors.js";
 import { Metadata } from "../../gen/etcdserver.js";
-import type { MemberIdentity } from "../ports.js";
+import type { MemberIdentity } from "../settings.js";
 
 /** `dataId`: of the data that the log belongs to. */
 export function encodeIdentity({ memberId, clusterId }: MemberIdentity, dataId: string): Uint8Array {

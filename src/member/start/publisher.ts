@@ -9,8 +9,10 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { Membership } from "../../core/membership/membership.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest } from "../../gen/membership.js";
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
 import { pause } from "../pause.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings } from "../settings.js";
 
 const caller = "member/publisher";
 /** Pause after a failure. A member with too many requests refuses the next one at once. */
@@ -21,7 +23,9 @@ export class Publisher {
 
   constructor(
     private readonly options: Settings<"memberId" | "name" | "clusterVersion">,
-    private readonly deps: Parts<"core" | "peers" | "requests" | "clock" | "logger">,
+    private readonly deps: Ground<"core" | "peers" | "clock" | "logger"> & {
+      readonly requests: MemberRequests;
+    },
   ) {}
 
   /** Resolves when the name and the URLs stand in the log, or after `stop`. */

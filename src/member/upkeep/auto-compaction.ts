@@ -9,22 +9,17 @@ import { ownServer } from "../../core/auth/caller.js";
 import type { Retention, Sight } from "../../core/member/retention.js";
 import { KeepPeriod, KeepRevisions } from "../../core/member/retention.js";
 import { CompactionRequest } from "../../gen/etcdserver.js";
-import type { Parts } from "../member.js";
+import type { Ground } from "../ground.js";
 import { repeat } from "../repeat.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { AutoCompaction } from "../settings.js";
 
 const caller = "member/auto-compaction";
-
-export type AutoCompaction =
-  | { readonly mode: "off" }
-  /** Keep the history of the last `retentionMs`. */
-  | { readonly mode: "periodic"; readonly retentionMs: number }
-  /** Keep the last `revisions` revisions. */
-  | { readonly mode: "revision"; readonly revisions: number };
 
 /** Call the result to stop. */
 export function autoCompact(
   config: AutoCompaction,
-  deps: Parts<"core" | "requests" | "clock" | "logger" | "fail">,
+  deps: Ground<"core" | "clock" | "logger" | "fail"> & { readonly requests: MemberRequests },
 ): () => void {
   if (config.mode === "off") return () => {};
   const { core, clock, logger } = deps;
@@ -74,7 +69,7 @@ function retentionOf(
 }
 
 /** Compacts through the log, like a client. It is no error that a client or another member did so before. */
-async function compactTo(revision: Revision, requests: Parts["requests"]): Promise<StoreError | undefined> {
+async function compactTo(revision: Revision, requests: MemberRequests): Promise<StoreError | undefined> {
   const body = CompactionRequest.encode({ revision: BigInt(revision), physical: false }).finish();
   try {
     await requests.propose(RequestField.Compaction, body, ownServer);

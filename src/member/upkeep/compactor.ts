@@ -18,8 +18,9 @@ import {
 } from "../../core/member/replicated-state.js";
 import { CompactionHash } from "../../core/mvcc/compaction-hash.js";
 import type { HeldRevisions } from "../../core/mvcc/held-revisions.js";
-import type { Parts } from "../member.js";
+import type { Ground } from "../ground.js";
 import { pause } from "../pause.js";
+import type { StoreKeeper } from "../store-keeper.js";
 
 const caller = "member/compactor";
 
@@ -27,30 +28,40 @@ export class Compactor {
   private running: Promise<void> | undefined;
   private stopped = false;
 
-  constructor(private readonly deps: Parts<"keeper" | "core" | "clock" | "logger" | "room" | "fail">) {}
+  constructor(
+    private readonly deps: Ground<"core" | "clock" | "logger" | "driver" | "room" | "fail"> & {
+      readonly keeper: StoreKeeper;
+    },
+  ) {
+    deps.driver.on("behind", ({ compactionDue }) => {
+      if (compactionDue) this.start();
+    });
+  }
 
-  /** Starts the work where a compaction was decided and is not finished. Called after each turn. */
-  poke(): void {
+  /** Starts the work where a compaction was decided and is not finished. */
+  start(): void {
     if (this.running !== undefined || this.stopped || this.deps.keeper.busy) return;
     const { state } = this.deps.core;
     const { mvcc } = state;
     if (mvcc.compactedRevision <= finishedRevision(state)) return;
     this.running = this.run(mvcc.compactedRevision)
       .catch((error: unknown) => {
-        // The store was closed, for good or to be replaced: the next `poke` looks at the new one.
+        // The store was closed, for good or to be replaced: a new one comes with `compactionDue`.
         if (this.stopped || isStoreError(error, "Stopped")) return;
         this.stopped = true;
         this.deps.fail(error);
       })
       .finally(() => {
         this.running = undefined;
+        // One that was decided while an older one ran begins after it.
+        this.start();
       });
   }
 
   /** Resolves when all compactions decided before are finished. */
   async finished(): Promise<void> {
-    // One that was decided while an older one ran begins after it.
-    for (this.poke(); this.running !== undefined; this.poke()) await this.running;
+    this.start();
+    while (this.running !== undefined) await this.running;
   }
 
   /** Starts no further compaction. One that runs ends when the store is closed, after its current slice. */

@@ -2,28 +2,28 @@
 
 import type { Revision } from "../../base/brand.js";
 import type { AlarmRecord } from "../../core/apply/alarms.js";
+import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
+import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { Asker, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
-import type { Hashed } from "../corruption/hash.js";
-import type { Parts, Settings } from "../member.js";
+import type { Hashes } from "../corruption/hash.js";
+import type { Ground, Hashed } from "../ground.js";
+import type { Settings } from "../settings.js";
+import type { StoreKeeper } from "../store-keeper.js";
+import type { Compactor } from "./compactor.js";
 
 export class LocalUpkeep implements Upkeep {
   private defragmenting: Promise<void> | undefined;
 
   constructor(
     private readonly options: Settings<"clusterId" | "memberId" | "name" | "quotaBytes">,
-    private readonly deps: Parts<
-      | "core"
-      | "keeper"
-      | "cluster"
-      | "compactor"
-      | "hashes"
-      | "clock"
-      | "room"
-      | "backups"
-      | "memoryShortage"
-      | "hashed"
-    >,
+    private readonly deps: Ground<"core" | "clock" | "room" | "memoryShortage" | "hashed"> & {
+      readonly keeper: StoreKeeper;
+      readonly cluster: ClusterControl;
+      readonly compactor: Compactor;
+      readonly hashes: Hashes;
+      readonly backups: MemberBackups;
+    },
   ) {}
 
   status(): MemberStatus {
@@ -97,11 +97,7 @@ export class LocalUpkeep implements Upkeep {
     return result;
   }
 
-  async openStore(): Promise<StoreView> {
-    const { core, keeper } = this.deps;
-    await keeper.installed();
-    keeper.checkJoined();
-    await keeper.flushTo(core.applied);
-    return keeper.store.openView();
+  openStore(): Promise<StoreView> {
+    return this.deps.keeper.openView();
   }
 }

@@ -10,8 +10,11 @@ import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
-import type { Parts, Settings } from "../member.js";
+import type { Ground } from "../ground.js";
+import type { LocalKeys } from "../local-keys.js";
 import { repeat } from "../repeat.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings } from "../settings.js";
 import { endAlarm, raiseAlarm } from "./alarm-request.js";
 
 const caller = "member/quota-alarm";
@@ -30,7 +33,10 @@ const roomPartMin = 1 / 4;
 /** Call the result to stop. */
 export function keepQuotaAlarm(
   options: Settings<"memberId" | "autoDisarm" | "quotaBytes" | "requestBytesMax">,
-  deps: Parts<"core" | "keys" | "requests" | "clock" | "logger" | "fail">,
+  deps: Ground<"core" | "clock" | "logger" | "fail"> & {
+    readonly keys: LocalKeys;
+    readonly requests: MemberRequests;
+  },
 ): () => void {
   const { core, keys, requests, logger } = deps;
   const { memberId, quotaBytes, requestBytesMax } = options;

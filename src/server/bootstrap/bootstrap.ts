@@ -6,7 +6,7 @@
 import { isTestedEtcd } from "../../base/etcd/version.js";
 import type { Logger } from "../../base/logger.js";
 import { formatId } from "../../member/ids.js";
-import type { MemberIdentity } from "../../member/ports.js";
+import type { MemberIdentity } from "../../member/settings.js";
 import type { Founder } from "../../member/start/bootstrap.js";
 import { describeByHttp } from "../../net/etcd-peer/etcd-questions.js";
 import { askAt } from "../../net/peer/ask.js";

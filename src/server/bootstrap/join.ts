@@ -8,7 +8,7 @@ import { isVersionAbove } from "../../core/membership/cluster-version.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { ClusterDirectory } from "../../core/ports/peer-questions.js";
 import { formatId } from "../../member/ids.js";
-import type { MemberIdentity } from "../../member/ports.js";
+import type { MemberIdentity } from "../../member/settings.js";
 import { ConfigError } from "../flags/config-error.js";
 import { loggedUrls, urlTexts } from "../flags/urls.js";
 import type { ResolveHost } from "./host-resolver.js";

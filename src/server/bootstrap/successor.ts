@@ -4,7 +4,7 @@
  */
 
 import type { ClusterDirectory } from "../../core/ports/peer-questions.js";
-import type { MemberIdentity } from "../../member/ports.js";
+import type { MemberIdentity } from "../../member/settings.js";
 import { isOneOf, loggedUrls, type ServerUrl } from "../flags/urls.js";
 
 export interface Predecessor {

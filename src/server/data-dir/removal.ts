@@ -5,7 +5,7 @@ import type { AlarmRecord } from "../../core/apply/alarms.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { pause } from "../../member/pause.js";
-import type { MemberIdentity } from "../../member/ports.js";
+import type { MemberIdentity } from "../../member/settings.js";
 import { Bootstrap } from "../bootstrap/bootstrap.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";

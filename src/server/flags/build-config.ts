@@ -3,8 +3,7 @@
 import { join } from "node:path";
 import { formatDurationMs, GoValueError, parseDurationMs, splitOnce } from "../../base/go/values.js";
 import { limits } from "../../base/limits.js";
-import type { AssembleOptions } from "../../member/assemble.js";
-import type { AutoCompaction } from "../../member/upkeep/auto-compaction.js";
+import type { AssembleOptions, AutoCompaction } from "../../member/settings.js";
 import { type Extra, opener } from "../extra.js";
 import { ConfigError } from "./config-error.js";
 import type { TlsPolicy } from "./config-parts.js";

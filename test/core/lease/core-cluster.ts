@@ -25,7 +25,7 @@ import { MemoryLog } from "../../../src/core/raft/log-store.js";
 import type { Message } from "../../../src/core/raft/message.js";
 import { RaftNode } from "../../../src/core/raft/node.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
-import { ApplyPause } from "../../../src/member/apply-pause.js";
+import { ApplyPause } from "../../../src/member/failpoints.js";
 import { foundingLog } from "../../../src/member/start/bootstrap.js";
 import { MemoryLog as Revisions } from "../mvcc/fakes.js";
 import { StoreAtOnce } from "../mvcc/store-at-once.js";
@@ -64,8 +64,7 @@ export class TestMember {
   readonly outcomes = new Map<bigint, ApplyResult | StoreError>();
   /** By ticket. */
   readonly renewals = new Map<number, RenewalOutcome>();
-  /** Called when a failpoint no longer delays the application of entries. */
-  applyResumed = (): void => {};
+  readonly applyPause = new ApplyPause();
   /** Called after each turn. */
   observe = (_effects: Effects): void => {};
   readonly reads = new Set<number>();
@@ -121,8 +120,7 @@ export class TestMember {
         log,
         state,
         applyObserver: { begin() {}, applied() {} },
-        mayApply: new ApplyPause(() => this.applyResumed()).mayApply,
-        archive: { archivedIndex: Number.POSITIVE_INFINITY },
+        mayApply: this.applyPause.mayApply,
       },
     );
   }

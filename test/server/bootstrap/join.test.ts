@@ -1,7 +1,7 @@
 /** If these fail, a new member ends at its start because a member that lags does not know it yet, or joins with wrong flags. */
 import { expect, test } from "vitest";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
-import type { MemberIdentity } from "../../../src/member/ports.js";
+import type { MemberIdentity } from "../../../src/member/settings.js";
 import { joinCluster } from "../../../src/server/bootstrap/join.js";
 import { parseServerUrls } from "../../../src/server/flags/urls.js";
 

@@ -4,12 +4,13 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import { noMember } from "../../core/raft/message.js";
+import type { Ground } from "../ground.js";
 import { formatId } from "../ids.js";
-import type { Parts, Settings } from "../member.js";
+import type { Settings } from "../settings.js";
 
-const logCaller = "member/signs";
+const logCaller = "member/raft-warnings";
 
-export class Signs {
+export class RaftWarnings {
   /** Heartbeats that were more than an interval late while this member led. Soon the others elect another leader. */
   lateHeartbeats = 0;
   private knownLeader: MemberId = noMember;
@@ -18,14 +19,18 @@ export class Signs {
 
   constructor(
     private readonly options: Settings<"memberId" | "heartbeatMs">,
-    private readonly deps: Parts<"core" | "logger">,
-  ) {}
+    private readonly deps: Ground<"core" | "driver" | "logger">,
+  ) {
+    deps.driver.on("note", ({ leaderChanged }) => {
+      if (leaderChanged) this.logLeader();
+    });
+    deps.driver.onTick((nowMs) => this.ticked(nowMs));
+  }
 
-  /** Returns the leader that this member knows of now, and logs it if it is another one; 0 for none. */
-  leader(): MemberId {
+  private logLeader(): void {
     const { knownLeader: before } = this;
     const { leader, term } = this.deps.core.raft.state;
-    if (leader === before) return leader;
+    if (leader === before) return;
     this.knownLeader = leader;
     const id = formatId(this.options.memberId);
     const change =
@@ -35,11 +40,9 @@ export class Signs {
           ? `elected leader ${formatId(leader)}`
           : `changed leader from ${formatId(before)} to ${formatId(leader)}`;
     this.deps.logger.info("raft", `raft.node: ${id} ${change} at term ${term}`);
-    return leader;
   }
 
-  /** To be called when a heartbeat is due. */
-  ticked(nowMs: number): void {
+  private ticked(nowMs: number): void {
     const { core, logger } = this.deps;
     const { heartbeatMs } = this.options;
     const { role, tracker } = core.raft.state;

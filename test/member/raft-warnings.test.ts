@@ -1,23 +1,26 @@
 /** If these fail, people who search the log of a slow cluster for etcd's words find nothing. */
+
 import { expect, test } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
 import type { MemberCore } from "../../src/core/member/core.js";
-import { Signs } from "../../src/member/upkeep/signs.js";
+import { RaftWarnings } from "../../src/member/upkeep/raft-warnings.js";
+import { fakeDriver } from "./fakes.js";
 
-function signsOf(state: object, core: object = {}) {
+function warningsOf(state: object, core: object = {}) {
   const lines: string[] = [];
   const note = (_caller: string, message: string): void => void lines.push(message);
   const all = { readsRepeated: 0, ...core, raft: { state } };
-  const signs = new Signs(
+  const driver = fakeDriver();
+  const warnings = new RaftWarnings(
     { memberId: 0xan, heartbeatMs: 100 },
-    { core: all as unknown as MemberCore, logger: { ...silentLogger, info: note, warn: note } },
+    { core: all as unknown as MemberCore, driver, logger: { ...silentLogger, info: note, warn: note } },
   );
-  return { signs, lines, core: all };
+  return { warnings, driver, lines, core: all };
 }
 
 test("changes of the leader are logged, each once", () => {
   const state = { leader: 0n, term: 1 };
-  const { signs, lines } = signsOf(state);
+  const { driver, lines } = warningsOf(state);
   for (const next of [
     { leader: 0xbn, term: 2 },
     { leader: 0xbn, term: 2 },
@@ -25,7 +28,7 @@ test("changes of the leader are logged, each once", () => {
     { leader: 0n, term: 4 },
   ]) {
     Object.assign(state, next);
-    expect(signs.leader()).toBe(next.leader);
+    driver.report({ leaderChanged: true });
   }
   expect(lines).toEqual([
     "raft.node: a elected leader b at term 2",
@@ -36,9 +39,9 @@ test("changes of the leader are logged, each once", () => {
 
 test("a leader says when it is late with its heartbeats, and a follower does not", () => {
   for (const role of ["leader", "follower"]) {
-    const { signs, lines } = signsOf({ role, tracker: { progress: { size: 3 } } });
-    for (const nowMs of [1_000, 1_100, 1_290, 1_800]) signs.ticked(nowMs);
-    expect(signs.lateHeartbeats).toBe(role === "leader" ? 1 : 0);
+    const { warnings, driver, lines } = warningsOf({ role, tracker: { progress: { size: 3 } } });
+    for (const nowMs of [1_000, 1_100, 1_290, 1_800]) driver.passTick(nowMs);
+    expect(warnings.lateHeartbeats).toBe(role === "leader" ? 1 : 0);
     expect(lines.map((line) => line.slice(0, 46))).toEqual(
       role === "leader" ? ["leader failed to send out heartbeat on time; t"] : [],
     );
@@ -46,8 +49,8 @@ test("a leader says when it is late with its heartbeats, and a follower does not
 });
 
 test("reads that the leader does not confirm are logged once for each question", () => {
-  const { signs, lines, core } = signsOf({ role: "follower", tracker: { progress: { size: 3 } } });
+  const { driver, lines, core } = warningsOf({ role: "follower", tracker: { progress: { size: 3 } } });
   core.readsRepeated = 1;
-  for (const nowMs of [100, 200]) signs.ticked(nowMs);
+  for (const nowMs of [100, 200]) driver.passTick(nowMs);
   expect(lines).toEqual(["waiting for ReadIndex response took too long, retrying"]);
 });

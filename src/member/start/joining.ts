@@ -5,7 +5,7 @@
 import type { MemberCore } from "../../core/member/core.js";
 import type { Acquaintances } from "../../core/membership/lineage.js";
 
-export class Apart {
+export class Joining {
   private hasJoined = false;
 
   constructor(
@@ -14,7 +14,7 @@ export class Apart {
   ) {}
 
   /** Why this member serves no data; undefined if it does. */
-  get reason(): string | undefined {
+  get obstacle(): string | undefined {
     if (this.hasJoined) return undefined;
     const { core, acquaintances } = this;
     // The log of a restored member begins behind the entries of the founders, one for each.

@@ -1,0 +1,99 @@
+/**
+ * etcd's failpoints around raft. They wrap the ports of raft-output.ts, which knows nothing of them. A failpoint that is not set adds
+ * no promise to a write on the event loop.
+ *
+ * In etcd, one loop ticks, sends and saves. So a sleep before or after a save pauses the driver too.
+ */
+import { type FailpointName, failpoints, sleepAt } from "../base/etcd/failpoint.js";
+import type { Ground } from "./ground.js";
+import type { OutputPorts } from "./raft-output.js";
+
+type Done = Promise<void> | undefined;
+
+export function withFailpoints(ports: OutputPorts & Ground<"core" | "driver">): OutputPorts {
+  const { core, driver, log, peers, images } = ports;
+  let sleep: Done;
+
+  const pauseAt = (name: FailpointName): Done => {
+    const over = sleepAt(name);
+    if (over === undefined) return undefined;
+    driver.pauseUntil(over);
+    sleep = over.then(() => {
+      sleep = undefined;
+    });
+    return sleep;
+  };
+  const beforeSend = (): void => {
+    if (core.raft.state.role === "leader") failpoints.raftBeforeLeaderSend?.();
+    else failpoints.raftBeforeFollowerSend?.();
+  };
+  const beforeAdvance = (): undefined => void failpoints.raftBeforeAdvance?.();
+  const afterSave = (): Done => after(pauseAt("raftAfterSave"), beforeAdvance);
+
+  // etcd passes both whenever raft wants to send or to save. Its tests stop a quiet leader at its next heartbeat in this way.
+  driver.on("save", ({ messages, appends }) => {
+    if (messages.length + appends.length === 0) return;
+    if (messages.length === 0) beforeSend();
+    pauseAt("raftBeforeSave");
+  });
+
+  return {
+    peers: {
+      send: (messages) => {
+        beforeSend();
+        peers.send(messages);
+      },
+    },
+    log: {
+      get isSyncing() {
+        return sleep === undefined && log.isSyncing;
+      },
+      append: (appends, options) => after(sleep, () => after(log.append(appends, options), afterSave)),
+      // Only a snapshot from the leader comes here, not a cut of the own log.
+      release: async () => {
+        failpoints.raftAfterSaveSnap?.();
+        await log.release();
+        await sleepAt("raftAfterWALRelease");
+      },
+    },
+    images: {
+      install: (index) => {
+        const installing = after(sleepAt("raftBeforeApplySnap"), () => images.install(index))!;
+        return installing.then(() => sleepAt("raftAfterApplySnap")).then(() => sleepAt("raftBeforeSaveSnap"));
+      },
+    },
+  };
+}
+
+/** Runs `next` when `first` has resolved, and at once without it. */
+function after(first: Done, next: () => Done): Done {
+  return first === undefined ? next() : first.then(next);
+}
+
+/** Keeps committed entries from being applied while a failpoint sleeps. Raft goes on, as in etcd. */
+export class ApplyPause {
+  private state: "none" | "sleeping" | "over" = "none";
+  private readonly listeners: (() => void)[] = [];
+
+  /** Calls `listener` whenever a sleep is over. The core then needs a turn. */
+  onEnd(listener: () => void): void {
+    this.listeners.push(listener);
+  }
+
+  /** True if the next page of entries may be applied. Call it once for each page. */
+  readonly mayApply = (): boolean => {
+    if (this.state === "sleeping") return false;
+    if (this.state === "over") {
+      this.state = "none";
+      return true;
+    }
+    const sleep = sleepAt("beforeApplyOneEntryNormal");
+    if (sleep === undefined) return true;
+    this.state = "sleeping";
+    void sleep.then(() => {
+      this.state = "over";
+      for (const listener of this.listeners) listener();
+    });
+    return false;
+  };
+}

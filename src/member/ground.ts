@@ -1,0 +1,63 @@
+/**
+ * What exists before the parts of a member, and what each of them may use: ports, the core and its driver. A part that needs another part
+ * imports it, so the imports show which one stands on which.
+ */
+import type { Logger } from "../base/logger.js";
+import type { Random } from "../base/prng.js";
+import type { ApplyObserver } from "../core/apply/applier.js";
+import type { RequestTimes } from "../core/apply/request-times.js";
+import type { LeaseMetrics } from "../core/lease/lease-metrics.js";
+import type { MemberCore } from "../core/member/core.js";
+import type { ChangeRefusal } from "../core/membership/change.js";
+import type { Clock } from "../core/ports/clock.js";
+import type { DiskRoom } from "../core/ports/disk-room.js";
+import type { DurableLog } from "../core/ports/durable-log.js";
+import type { PeerAsker } from "../core/ports/peer-questions.js";
+import type { PeerTransport } from "../core/ports/peer-transport.js";
+import type { NextStores } from "../core/ports/snapshot-store.js";
+import type { Driver } from "./driver.js";
+
+export interface MemberPeers extends PeerTransport, PeerAsker {
+  /** Peers whose link is up. */
+  readonly activeCount: number;
+}
+
+/** The ports that parts use as they are. */
+export interface Surroundings {
+  readonly room: DiskRoom;
+  readonly nextStores: NextStores;
+  /** Saves writes that no cluster will have any more, in a file of the data directory with this name. Returns its path there. */
+  readonly saveWrites: (name: string, lines: AsyncIterable<Uint8Array>) => Promise<string>;
+  /** The reason why the memory has no room for more keys; undefined if it has. Asked for each request that adds data. */
+  readonly memoryShortage: () => string | undefined;
+  readonly clock: Clock;
+  /** Must give other numbers at each start. */
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Sends at once what was written to clients and other members in this turn of the event loop. */
+  readonly flush: () => void;
+  /** The disk failed, or an invariant broke: the process must stop. */
+  readonly fail: (error: unknown) => void;
+}
+
+/** What a hash covers: the keys up to a revision, or the whole store. */
+export type Hashed = "keys" | "store";
+
+/** Where parts report their work. */
+export interface Meters {
+  readonly apply: ApplyObserver;
+  readonly requestTimes: RequestTimes;
+  readonly leaseMetrics: LeaseMetrics;
+  hashed(what: Hashed, durationMs: number): void;
+  /** As leader, this member refused to promote a learner. */
+  promotionRefused(code: ChangeRefusal): void;
+}
+
+interface WholeGround extends Surroundings, Meters {
+  readonly core: MemberCore;
+  readonly driver: Driver;
+  readonly log: DurableLog;
+  readonly peers: MemberPeers;
+}
+
+export type Ground<Name extends keyof WholeGround = keyof WholeGround> = Pick<WholeGround, Name>;

@@ -1,0 +1,56 @@
+/** Makes the core of a member, and its raft, from what was loaded. */
+import { limits } from "../../base/limits.js";
+import { draw48Bits } from "../../base/prng.js";
+import { type CoreDeps, MemberCore } from "../../core/member/core.js";
+import { RaftNode } from "../../core/raft/node.js";
+import type { MemberPorts } from "../ports.js";
+import type { AssembleOptions, MemberIdentity } from "../settings.js";
+import type { Loaded } from "./load.js";
+
+export function makeCore(
+  options: AssembleOptions & MemberIdentity,
+  { store, random, logger, observer }: MemberPorts,
+  { memoryLog, state }: Loaded,
+  mayApply: CoreDeps["mayApply"],
+): MemberCore {
+  const { electionTicks } = options;
+  const raft = new RaftNode({
+    id: options.memberId,
+    // Raft asks only when it gets an event, and those come through the core.
+    mayCommit: (entry) => core.mayCommit(entry),
+    electionTicks,
+    log: memoryLog,
+    applied: store.durableApplied.index,
+    preVote: options.preVote,
+    checkQuorum: true,
+    stepDownOnRemoval: true,
+    readOnlyOption: "safe",
+    appendMessageBytesMax: limits.appendMessageBytesMax,
+    committedBytesMax: limits.applyBatchBytesMax,
+    uncommittedBytesMax: limits.uncommittedBytesMax,
+    inflightMessagesMax: limits.inflightMessagesMax,
+    inflightBytesMax: limits.inflightBytesMax,
+    bindForwardedProposals: true,
+    quietNotices: true,
+    disableConfChangeValidation: false,
+    random,
+    trace: (text) => logger.info("raft", text),
+  });
+  const core: MemberCore = new MemberCore(
+    {
+      incarnation: draw48Bits(random),
+      electionTimeoutMs: electionTicks * options.heartbeatMs,
+      readRetryTicks: Math.max(2, Math.ceil(electionTicks / 2)),
+      snapshotCount: options.snapshotCount,
+      catchUpEntries: options.catchUpEntries,
+    },
+    {
+      raft,
+      log: memoryLog,
+      state,
+      applyObserver: observer.apply,
+      mayApply,
+    },
+  );
+  return core;
+}

@@ -1,0 +1,36 @@
+/** For tests of one part of a member, without the others. */
+import { type CoreEvent, type Effects, noEffects } from "../../src/core/member/events.js";
+import { type Driver, type TurnListener, type TurnStep, turnSteps } from "../../src/member/driver.js";
+import type { Ground } from "../../src/member/ground.js";
+import type { MemberParts } from "../../src/member/member.js";
+
+/** Whatever a part may ask for. */
+export type Parts = Ground & MemberParts;
+
+export interface FakeDriver extends Driver {
+  /** Reports a turn with these effects to the listeners. */
+  report(effects?: Partial<Effects>): void;
+  passTick(nowMs?: number): void;
+}
+
+/** A driver without a core. Events go to `push`. */
+export function fakeDriver(push: (event: CoreEvent) => unknown = () => {}): FakeDriver {
+  const listeners: [TurnStep, TurnListener][] = [];
+  const tickListeners: ((nowMs: number) => void)[] = [];
+  const driver: Partial<FakeDriver> = {
+    push,
+    take: push,
+    isPaused: false,
+    on: (step, listener) => void listeners.push([step, listener]),
+    onTick: (listener) => void tickListeners.push(listener),
+    report: (some) => {
+      const effects = { ...noEffects(), ...some };
+      for (const step of turnSteps)
+        for (const [its, listener] of listeners) if (its === step) listener(effects);
+    },
+    passTick: (nowMs = 0) => {
+      for (const listener of tickListeners) listener(nowMs);
+    },
+  };
+  return driver as FakeDriver;
+}
