@@ -1,6 +1,6 @@
 /** The frame around each page: navigation, log-in, and the keys of the keyboard. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { Door, LoggedIn } from "./log-in.js";
+import { LoggedIn, RequireLogIn } from "./log-in.js";
 import { Navigation } from "./navigation.js";
 import { panelAt, panelOfLetter } from "./panels.js";
 import { Shortcuts } from "./shortcuts.js";
@@ -46,9 +46,9 @@ export function App({ readOnly }: { readonly readOnly: boolean }) {
       </header>
       <Navigation current={panel} onShortcuts={() => setShowsShortcuts(true)} />
       <main ref={main}>
-        <Door>
+        <RequireLogIn>
           <Content key={panel.id} readOnly={readOnly} />
-        </Door>
+        </RequireLogIn>
       </main>
       {showsShortcuts && <Shortcuts onClose={() => setShowsShortcuts(false)} />}
     </div>

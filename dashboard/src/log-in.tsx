@@ -28,7 +28,7 @@ export function LoggedIn() {
 }
 
 /** Shows the page to those who may see it: while the cluster asks for a user, there is a form in its place. */
-export function Door({ children }: { readonly children: ComponentChildren }) {
+export function RequireLogIn({ children }: { readonly children: ComponentChildren }) {
   const shown = useSession();
   useEffect(() => {
     void findSession();

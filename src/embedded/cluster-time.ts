@@ -48,7 +48,6 @@ export class ClusterTime {
   }
 }
 
-/** A clock that stands still until the test moves it. All members of a test cluster share it. */
 interface Timer {
   dueMs: number;
   /** Undefined: fires once. */
@@ -56,6 +55,7 @@ interface Timer {
   readonly fire: () => void;
 }
 
+/** A clock that stands still until the test moves it. All members of a test cluster share it. */
 export class VirtualClock implements Clock {
   private readonly startedMs = Date.now();
   private elapsedMs = 0;

@@ -4,11 +4,12 @@
  */
 import type { Socket } from "node:net";
 import { assert } from "../base/assert.js";
+import type { ConnectionOptions, ConnectionOwner, ReceivingEnd } from "./connection-contract.js";
 import { lingerThenDestroy } from "./fair-timer.js";
 import { FloodGuard } from "./flood-guard.js";
 import { FlowWindows } from "./flow-control.js";
 import { Inbound } from "./inbound.js";
-import { Keepalive, type KeepaliveOptions } from "./keepalive.js";
+import { Keepalive } from "./keepalive.js";
 import { http2Limits } from "./limits.js";
 import { Output } from "./output.js";
 import {
@@ -23,33 +24,14 @@ import {
 } from "./protocol.js";
 import { ReadTurns } from "./read-turns.js";
 import { ReceiveBudget } from "./receive-budget.js";
-import type { RequestHead } from "./request-head.js";
 import { Sender } from "./sender.js";
 import type { Setting } from "./settings.js";
 import { Stream, type StreamHandler } from "./stream.js";
 import { atNextTick, flushAtEndOfTurn, isMuchSent } from "./turn-flush.js";
 
-export interface ConnectionOptions {
-  readonly role: "server" | "client";
-  readonly concurrentStreamsMax: number;
-  readonly keepalive: KeepaliveOptions;
-}
-
-/** Events of a connection, for its owner: a server session or a client's channel. */
-export interface ConnectionOwner {
-  /** Server only: a request begins on `stream`. The returned handler receives its data. */
-  request?(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined;
-  /** Client only: the server's SETTINGS have arrived, with which it begins. */
-  greeted?(): void;
-  /** Client only: the server has sent GOAWAY, and will not process streams above `lastStreamId`. */
-  goAway?(lastStreamId: number, code: number, text: string): void;
-  /** The connection is closed. The handlers of all its streams were notified before. */
-  closedConnection(reason: string): void;
-}
-
 type Phase = "open" | "draining" | "lastStreamsNamed" | "closed";
 
-export class Connection {
+export class Connection implements ReceivingEnd {
   readonly socket: Socket;
   readonly owner: ConnectionOwner;
   readonly streams = new Map<number, Stream>();

@@ -2,7 +2,7 @@
  * Handles HEADERS and CONTINUATION frames (RFC 9113, sections 6.2 and 6.10): new requests, response heads and
  * trailers.
  */
-import type { Connection } from "./connection.js";
+import type { ReceivingEnd } from "./connection-contract.js";
 import { HeaderBlocks } from "./header-blocks.js";
 import type { HeaderField } from "./hpack-table.js";
 import { http2Limits } from "./limits.js";
@@ -35,7 +35,7 @@ export class InboundHeaders {
   private readonly blocks: HeaderBlocks<ReceivedHeaders>;
 
   constructor(
-    private readonly connection: Connection,
+    private readonly connection: ReceivingEnd,
     private readonly streamIds: StreamIds,
   ) {
     const server = connection.options.role === "server";

@@ -3,7 +3,7 @@
  * other error throws ConnectionError.
  */
 import { bytesToLatin1 } from "../base/bytes.js";
-import type { Connection } from "./connection.js";
+import type { ReceivingEnd } from "./connection-contract.js";
 import { FrameReader, type FrameSink } from "./frame-reader.js";
 import { InboundHeaders } from "./inbound-headers.js";
 import { unpaddedEnd } from "./padding.js";
@@ -27,7 +27,7 @@ export class Inbound implements FrameSink {
   private readonly reader = new FrameReader(this);
   private readonly headers: InboundHeaders;
 
-  constructor(private readonly connection: Connection) {
+  constructor(private readonly connection: ReceivingEnd) {
     const { role } = connection.options;
     this.prefaceSeen = role === "server" ? 0 : clientPreface.length;
     this.streamIds = new StreamIds(role);

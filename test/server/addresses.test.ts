@@ -6,7 +6,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { leaveOut } from "../support/leave-out.js";
-import { missingNetworks, NetworkProcess, writeHosts } from "../support/own-network.js";
+import { missingNetworks, NetworkProcess, writeHosts } from "../support/network-namespace.js";
 import { requireOurBinary } from "../support/server-binary.js";
 import { logMessage } from "../support/server-log.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";

@@ -15,8 +15,9 @@ import { type ClientChecks, checkRead, type OpenWrite } from "./client-checks.js
 import type { Coverage } from "./coverage.js";
 import { Dice } from "./dice.js";
 import type { History } from "./history.js";
-import type { MemberProcess, Running } from "./member-process.js";
+import type { MemberProcess } from "./member-process.js";
 import type { SimOptions } from "./options.js";
+import type { Running } from "./process.js";
 import { encodeCompaction, encodeDelete, encodePut, encodeTxn, type TxnOp } from "./requests.js";
 import type { Scheduler } from "./scheduler.js";
 import type { Trace } from "./trace.js";

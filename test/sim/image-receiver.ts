@@ -9,12 +9,12 @@ import { DurableContent } from "../../src/storage/leveldb/durable-content.js";
 import { ImageReader, refusedImage } from "../../src/storage/snapshot/image-reader.js";
 import { writeImage } from "../../src/storage/snapshot/write-image.js";
 import type { Coverage } from "./coverage.js";
-import type { MemberProcess } from "./member-process.js";
+import type { Process } from "./process.js";
 import { SimulatedStore } from "./simulated-store.js";
 
 /** Rejects with StoreError DataLoss if the image is incomplete or damaged. */
 export async function receiveImage(
-  process: MemberProcess,
+  process: Process,
   chunks: readonly Uint8Array[],
   deps: { readonly coverage: Coverage },
 ): Promise<ReceivedImage> {
@@ -31,7 +31,7 @@ export async function receiveImage(
 
 /** `incoming` is complete. */
 export function installable(
-  process: MemberProcess,
+  process: Process,
   incoming: SimulatedStore,
   applied: AppliedMark,
   deps: { readonly coverage: Coverage },

@@ -28,7 +28,7 @@ import type { Message } from "../../src/core/raft/message.js";
 import { EntryType } from "../../src/core/raft/types.js";
 import type { Coverage } from "./coverage.js";
 import type { History } from "./history.js";
-import { heartbeatMs } from "./member-process.js";
+import { heartbeatMs } from "./process.js";
 import { Violation } from "./violation.js";
 
 /** One lease: its state in the log, and the time that was promised to its client. */

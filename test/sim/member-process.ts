@@ -3,7 +3,6 @@
  * (member/assemble.ts). This file connects it to the simulated disk, clock and network, and adds faults and checks.
  */
 
-import type { MemberId } from "../../src/base/brand.js";
 import { DamageError } from "../../src/base/etcd/errors.js";
 import { Histogram, MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { limits } from "../../src/base/limits.js";
@@ -17,43 +16,37 @@ import type { LogAppend, RecoveredLog } from "../../src/core/ports/durable-log.j
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import type { Role } from "../../src/core/raft/node.js";
 import { assembleMember } from "../../src/member/assemble.js";
-import type { MemberParts, RunningMember } from "../../src/member/member.js";
 import { type MemberObserver, type MemberPorts, noBackups, type OpenedLog } from "../../src/member/ports.js";
 import type { AssembleOptions } from "../../src/member/settings.js";
-import type { Founder } from "../../src/member/start/bootstrap.js";
 import { decodeIdentity, encodeIdentity } from "../../src/member/start/log-identity.js";
 import { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
 import type { Branch, Coverage } from "./coverage.js";
 import { Dice } from "./dice.js";
-import type { SimulatedDisk } from "./disk.js";
-import { LocalClock, type MachineClock } from "./local-clock.js";
-import type { LogBook } from "./log-book.js";
+import { LocalClock } from "./local-clock.js";
 import { SimulatedNextStores } from "./next-stores.js";
 import type { SimOptions } from "./options.js";
-import type { PeerLinks } from "./peer-links.js";
-import { initialSeen, type Seen } from "./raft-checks.js";
+import {
+  electionTicks,
+  electionTimeoutMs,
+  heartbeatMs,
+  type Links,
+  type Machine,
+  type Process,
+  type Running,
+  requestTimeoutMs,
+} from "./process.js";
+import { initialSeen } from "./raft-checks.js";
 import type { Sabotage } from "./sabotage.js";
 import { saveLines } from "./saved-lines.js";
-import type { Owner, Scheduler } from "./scheduler.js";
-import { type Services, servicesOf } from "./services.js";
+import type { Scheduler } from "./scheduler.js";
+import { servicesOf } from "./services.js";
 import { SimulatedLog } from "./simulated-log.js";
 import type { SimulatedStore } from "./simulated-store.js";
 import { SpecRecorder } from "./spec-trace.js";
 import type { StateChecks } from "./state-checks.js";
 import type { Trace } from "./trace.js";
 import { countWatchPlaces } from "./watch-coverage.js";
-
-/** A machine stays when the process on it dies. */
-export interface Machine {
-  readonly id: MemberId;
-  readonly name: string;
-  readonly disk: SimulatedDisk;
-  readonly clock: MachineClock;
-  readonly book: LogBook;
-  /** The founding members of the cluster. Undefined if this member joins a running cluster. */
-  readonly founders: readonly Founder[] | undefined;
-}
 
 export interface ProcessDeps {
   readonly scheduler: Scheduler;
@@ -62,7 +55,7 @@ export interface ProcessDeps {
   readonly trace: Trace;
   readonly checks: Pick<StateChecks, "restored" | "core">;
   readonly sabotage: Sabotage;
-  readonly links: (process: MemberProcess) => PeerLinks;
+  readonly links: (process: MemberProcess) => Links;
   /** Called if the process must stop: its disk failed, or an assertion or a check failed. */
   readonly failed: (process: MemberProcess, error: unknown) => void;
   /** May crash the process at this point, with the given probability. */
@@ -72,25 +65,13 @@ export interface ProcessDeps {
   readonly observed: (process: MemberProcess, effects: Effects) => void;
 }
 
-/** The running member in this process. */
-export interface Running extends MemberParts<PeerLinks> {
-  readonly member: RunningMember<PeerLinks>;
-  readonly seen: Seen;
-  readonly services: Services;
-}
-
-const electionTicks = 10;
-export const heartbeatMs = 100;
-export const electionTimeoutMs = electionTicks * heartbeatMs;
-export const requestTimeoutMs = 4_000;
 const clusterId = 1n;
 /** Short, so that some requests are still under way when the member stops. */
 const drainUs = 5_000;
 
-export class MemberProcess implements Owner {
+export class MemberProcess implements Process {
   alive = true;
   pausedUntilUs = 0;
-  /** Undefined until the start is complete. */
   running: Running | undefined;
   readonly dice: Dice;
   readonly clock: LocalClock;
@@ -130,7 +111,6 @@ export class MemberProcess implements Owner {
     this.deps.mayCrash(this, where, probability);
   }
 
-  /** Opens a store for this process: the current one, or an image that replaces it. */
   openStore(store: SimulatedStore): Promise<LevelRevisionStore> {
     const options = { blockCacheBytesMax: limits.blockCacheBytesMax };
     const yieldTurn = (): Promise<void> => this.sleep(100);
@@ -205,7 +185,7 @@ export class MemberProcess implements Owner {
     };
   }
 
-  private ports(store: RevisionStore, opened: OpenedLog): MemberPorts<PeerLinks> {
+  private ports(store: RevisionStore, opened: OpenedLog): MemberPorts<Links> {
     const { machine, deps, clock } = this;
     return {
       store,

@@ -15,7 +15,7 @@ import { messageMemory, takeMessage } from "../../src/net/peer/received-message.
 import type { Coverage } from "./coverage.js";
 import type { Dice } from "./dice.js";
 import { receiveImage } from "./image-receiver.js";
-import type { MemberProcess, Running } from "./member-process.js";
+import type { Process, Running } from "./process.js";
 import type { Scheduler } from "./scheduler.js";
 import { SpecRecorder } from "./spec-trace.js";
 import type { Trace } from "./trace.js";
@@ -39,7 +39,7 @@ export interface NetworkDeps {
   readonly coverage: Coverage;
   readonly trace: Trace;
   /** The process that runs on a machine now. */
-  readonly processOf: (id: MemberId) => MemberProcess | undefined;
+  readonly processOf: (id: MemberId) => Process | undefined;
 }
 
 /** Virtual time to transfer 1 KiB of an image. */
@@ -73,7 +73,7 @@ export class Network {
     return !isCut && this.deps.processOf(to) !== undefined;
   }
 
-  send(from: MemberProcess, to: MemberId, batch: readonly Uint8Array[]): void {
+  send(from: Process, to: MemberId, batch: readonly Uint8Array[]): void {
     const { dice, coverage, trace } = this.deps;
     for (const bytes of batch) trace.bytes(bytes);
     if (!this.reaches(from.machine.id, to)) {
@@ -97,7 +97,7 @@ export class Network {
 
   /** Streams an image. It arrives complete, or the transfer is interrupted. Resolves with true if the receiver works on it. */
   sendImage(
-    from: MemberProcess,
+    from: Process,
     encoded: Uint8Array,
     message: SnapshotMessage,
     chunks: readonly Uint8Array[],
@@ -130,7 +130,7 @@ export class Network {
     report(false);
   }
 
-  imageFailed(from: MemberProcess, error: unknown): false {
+  imageFailed(from: Process, error: unknown): false {
     this.deps.coverage.hit("disk/flip found by an image");
     this.deps.trace.event(`${from.name} could not send its image: ${String(error)}`);
     return false;
@@ -141,7 +141,7 @@ export class Network {
    * reached, or does not answer within `timeoutMs`.
    */
   ask(
-    from: MemberProcess,
+    from: Process,
     to: MemberId,
     request: Uint8Array,
     { timeoutMs, answer }: { readonly timeoutMs: number; readonly answer: RequestHandler },
@@ -177,7 +177,7 @@ export class Network {
   }
 
   private takeImage(
-    to: MemberProcess,
+    to: Process,
     encoded: Uint8Array,
     chunks: readonly Uint8Array[],
     report: (hasArrived: boolean) => void,
@@ -215,7 +215,7 @@ export class Network {
   }
 
   /** Calls `gone` a little after the death of `process`, like a sender that sees its connection break. */
-  private whenGone(process: MemberProcess, isOver: () => boolean, gone: () => void): void {
+  private whenGone(process: Process, isOver: () => boolean, gone: () => void): void {
     this.deps.scheduler.after(brokenAfterUs, undefined, () => {
       if (isOver()) return;
       if (process.alive) this.whenGone(process, isOver, gone);
@@ -223,12 +223,7 @@ export class Network {
     });
   }
 
-  private deliverAfter(
-    delayUs: number,
-    from: MemberProcess,
-    to: MemberId,
-    batch: readonly Uint8Array[],
-  ): void {
+  private deliverAfter(delayUs: number, from: Process, to: MemberId, batch: readonly Uint8Array[]): void {
     const { scheduler } = this.deps;
     const epoch = this.epoch;
     scheduler.after(delayUs, undefined, () => {
@@ -240,7 +235,7 @@ export class Network {
     });
   }
 
-  private deliver(process: MemberProcess, from: MemberProcess, batch: readonly Uint8Array[]): void {
+  private deliver(process: Process, from: Process, batch: readonly Uint8Array[]): void {
     const { running } = process;
     if (running === undefined) return;
     // Like the real peer service, this ignores removed members.
@@ -259,7 +254,7 @@ export class Network {
     }
   }
 
-  private reportUnreachable(from: MemberProcess, peer: MemberId): void {
+  private reportUnreachable(from: Process, peer: MemberId): void {
     this.deps.scheduler.after(this.delay(), from, () =>
       from.running?.driver.push({ type: "unreachable", peer }),
     );

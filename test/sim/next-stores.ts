@@ -3,7 +3,7 @@ import type { RevisionStore, StoreImage } from "../../src/core/ports/revision-st
 import type { NextStores, ReceivedImage } from "../../src/core/ports/snapshot-store.js";
 import type { Coverage } from "./coverage.js";
 import { installable } from "./image-receiver.js";
-import type { MemberProcess } from "./member-process.js";
+import type { Process } from "./process.js";
 import { SimulatedStore } from "./simulated-store.js";
 
 export class SimulatedNextStores implements NextStores {
@@ -11,7 +11,7 @@ export class SimulatedNextStores implements NextStores {
   private readonly stores: Map<string, SimulatedStore>;
 
   constructor(
-    private readonly process: MemberProcess,
+    private readonly process: Process,
     private readonly deps: { readonly coverage: Coverage },
   ) {
     this.stores = process.machine.disk.nextStores;

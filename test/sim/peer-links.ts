@@ -4,28 +4,22 @@
  */
 
 import type { MemberId } from "../../src/base/brand.js";
-import type { AnswerOf, PeerAsker, PeerQuestion, RequestOf } from "../../src/core/ports/peer-questions.js";
-import {
-  type Peer,
-  type PeerState,
-  type PeerTransport,
-  thisMember,
-  withoutLink,
-} from "../../src/core/ports/peer-transport.js";
+import type { AnswerOf, PeerQuestion, RequestOf } from "../../src/core/ports/peer-questions.js";
+import { type Peer, type PeerState, thisMember, withoutLink } from "../../src/core/ports/peer-transport.js";
 import type { StoreImage } from "../../src/core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../src/core/raft/message.js";
 import { encodeMessage } from "../../src/core/raft/message-codec.js";
 import { type QuestionCodec, questionCodecs } from "../../src/net/peer/questions.js";
-import type { MemberProcess } from "./member-process.js";
 import type { Network, RequestHandler } from "./network.js";
+import type { Links, Process } from "./process.js";
 
-export class PeerLinks implements PeerTransport, PeerAsker {
+export class PeerLinks implements Links {
   private peers: ReadonlySet<MemberId> = new Set();
   /** Members that have sent a message. This member must be able to answer them, even if its log does not have them yet. */
   private readonly met = new Set<MemberId>();
 
   constructor(
-    private readonly process: MemberProcess,
+    private readonly process: Process,
     private readonly network: Network,
     /** Members that a joining process knows before its log has the list of members. */
     private readonly known: readonly MemberId[],
@@ -37,7 +31,6 @@ export class PeerLinks implements PeerTransport, PeerAsker {
     this.peers = new Set(ids.filter((id) => id !== this.process.machine.id));
   }
 
-  /** Call this when a message from `from` arrived. */
   heard(from: MemberId): void {
     this.met.add(from);
   }

@@ -1,10 +1,10 @@
 /** Saves a file on the simulated disk as a whole or not at all. It takes the same steps as storage/replace-file.ts. */
-import type { MemberProcess } from "./member-process.js";
+import type { Process } from "./process.js";
 import { SimulatedFile } from "./simulated-files.js";
 
 /** Returns the name. */
 export async function saveLines(
-  { machine, sleep }: MemberProcess,
+  { machine, sleep }: Process,
   name: string,
   lines: AsyncIterable<Uint8Array>,
 ): Promise<string> {

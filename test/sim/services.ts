@@ -11,7 +11,7 @@ import type { Clock } from "../../src/core/ports/clock.js";
 import type { MethodPath } from "../../src/gen/descriptors.js";
 import type { BidiMethod, CallContext, RpcMethod, UnaryMethod } from "../../src/http2/rpc.js";
 import type { Member } from "../../src/member/contract.js";
-import { Door } from "../../src/net/api/auth/door.js";
+import { CallerCheck } from "../../src/net/api/auth/caller-check.js";
 import { Identification } from "../../src/net/api/auth/identification.js";
 import { simpleTokens } from "../../src/net/api/auth/tokens.js";
 import { kvMethods } from "../../src/net/api/kv.js";
@@ -79,18 +79,18 @@ export function servicesOf(member: Member, deps: { readonly clock: Clock; readon
     methods.set(method.path.slice(method.path.lastIndexOf("/") + 1), method);
   }
   const kv = kvMethods(member, { txnOpsMax: 128 }, { clock, times, rangeTimes: times });
-  const doorOf = (path: MethodPath): Door =>
-    new Door(kv.find((method) => method.path === path)!, { member, identification, clock });
+  const checkOf = (path: MethodPath): CallerCheck =>
+    new CallerCheck(kv.find((method) => method.path === path)!, { member, identification, clock });
   const writes = new Map(
-    writeRequests.map(([field, path, decode]) => [field, { door: doorOf(path), decode }]),
+    writeRequests.map(([field, path, decode]) => [field, { callerCheck: checkOf(path), decode }]),
   );
-  const range = doorOf("/etcdserverpb.KV/Range");
+  const range = checkOf("/etcdserverpb.KV/Range");
   const unary = (name: string) => (request: Uint8Array) => answer(methods.get(name) as AnyUnary, request);
   return {
     callerOf: (user) => ({ ...patientClient, identity: identification.of(callOf(user)) }),
     admitWrite: (field, body, user) => {
-      const { door, decode } = writes.get(field)!;
-      return door.admit({ message: decode(body) }, callOf(user), Number.POSITIVE_INFINITY);
+      const { callerCheck, decode } = writes.get(field)!;
+      return callerCheck.admit({ message: decode(body) }, callOf(user), Number.POSITIVE_INFINITY);
     },
     admitRead: (message, user) => range.admit({ message }, callOf(user), Number.POSITIVE_INFINITY),
     watch: methods.get("Watch") as AnyStream,

@@ -20,7 +20,7 @@ import type { ConfigurationChecks } from "./configuration-checks.js";
 import type { Coverage } from "./coverage.js";
 import type { History, Write } from "./history.js";
 import type { LeaseChecks } from "./lease-checks.js";
-import type { MemberProcess } from "./member-process.js";
+import type { Process } from "./process.js";
 import type { UserChecks } from "./user-checks.js";
 import { changesUsers } from "./users-model.js";
 import { Violation } from "./violation.js";
@@ -37,7 +37,7 @@ export class StateChecks {
   ) {}
 
   /** Call this when the state was loaded from a store, after a start or after the installation of a snapshot. */
-  async restored(process: MemberProcess, store: RevisionStore, state: ReplicatedState): Promise<void> {
+  async restored(process: Process, store: RevisionStore, state: ReplicatedState): Promise<void> {
     const { history } = this.deps;
     const { mvcc } = state;
     const at = { revision: mvcc.revision, compacted: mvcc.compactedRevision };
@@ -112,7 +112,7 @@ export class StateChecks {
     };
   }
 
-  private watch(process: MemberProcess, store: RevisionStore, state: ReplicatedState): void {
+  private watch(process: Process, store: RevisionStore, state: ReplicatedState): void {
     const { history, configurations, coverage, leases, users } = this.deps;
     const { mvcc } = state;
     const setConfState = state.setConfState.bind(state);
@@ -192,7 +192,7 @@ function writesOf(store: RevisionStore, revision: Revision): Write[] {
 }
 
 /** The members compare their keys. An alarm without a planted bug is false, or a bug in what is stored. */
-function checkNoCorruption(process: MemberProcess, outcome: ApplyResult | StoreError): void {
+function checkNoCorruption(process: Process, outcome: ApplyResult | StoreError): void {
   if (outcome instanceof StoreError || outcome.kind !== "alarm") return;
   for (const { alarm, memberId } of outcome.alarms) {
     if (alarm !== "CORRUPT") continue;

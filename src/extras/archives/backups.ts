@@ -23,9 +23,9 @@ import { directoryMode } from "../../storage/directory.js";
 import { spaceOf } from "../../storage/disk-space.js";
 import { openSnapshot } from "../../storage/etcd/snapshot.js";
 import { replaceFile } from "../../storage/replace-file.js";
+import { backupsOf, endOfLog, removeOld, removeUnfinished } from "./cluster-backups.js";
 import { archiveLimits } from "./limits.js";
 import { type ArchivedLog, LogArchiver } from "./log-archiver.js";
-import { backupsOf, endOfLog, removeOld, removeUnfinished } from "./own-backups.js";
 
 export interface BackupOptions {
   readonly directory: string;

@@ -10,7 +10,7 @@ import type { Effects } from "../../core/member/events.js";
 import type { MethodPath } from "../../gen/descriptors.js";
 import type { CallContext } from "../../http2/rpc.js";
 import { formatId } from "../../member/ids.js";
-import type { Refused } from "../../net/api/auth/door.js";
+import type { Refused } from "../../net/api/auth/caller-check.js";
 import type { CallRow } from "../../net/api/call-row.js";
 import { toRpcStatus } from "../../net/api/error-table.js";
 import { type HeardCaller, heard } from "../../net/api/hear.js";

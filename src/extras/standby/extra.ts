@@ -10,9 +10,9 @@ import type { StatusResponse } from "../../gen/etcdserver.js";
 import type { ServiceMethod } from "../../net/api/service.js";
 import { type TroubleKind, withTroubles } from "../../net/api/troubles.js";
 import type { Extra, Guest, MemberGround } from "../../server/extra.js";
+import { CallGuard } from "./call-guard.js";
 import { StandbyControl } from "./control.js";
 import { DirectorySource } from "./directory-source.js";
-import { StandbyDoor } from "./door.js";
 import { FirstCluster } from "./first-cluster.js";
 import { Follower } from "./follower.js";
 import { standbyLimits } from "./limits.js";
@@ -29,7 +29,7 @@ const metrics = {
 };
 
 /** Streams end so long after the cluster has handed over, at most. */
-const doorLookMs = 50;
+const guardLookMs = 50;
 
 export const standby: Extra = {
   flags: standbyFlags,
@@ -50,7 +50,7 @@ export function standbyGuest(
     return parts;
   };
   const state = (): Standby | undefined => parts?.member.access.standby;
-  const door = new StandbyDoor({
+  const guard = new CallGuard({
     clock: ports.clock,
     standby: state,
     awaited: () => parts?.opening.awaited,
@@ -58,12 +58,12 @@ export function standbyGuest(
     silentMsMax: isDirectory(settings) ? Number.POSITIVE_INFINITY : standbyLimits.firstSilentMsMax,
   });
   return {
-    refusal: () => door.refusal?.message,
-    wrapRequests: (requests) => door.wrapRequests(requests),
+    refusal: () => guard.refusal?.message,
+    wrapRequests: (requests) => guard.wrapRequests(requests),
     wrapMethod: (method, member) =>
       method.path === "/etcdserverpb.Maintenance/Status"
         ? saying(method, () => parts?.control.troubles() ?? [])
-        : door.wrapMethod(method, member),
+        : guard.wrapMethod(method, member),
     methods: (ground) => {
       const { first, control } = partsOn(ground);
       return [...first.methods, ...control.methods];
@@ -72,7 +72,7 @@ export function standbyGuest(
       const { first, control, follower, opening, rivals, source } = partsOn(ground);
       const tasks = [first, follower, opening, rivals];
       for (const task of tasks) void task.run();
-      const stopLooks = ground.clock.every(doorLookMs, () => door.look());
+      const stopLooks = ground.clock.every(guardLookMs, () => guard.look());
       return {
         refreshMetrics: () => showMetrics(ground.registry.with(metrics), { first, control }),
         close: async () => {

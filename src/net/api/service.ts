@@ -25,7 +25,7 @@ import type {
   UnaryMethod,
 } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
-import { Door, type DoorDeps, type Refused, type WaitRules } from "./auth/door.js";
+import { CallerCheck, type CallerCheckDeps, type Refused, type WaitRules } from "./auth/caller-check.js";
 import type { CallRow, Needs } from "./call-row.js";
 import { ClientVersions } from "./client-versions.js";
 import { asUnknown } from "./error-table.js";
@@ -118,7 +118,7 @@ export type ServiceMethod =
   // biome-ignore lint/suspicious/noExplicitAny: a list of methods has as many message types as methods.
   UnaryService<any, any> | ServerStreamService<any, any> | BidiService<any, any>;
 
-export interface ServeDeps extends DoorDeps {
+export interface ServeDeps extends CallerCheckDeps {
   readonly member: Pick<Member, "cluster" | "access">;
   readonly leaderLoss: LeaderLoss;
   readonly registry: MetricRegistry;
@@ -154,14 +154,14 @@ function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcM
     callers.count(call);
     if (wantsLeader(call) && cluster.isWithoutLeader) throw storeError("NoLeader");
   };
-  const door = new Door(method, deps);
+  const callerCheck = new CallerCheck(method, deps);
   switch (method.kind) {
     case "unary":
-      return serveUnary(method, door, check, { cluster, needsVoter });
+      return serveUnary(method, callerCheck, check, { cluster, needsVoter });
     case "serverStream":
-      return serveStream(method, door, check, deps.leaderLoss);
+      return serveStream(method, callerCheck, check, deps.leaderLoss);
     case "bidi":
-      return serveBidi(method, door, check, deps.leaderLoss);
+      return serveBidi(method, callerCheck, check, deps.leaderLoss);
   }
 }
 
@@ -174,11 +174,11 @@ interface Voting {
 
 function serveUnary(
   method: UnaryService<unknown, unknown>,
-  door: Door,
+  callerCheck: CallerCheck,
   check: Check,
   { cluster, needsVoter }: Voting,
 ): RpcMethod {
-  const renew: Renew<unknown> = (request, caller, call) => door.renew(request, caller, call);
+  const renew: Renew<unknown> = (request, caller, call) => callerCheck.renew(request, caller, call);
   const rules: WaitRules = {
     // It needs no leader, or finds none.
     takesOld: (request) => !needsVoter(request) || cluster.isWithoutLeader,
@@ -186,7 +186,7 @@ function serveUnary(
   };
   const handle = (request: unknown, call: CallContext) => {
     method.check?.(request);
-    const caller = door.callerOf(request, call, rules);
+    const caller = callerCheck.callerOf(request, call, rules);
     if (!(caller instanceof Promise)) return method.handle(request, caller, call, renew);
     return caller.then((waited) => method.handle(waited.request, waited.caller, call, renew));
   };
@@ -202,17 +202,17 @@ function serveUnary(
 
 function serveStream(
   method: ServerStreamService<unknown, unknown>,
-  door: Door,
+  callerCheck: CallerCheck,
   check: Check,
   leaderLoss: LeaderLoss,
 ): RpcMethod {
   const handle = async (request: unknown, call: CallContext, sink: ResponseSink<unknown>): Promise<void> => {
     method.check?.(request);
-    const untilMs = door.deadlineOf(call);
-    await door.catchUp(call, untilMs);
+    const untilMs = callerCheck.deadlineOf(call);
+    await callerCheck.catchUp(call, untilMs);
     let caller: Caller;
     try {
-      caller = door.admit(request, call, untilMs);
+      caller = callerCheck.admit(request, call, untilMs);
     } catch (error) {
       if (method.emptyIfDenied && error instanceof StoreError) return;
       throw error;
@@ -231,7 +231,7 @@ function serveStream(
 
 function serveBidi(
   method: BidiService<unknown, unknown>,
-  door: Door,
+  callerCheck: CallerCheck,
   check: Check,
   leaderLoss: LeaderLoss,
 ): RpcMethod {
@@ -239,9 +239,9 @@ function serveBidi(
     ...method,
     handle: async (requests: RequestStream<unknown>, call: CallContext, sink: ResponseSink<unknown>) => {
       check(undefined, call);
-      const untilMs = door.deadlineOf(call);
-      await door.catchUp(call, untilMs);
-      const admit = (request: unknown): Caller => door.admit(request, call, untilMs);
+      const untilMs = callerCheck.deadlineOf(call);
+      await callerCheck.catchUp(call, untilMs);
+      const admit = (request: unknown): Caller => callerCheck.admit(request, call, untilMs);
       return leaderLoss.watch(call, method.handle(requests, admit, call, sink));
     },
   };

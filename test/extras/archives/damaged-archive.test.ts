@@ -11,7 +11,7 @@ import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { encodeRaftRequest } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
-import { endOfLog } from "../../../src/extras/archives/own-backups.js";
+import { endOfLog } from "../../../src/extras/archives/cluster-backups.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { formatVersion } from "../../../src/storage/backups/piece-format.js";

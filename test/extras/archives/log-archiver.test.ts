@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
-import { endOfLog } from "../../../src/extras/archives/own-backups.js";
+import { endOfLog } from "../../../src/extras/archives/cluster-backups.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";

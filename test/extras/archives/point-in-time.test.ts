@@ -8,7 +8,7 @@ import { encodeLeaseGrant, encodeLeaseId } from "../../../src/core/apply/lease-r
 import type { ReplicatedState } from "../../../src/core/member/replicated-state.js";
 import { decodeKeyValue } from "../../../src/core/mvcc/codec.js";
 import { wholeRange } from "../../../src/core/mvcc/requests.js";
-import { endOfLog } from "../../../src/extras/archives/own-backups.js";
+import { endOfLog } from "../../../src/extras/archives/cluster-backups.js";
 import {
   AuthUserAddRequest,
   CompactionRequest,

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runToEnd } from "../../support/child-process.js";
-import { missingNetworks } from "../../support/own-network.js";
+import { missingNetworks } from "../../support/network-namespace.js";
 import { repositoryRoot } from "../../support/server-binary.js";
 
 /** Asks a server for all addresses at two of them. A connected socket takes only answers from the address that it asked. */

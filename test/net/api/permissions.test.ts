@@ -38,7 +38,7 @@ import { LockRequest, UnlockRequest } from "../../../src/gen/lock.js";
 import { KeyListRequest } from "../../../src/gen/quorate.js";
 import { type CallContext, type RequestStream, type RpcMethod, StatusCode } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
-import type { Refused } from "../../../src/net/api/auth/door.js";
+import type { Refused } from "../../../src/net/api/auth/caller-check.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import { kvMethods } from "../../../src/net/api/kv.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";

@@ -9,7 +9,8 @@ import { decodeRaftRequest } from "../../../src/core/apply/raft-request.js";
 import type { ReplicatedState } from "../../../src/core/member/replicated-state.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
 import type { History } from "../history.js";
-import type { MemberProcess, ProcessDeps } from "../member-process.js";
+import type { ProcessDeps } from "../member-process.js";
+import type { Process } from "../process.js";
 import type { Origins } from "./origins.js";
 
 export class Agreement {
@@ -25,12 +26,12 @@ export class Agreement {
     };
   }
 
-  private restored(process: MemberProcess, store: RevisionStore, state: ReplicatedState): void {
+  private restored(process: Process, store: RevisionStore, state: ReplicatedState): void {
     this.history.checkConfiguration(process.name, store.durableApplied.index, state.confState);
     this.watch(process, state);
   }
 
-  private watch({ name }: MemberProcess, state: ReplicatedState): void {
+  private watch({ name }: Process, state: ReplicatedState): void {
     const { history } = this;
     const setConfState = state.setConfState.bind(state);
     state.setConfState = (confState, index) => {

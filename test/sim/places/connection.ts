@@ -13,14 +13,7 @@ import { type RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import type { MemberProcess } from "../member-process.js";
 import { StreamCall } from "../stream-call.js";
-import type { PlaceName } from "./line.js";
-import type { Wires } from "./wires.js";
-
-/** Who calls: a member, or a client without a simulated process. */
-export interface Seat {
-  readonly place: PlaceName;
-  readonly process: MemberProcess | undefined;
-}
+import type { Seat, Wires } from "./wires.js";
 
 /** Longest time to connect, as in clientLimits. */
 const dialMs = 2_000;

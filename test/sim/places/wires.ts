@@ -5,9 +5,14 @@ import type { Scheduler } from "../scheduler.js";
 import type { AnyStream } from "../services.js";
 import type { Route, StreamCall } from "../stream-call.js";
 import type { Trace } from "../trace.js";
-import type { Seat } from "./connection.js";
 import type { Line, PlaceName } from "./line.js";
 import type { MemberServer } from "./member-server.js";
+
+/** Who calls: a member, or a client without a simulated process. */
+export interface Seat {
+  readonly place: PlaceName;
+  readonly process: MemberProcess | undefined;
+}
 
 export interface WiresDeps {
   readonly scheduler: Scheduler;

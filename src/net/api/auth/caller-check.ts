@@ -20,7 +20,7 @@ export interface Refusal {
 
 export type Refused = (refusal: Refusal, error: unknown) => void;
 
-export interface DoorDeps {
+export interface CallerCheckDeps {
   readonly member: Pick<Member, "access">;
   readonly identification: Identification;
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -40,10 +40,10 @@ export interface Waited {
   readonly caller: Caller;
 }
 
-export class Door {
+export class CallerCheck {
   constructor(
     private readonly row: CallRow<unknown> & { readonly refused?: Refused },
-    private readonly deps: DoorDeps,
+    private readonly deps: CallerCheckDeps,
   ) {}
 
   /** The time when the caller stops waiting, in ms on the member's monotonic clock. Call this when the call arrives. */

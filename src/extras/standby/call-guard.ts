@@ -1,5 +1,5 @@
 /**
- * The door of a cluster that does not take writes, because it follows another one or has handed over to it. It refuses what only the other
+ * Guards the calls of a cluster that does not take writes, because it follows another one or has handed over to it. It refuses what only the other
  * one can answer: writes, renewals of leases and linearizable reads. A standby serves watches and all other reads.
  *
  * When a cluster hands over, calls that last end too, and their clients go on at the other one. Writes that were on their way are refused
@@ -22,7 +22,7 @@ import type { Admit, Renew, ServiceMethod } from "../../net/api/service.js";
 import { OpenCalls } from "./open-calls.js";
 import { isGoClient, Refusals } from "./refusals.js";
 
-export interface DoorDeps {
+export interface CallGuardDeps {
   readonly clock: Clock;
   readonly standby: () => Standby | undefined;
   /** The clusters that this one may be about to follow; undefined: it knows that it follows none. */
@@ -31,7 +31,7 @@ export interface DoorDeps {
   readonly silentMsMax: number;
 }
 
-export class StandbyDoor {
+export class CallGuard {
   private readonly calls = new OpenCalls<ServiceMethod>();
   private readonly refusals: Refusals;
   private wasClosed = false;
@@ -40,7 +40,7 @@ export class StandbyDoor {
   /** When the first cluster was last heard, on the monotonic clock, and what it said then. Undefined while this one follows none. */
   private heard: { readonly atMs: number; readonly timeMs: number } | undefined;
 
-  constructor(private readonly deps: DoorDeps) {
+  constructor(private readonly deps: CallGuardDeps) {
     this.refusals = new Refusals(deps.clock);
   }
 
