@@ -4,6 +4,7 @@
  * `npm run cluster-test -- mix [--minutes <n>] [--members 3|5] [--seed <n>]` runs a mixture of all faults. If it fails, it
  * looks for a shorter plan that fails too, for at most `--shrink-minutes`.
  * `npm run cluster-test -- mix --etcd 1` has one member of etcd, and only faults that such a cluster can have.
+ * `npm run cluster-test -- mix --standby` has a standby that follows the cluster, and takes its place in the end.
  * `npm run cluster-test -- mix --faults kill,cut` chooses from these kinds of faults alone.
  * `npm run cluster-test -- mix --plan <file>` runs a saved plan again.
  * `npm run cluster-test -- history <file>` shows what a run of mix has recorded, and with `--edn` as Jepsen prints it. With
@@ -29,6 +30,7 @@ const { positionals, values } = parseArgs({
     minutes: { type: "string" },
     members: { type: "string" },
     etcd: { type: "string" },
+    standby: { type: "boolean", default: false },
     seed: { type: "string" },
     faults: { type: "string" },
     bugs: { type: "string" },
@@ -59,6 +61,7 @@ if (wanted === "list") {
     minutes: positive("--minutes", values.minutes),
     members: positive("--members", values.members),
     etcd: positive("--etcd", values.etcd),
+    standby: values.standby,
     seed: positive("--seed", values.seed),
     faults: replacement ?? values.faults?.split(","),
     bugs: values.bugs?.split(","),

@@ -11,6 +11,7 @@ export interface ScenarioContext {
   readonly minutes: number | undefined;
   readonly members: number | undefined;
   readonly etcd: number | undefined;
+  readonly standby: boolean;
   readonly seed: number | undefined;
   /** Kinds of faults, by name. Undefined: all. */
   readonly faults: readonly string[] | undefined;

@@ -36,6 +36,8 @@ export interface VictimOptions {
   readonly other?: { readonly binary: ServerBinary; readonly count: number } | undefined;
   /** The members advertise peer ports on which they do not listen. The ground must relay them. */
   readonly behindRelays?: boolean;
+  /** The members follow another cluster, so they are healthy without taking writes. */
+  readonly isStandby?: boolean;
 }
 
 export async function loopback(): Promise<Ground> {
@@ -77,7 +79,7 @@ export class Victims {
     private readonly ground: Ground,
     /** Undefined without TLS. */
     readonly certificates: Certificates | undefined,
-    private readonly extraArgs: readonly string[],
+    private readonly options: Pick<VictimOptions, "extraArgs" | "isStandby">,
     firstEnv: Readonly<Record<string, string>>,
   ) {
     this.running = plan.members.map((_, at) => this.spawn(at, firstEnv, []));
@@ -101,7 +103,7 @@ export class Victims {
       const binaries = plan.members.map((_, at) =>
         other !== undefined && at >= options.count - other.count ? other.binary : binary,
       );
-      return new Victims(binaries, plan, ground, certificates, options.extraArgs, env);
+      return new Victims(binaries, plan, ground, certificates, options, env);
     } catch (error) {
       await open.directory.remove();
       throw error;
@@ -206,11 +208,12 @@ export class Victims {
   }
 
   async healthy(at: number, timeoutMs?: number): Promise<void> {
-    await this.running[at]!.healthy(timeoutMs);
+    const member = this.running[at]!;
+    await (this.options.isStandby ? member.ready(timeoutMs) : member.healthy(timeoutMs));
   }
 
   async allHealthy(timeoutMs?: number): Promise<void> {
-    await Promise.all(this.running.map((member) => member.healthy(timeoutMs)));
+    await Promise.all(this.running.map((_, at) => this.healthy(at, timeoutMs)));
   }
 
   /** Resolves when the present process of member `at` has logged `message`. */
@@ -304,7 +307,7 @@ export class Victims {
     startArgs: readonly string[],
     env: Readonly<Record<string, string>> = {},
   ): TestProcess {
-    const args = [...memberArgs(binary, member, members), ...this.extraArgs, ...startArgs];
+    const args = [...memberArgs(binary, member, members), ...this.options.extraArgs, ...startArgs];
     const [command, ...rest] = this.ground.command(member, binary.path, args);
     return new TestProcess(command!, rest, { env });
   }

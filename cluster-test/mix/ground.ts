@@ -24,6 +24,8 @@ interface GroundOptions {
 }
 
 export class MixGround implements Ground {
+  /** How often a member has lost all its data. */
+  lostDisks = 0;
   /**
    * For each member, the faults that change its files from outside. Without turns, a disk that is being filled and emptied at the
    * same time would never be full, and a power failure would look for a file that is just removed.
@@ -113,6 +115,7 @@ export class MixGround implements Ground {
     return this.disturb(member, async () => {
       await emptyDirectory(this.directory(member));
       await this.faultyDisks?.forget(member);
+      this.lostDisks++;
     });
   }
 

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import type { Access } from "../access.js";
 import { verifyCluster } from "../verify.js";
-import { Victims } from "../victims.js";
+import { type VictimOptions, Victims } from "../victims.js";
 import { Writers } from "../writers.js";
 import type { CheckedWorkload } from "./chapters.js";
 import { MixFailure } from "./failure.js";
@@ -12,9 +12,10 @@ import type { Field } from "./faults/kind.js";
 import { Restores } from "./faults/restores.js";
 import { MixGround } from "./ground.js";
 import { HistoryFile } from "./history-file.js";
-import { Nemesis } from "./nemesis.js";
-import { describeFault, type MixPlan } from "./plan.js";
+import { type FaultSpan, Nemesis } from "./nemesis.js";
+import { describeCluster, describeFault, type MixPlan } from "./plan.js";
 import { renderReport } from "./report.js";
+import { argsToFollow, StandbyFailure, StandbyPlace } from "./standby-place.js";
 import { Users } from "./users.js";
 import { requestBytesMax } from "./watches.js";
 import { callMs } from "./workload.js";
@@ -36,10 +37,16 @@ export interface MixOptions {
 }
 
 export interface MixReport {
+  /** Its members, and what else it has. */
+  readonly cluster: string;
+  /** Under load and faults, without the start and the last checks. */
+  readonly minutes: number;
   readonly faults: number;
   readonly revision: number;
   /** Snapshots that were restored elsewhere. */
   readonly restores: number;
+  /** Reads at the standby that were compared with the first cluster. Undefined without a standby. */
+  readonly comparedReads: number | undefined;
   /** Acknowledged writes, and the operations of each workload. */
   readonly operations: Readonly<Record<string, number>>;
 }
@@ -72,43 +79,72 @@ async function runWith(
   users: Users | undefined,
   options: MixOptions,
 ): Promise<MixReport> {
-  const { clockRates, setting, etcd: count } = options.plan;
+  const { clockRates, setting, etcd: count, standby } = options.plan;
   const { etcd } = options;
   const other = etcd === undefined || count === undefined ? undefined : { binary: etcd, count };
-  let built: MixGround | undefined;
-  let running: Victims | undefined;
-  const victims = await Victims.start(options.old ?? binary, {
-    count: clockRates.length,
-    other,
-    behindRelays: true,
-    withTls: setting.tls === true,
-    extraArgs: [
-      ...["--snapshot-count", "300", "--snapshot-catchup-entries", "50"],
-      ...["--max-request-bytes", String(requestBytesMax), ...(users?.args ?? [])],
-    ],
-    ground: async (cluster) => {
-      const pidOf = (at: number) => running?.process(at).pid;
-      built = await MixGround.build(cluster, { clockRates, pidOf: other && pidOf });
-      return built;
-    },
-  });
-  running = victims;
-  const ground = built!;
+  const extraArgs = [
+    ...["--snapshot-count", "300", "--snapshot-catchup-entries", "50"],
+    ...["--max-request-bytes", String(requestBytesMax), ...(users?.args ?? [])],
+  ];
+  const both = { binary, users, withTls: setting.tls === true };
+  await using field = await startField(options.old ?? binary, { ...both, clockRates, other, extraArgs });
+  const { victims, ground } = field;
   if (ground.disks === undefined) options.log("no disk will be full: this system cannot mount small ones");
   if (ground.faultyDisks === undefined)
     options.log("no write will fail, and a power failure takes no data: that needs Linux and cc");
+  await users?.add(victims, workloadUsers);
+  // Where releases differ, the standby is upgraded first.
+  await using second =
+    standby &&
+    (await startField(binary, {
+      ...both,
+      clockRates: [standby.clockRate],
+      extraArgs: [...extraArgs, ...argsToFollow(victims)],
+      isStandby: true,
+    }));
+  const { auth } = victims.access;
+  if (auth !== undefined) second?.victims.logInAs(auth);
+  const run = new MixRun(field, second && new StandbyPlace(standby, second, victims), options);
   try {
-    await users?.add(victims, workloadUsers);
-    const records = { restores: new Restores(), compactions: { before: 0 }, keptDown: new Set<number>() };
-    const run = new MixRun({ victims, ground, users, binary, ...records }, options);
-    try {
-      return await run.run();
-    } finally {
-      await run.stop();
-    }
+    return await run.run();
   } finally {
-    await victims.destroy();
+    await run.stop();
   }
+}
+
+interface FieldOptions
+  extends Pick<Field, "binary" | "users">,
+    Pick<VictimOptions, "extraArgs" | "other" | "withTls" | "isStandby"> {
+  readonly clockRates: readonly number[];
+}
+
+/** Starts a member for each clock, with the server `first`. */
+async function startField(
+  first: ServerBinary,
+  { binary, users, clockRates, ...options }: FieldOptions,
+): Promise<Field & AsyncDisposable> {
+  let ground: MixGround | undefined;
+  let running: Victims | undefined;
+  const victims = await Victims.start(first, {
+    ...options,
+    count: clockRates.length,
+    behindRelays: true,
+    ground: async (cluster) => {
+      const pidOf = (at: number) => running?.process(at).pid;
+      ground = await MixGround.build(cluster, { clockRates, pidOf: options.other && pidOf });
+      return ground;
+    },
+  });
+  running = victims;
+  const records = { restores: new Restores(), compactions: { before: 0 }, keptDown: new Set<number>() };
+  return {
+    victims,
+    ground: ground!,
+    users,
+    binary,
+    ...records,
+    [Symbol.asyncDispose]: () => victims.destroy(),
+  };
 }
 
 class MixRun {
@@ -122,6 +158,7 @@ class MixRun {
 
   constructor(
     private readonly field: Field,
+    private readonly standby: StandbyPlace | undefined,
     private readonly options: MixOptions,
   ) {
     this.victims = field.victims;
@@ -135,8 +172,10 @@ class MixRun {
   async run(): Promise<MixReport> {
     await using client = this.victims.connect();
     const { compactions } = this.field;
-    const { history } = this;
-    this.workloads = await Workloads.start((name) => this.accessOf(name), { compactions, history });
+    const { history, standby } = this;
+    const prefixes = workloadUsers.map((name) => `${name}/`);
+    const more = { ...(standby && { standby: () => standby.read(prefixes) }) };
+    this.workloads = await Workloads.start((name) => this.accessOf(name), { compactions, history, more });
     let failure: unknown;
     let revision = 0;
     try {
@@ -151,13 +190,18 @@ class MixRun {
     // After a failure, the cluster may answer nothing more.
     const checked = await this.workloads.finish(failure === undefined ? client : undefined);
     await history.close();
+    if (failure === undefined)
+      failure = await standby?.takeOver(this.writers.acknowledged).catch((error: unknown) => error);
     await this.report([...checked, this.field.restores], endedMs, failure);
     const operations = Object.fromEntries(checked.map((one) => [one.name, one.timeline.total]));
     const { acknowledged } = this.writers;
     return {
-      faults: this.nemesis.spans.length,
+      cluster: describeCluster(this.options.plan),
+      minutes: Math.round((endedMs - (this.boutsBegunMs[0] ?? endedMs)) / 6_000) / 10,
+      faults: this.spans.length,
       revision,
       restores: this.field.restores.operations.length,
+      comparedReads: standby?.comparedReads,
       operations: { writers: acknowledged.length, ...operations },
     };
   }
@@ -166,8 +210,15 @@ class MixRun {
     await Promise.all([this.writers.stop(), this.workloads?.stop()]);
   }
 
+  private get spans(): readonly FaultSpan[] {
+    const all = [...this.nemesis.spans, ...(this.standby?.nemesis.spans ?? [])];
+    return all.sort((one, other) => one.startedMs - other.startedMs);
+  }
+
   private accessOf(user: string): Access {
     const { victims, users } = this.field;
+    // Its reads are compared with the keys of all workloads.
+    if (user === "standby") return victims.access;
     return users?.accessOf(user, victims.access) ?? victims.access;
   }
 
@@ -179,10 +230,13 @@ class MixRun {
       this.boutsBegunMs.push(performance.now());
       const faults = bout.map(({ fault }) => describeFault(fault)).join(", ");
       this.options.log(`bout ${at + 1}: ${faults}`);
+      const here = bout.filter(({ fault }) => !fault.atStandby);
+      const there = bout.filter(({ fault }) => fault.atStandby);
       // The clients need the whole time, also in a bout with few faults.
-      await Promise.all([this.nemesis.bout(bout), delay(boutMs)]);
-      await this.nemesis.recover(bout);
+      await Promise.all([this.nemesis.bout(here), this.standby?.nemesis.bout(there), delay(boutMs)]);
+      await this.nemesis.recover(here);
       await this.writers.acknowledge(putsBetween);
+      await this.standby?.recover(bout);
       if (this.workloads?.isBroken) {
         this.options.log("a promise is broken, so no more faults follow");
         return;
@@ -202,7 +256,7 @@ class MixRun {
       plan,
       startedMs: this.startedMs,
       endedMs,
-      faults: this.nemesis.spans,
+      faults: this.spans,
       workloads,
       failure: failure === undefined ? undefined : String(failure),
     });
@@ -215,7 +269,8 @@ class MixRun {
         atMs: operations.length === 0 ? endedMs : Math.max(...operations.map(({ startedMs }) => startedMs)),
       })),
     );
-    if (failure !== undefined) breaches.push({ checker: "members", what: String(failure), atMs: endedMs });
+    const checker = failure instanceof StandbyFailure ? "standby" : "members";
+    if (failure !== undefined) breaches.push({ checker, what: String(failure), atMs: endedMs });
     if (breaches.length === 0) return;
     throw new MixFailure(title, { breaches, boutsBegunMs: this.boutsBegunMs, cause: failure });
   }

@@ -5,7 +5,7 @@
  * next bout begins. At most one fault of a bout stops a member. Other faults can hit it at the same time.
  */
 import { Dice } from "../../test/sim/dice.js";
-import { kindNamed, otherKinds, stoppingKinds } from "./faults/all.js";
+import { kindNamed, otherKinds, standbyKinds, stoppingKinds } from "./faults/all.js";
 import type { DrawingField, Fault, FaultKind, Setting } from "./faults/kind.js";
 
 export interface TimedFault {
@@ -13,6 +13,13 @@ export interface TimedFault {
   /** Since the beginning of the bout. */
   readonly startMs: number;
   readonly lastsMs: number;
+}
+
+/** Its faults are in the bouts, beside those of the cluster. */
+export interface StandbyPlan {
+  readonly clockRate: number;
+  /** How it is promoted in the end: in a planned change, or after the loss of the first cluster. */
+  readonly isPlanned: boolean;
 }
 
 /** Plain data, so that a plan can be saved as JSON and repeated. */
@@ -26,6 +33,8 @@ export interface MixPlan {
   readonly etcd?: number | undefined;
   /** How fast the timers and the monotonic clock of each member run. 1 is right. Has no effect on members of etcd. */
   readonly clockRates: readonly number[];
+  /** Undefined: no standby follows the cluster. */
+  readonly standby?: StandbyPlan | undefined;
   readonly bouts: readonly (readonly TimedFault[])[];
 }
 
@@ -38,6 +47,8 @@ export interface PlanOptions {
   readonly from?: string | undefined;
   /** Members that run etcd. Default: none. */
   readonly etcd?: number | undefined;
+  /** A standby follows the cluster. The faults of the cluster stay the same. */
+  readonly standby?: boolean | undefined;
   /** Kinds of faults to choose from. Undefined: all. */
   readonly faults?: readonly string[] | undefined;
 }
@@ -64,25 +75,57 @@ export function drawPlan(options: PlanOptions): MixPlan {
     boutMs: options.boutMs,
     setting,
     clockRates: Array.from({ length: options.members }, () => clocks.between(1 - driftMax, 1 + driftMax)),
+    standby: options.standby ? drawStandby(Dice.of(options.seed, "standby")) : undefined,
     // Each bout has its own dice: it stays the same in a longer run.
     bouts: Array.from({ length: options.bouts }, (_, at) =>
-      drawBout(Dice.of(options.seed, `bout ${at}`), options, setting),
+      [
+        ...drawBout(Dice.of(options.seed, `bout ${at}`), options, setting),
+        ...(options.standby ? drawAtStandby(Dice.of(options.seed, `standby ${at}`), options, setting) : []),
+      ].sort((one, other) => one.startMs - other.startMs),
     ),
   };
 }
 
-function drawBout(
-  dice: Dice,
-  { members, boutMs, etcd, faults: chosen }: PlanOptions,
+function drawStandby(dice: Dice): StandbyPlan {
+  return { clockRate: dice.between(1 - driftMax, 1 + driftMax), isPlanned: dice.chance(0.5) };
+}
+
+/** In half of the bouts nothing stops the standby, so that it feels all that happens to the first cluster. */
+function drawAtStandby(dice: Dice, options: PlanOptions, setting: Setting): readonly TimedFault[] {
+  const field: DrawingField = { members: 1, free: [0], disksToLose: 1 };
+  return Object.values(standbyKinds).flatMap((kinds) => {
+    const fitting = kinds.filter((kind) => fits(kind, options, setting));
+    if (fitting.length === 0 || dice.chance(0.5)) return [];
+    const kind = dice.pick(fitting);
+    const fault: Fault = { kind: kind.name, ...kind.draw(dice, field), atStandby: true };
+    return [{ fault, ...drawTimes(dice, options.boutMs) }];
+  });
+}
+
+function fits(
+  { name, needs, withEtcd }: FaultKind,
+  { etcd, faults }: PlanOptions,
   setting: Setting,
-): readonly TimedFault[] {
-  const fits = ({ name, needs, withEtcd }: FaultKind): boolean =>
+): boolean {
+  return (
     (needs === undefined || setting[needs] === true) &&
     (etcd === undefined || withEtcd === true) &&
-    (chosen === undefined || chosen.includes(name));
+    (faults === undefined || faults.includes(name))
+  );
+}
+
+function drawTimes(dice: Dice, boutMs: number): Omit<TimedFault, "fault"> {
+  const startMs = Math.round(dice.between(0, boutMs / 2));
+  return { startMs, lastsMs: Math.round(dice.between(boutMs / 8, boutMs - startMs)) };
+}
+
+function drawBout(dice: Dice, options: PlanOptions, setting: Setting): readonly TimedFault[] {
+  const { members, boutMs } = options;
   const drawn = new Set<string>();
   const drawOne = (kinds: readonly FaultKind[]): Fault | undefined => {
-    const fitting = kinds.filter((one) => fits(one) && !(one.isRare && drawn.has(one.name)));
+    const fitting = kinds.filter(
+      (one) => fits(one, options, setting) && !(one.isRare && drawn.has(one.name)),
+    );
     if (fitting.length === 0) return undefined;
     const kind = dice.pick(fitting);
     drawn.add(kind.name);
@@ -96,18 +139,30 @@ function drawBout(
   };
   const count = faultsMin + dice.below(faultsMax - faultsMin + 1);
   const faults = Array.from({ length: count }, (_, at): readonly TimedFault[] => {
-    const startMs = Math.round(dice.between(0, boutMs / 2));
-    const lastsMs = Math.round(dice.between(boutMs / 8, boutMs - startMs));
+    const times = drawTimes(dice, boutMs);
     const stops = at === 0 || dice.chance(0.25) ? drawOne(stoppingKinds) : undefined;
     const fault = stops ?? drawOne(otherKinds);
-    return fault === undefined ? [] : [{ fault, startMs, lastsMs }];
+    return fault === undefined ? [] : [{ fault, ...times }];
   });
-  return faults.flat().sort((one, other) => one.startMs - other.startMs);
+  return faults.flat();
 }
 
 /** One line for the log and the report. Members are named from m1 on. */
 export function describeFault(fault: Fault): string {
   const member = fault.member === undefined ? "" : `m${fault.member + 1}`;
   const details = kindNamed(fault.kind).describe?.(fault) ?? "";
-  return [fault.kind, member, details].filter((part) => part !== "").join(" ");
+  return [fault.kind, fault.atStandby ? "standby" : member, details].filter((part) => part !== "").join(" ");
+}
+
+/** The kind of cluster, by which runs are added up: "3 members, TLS, users, standby". */
+export function describeCluster({ clockRates, setting, etcd, from, standby }: MixPlan): string {
+  const parts = [
+    `${clockRates.length} members`,
+    etcd !== undefined && `${etcd} of etcd`,
+    setting.tls && "TLS",
+    setting.users && "users",
+    from !== undefined && `upgraded from ${from}`,
+    standby && "standby",
+  ];
+  return parts.filter(Boolean).join(", ");
 }

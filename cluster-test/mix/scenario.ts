@@ -9,7 +9,7 @@ import type { Scenario, ScenarioContext } from "../scenario.js";
 import { MixFailure } from "./failure.js";
 import { kindNamed } from "./faults/all.js";
 import { runMix } from "./mix.js";
-import { describeFault, drawPlan, type MixPlan } from "./plan.js";
+import { describeCluster, describeFault, drawPlan, type MixPlan } from "./plan.js";
 import { shorten } from "./shorten.js";
 
 const boutMs = 15_000;
@@ -30,7 +30,8 @@ export const mix: Scenario = {
     log,
     ...choices
   }) => {
-    const { plan, title } = await choosePlan({ ...choices, minutes });
+    const { plan, source } = await choosePlan({ ...choices, minutes });
+    const title = `mix with ${source} (${describeCluster(plan)})`;
     const release = await releaseOf(plan);
     if (release !== undefined && "missing" in release) return release.missing;
     const old = release?.binary;
@@ -74,24 +75,26 @@ async function choosePlan({
   minutes,
   members = 3,
   etcd,
+  standby,
   from,
   seed = Date.now() % 1_000_000_000,
   faults,
-}: Pick<ScenarioContext, "plan" | "members" | "etcd" | "from" | "seed" | "faults"> & {
+}: Pick<ScenarioContext, "plan" | "members" | "etcd" | "standby" | "from" | "seed" | "faults"> & {
   readonly minutes: number;
 }): Promise<{
   readonly plan: MixPlan;
-  readonly title: string;
+  readonly source: string;
 }> {
-  if (plan !== undefined)
-    return { plan: JSON.parse(await readFile(plan, "utf8")) as MixPlan, title: `mix with ${plan}` };
+  if (plan !== undefined) return { plan: JSON.parse(await readFile(plan, "utf8")) as MixPlan, source: plan };
   // Throws if there is no such kind.
   faults?.forEach(kindNamed);
   if (members !== 3 && members !== 5) throw new Error(`--members must be 3 or 5, not ${members}`);
   if (etcd !== undefined && etcd >= members) throw new Error(`--etcd must be less than ${members}`);
+  if (etcd !== undefined && standby)
+    throw new Error("--standby and --etcd exclude each other: no standby can follow etcd");
   return {
-    plan: drawPlan({ members, seed, bouts: boutsPerMinute * minutes, boutMs, from, etcd, faults }),
-    title: `mix with seed ${seed} and ${members} members${etcd === undefined ? "" : `, ${etcd} of etcd`}`,
+    plan: drawPlan({ members, seed, bouts: boutsPerMinute * minutes, boutMs, from, etcd, standby, faults }),
+    source: `seed ${seed}`,
   };
 }
 

@@ -64,6 +64,8 @@ export interface WorkloadsOptions {
   readonly compactions?: Compactions;
   /** Undefined: the operations are forgotten when they were checked. */
   readonly history?: HistorySink;
+  /** More workloads, by their names. */
+  readonly more?: Readonly<Record<string, () => Workload>>;
 }
 
 export class Workloads {
@@ -80,11 +82,12 @@ export class Workloads {
       chapterMs = chapterMsDefault,
       compactions = { before: 0 },
       history = { note: () => {} },
+      more = {},
     }: WorkloadsOptions = {},
   ): Promise<Workloads> {
     const go = await GoClients.start();
     const isPlainCluster = isPlain(accessOf(workloadNames[0]!));
-    const all = Object.entries({ ...kinds, ...(isPlainCluster ? plainKinds : {}) });
+    const all = Object.entries({ ...kinds, ...(isPlainCluster ? plainKinds : {}), ...more });
     const chapters = all
       .filter(([name]) => names === undefined || names.includes(name))
       .map(([name, begin]) => {

@@ -7,8 +7,9 @@ import { otherKinds, stoppingKinds } from "../../cluster-test/mix/faults/all.js"
 import type { Fault } from "../../cluster-test/mix/faults/kind.js";
 import { checkHolds, type Hold } from "../../cluster-test/mix/locks.js";
 import { runMix } from "../../cluster-test/mix/mix.js";
-import { describeFault, drawPlan } from "../../cluster-test/mix/plan.js";
+import { describeCluster, describeFault, drawPlan } from "../../cluster-test/mix/plan.js";
 import { renderReport } from "../../cluster-test/mix/report.js";
+import { checkStandbyReads, type StandbyRead } from "../../cluster-test/mix/standby-reads.js";
 import { Timeline } from "../../cluster-test/mix/timeline.js";
 import { checkUnique, type TakenId } from "../../cluster-test/mix/unique-ids.js";
 import { loopback, Victims } from "../../cluster-test/victims.js";
@@ -63,6 +64,15 @@ describe("a plan of mixed faults", () => {
     expect(setting.tls).toBe(false);
   });
 
+  test("has the same faults of the cluster with a standby, and more that hit the standby", () => {
+    const withStandby = drawPlan({ ...options, standby: true });
+    expect(withStandby.bouts.map((bout) => bout.filter(({ fault }) => !fault.atStandby))).toEqual(plan.bouts);
+    const faults = withStandby.bouts.flat().map(({ fault }) => describeFault(fault));
+    for (const kind of ["kill", "pause", "power-loss", "empty-disk"])
+      expect(faults).toContain(`${kind} standby`);
+    expect(describeCluster(withStandby)).toBe("3 members, TLS, users, standby");
+  });
+
   test("can be saved as JSON and read again", () => {
     const read: typeof plan = JSON.parse(JSON.stringify(plan));
     expect(read).toEqual(plan);
@@ -99,6 +109,20 @@ describe("the checkers of mixed runs", () => {
     expect(checkUnique(ids)).toEqual([]);
     expect(checkUnique([...ids, taken("revision", 5n)])).toEqual([
       { what: "revision 5 was given twice", operations: [ids[0], taken("revision", 5n)] },
+    ]);
+  });
+
+  test("find a standby with other keys, and one that goes back although it has kept its disk", () => {
+    const read = (revision: number, rest: Partial<StandbyRead> = {}): StandbyRead => ({
+      ...{ ...time, prefix: "bank/", isAfterLoss: false },
+      ...{ revision, ...rest },
+    });
+    const right = [read(5, { verdict: "equal" }), read(5), read(1, { isAfterLoss: true }), read(9)];
+    expect(checkStandbyReads(right)).toEqual([]);
+    const breaches = checkStandbyReads([...right, read(8), read(10, { verdict: { wrong: "missing: a" } })]);
+    expect(breaches.map(({ what }) => what)).toEqual([
+      "the revision of the standby went back from 9 to 8",
+      "bank/ at revision 10 is not as in the first cluster: missing: a",
     ]);
   });
 
@@ -177,6 +201,27 @@ test("no promise is broken while faults overlap", async () => {
   const { seams: _seams, ...operations } = report.operations;
   for (const [name, count] of Object.entries(operations)) expect(count, name).toBeGreaterThan(0);
   expect(await readFile(reportPath, "utf8")).toContain("No promise was broken.");
+});
+
+test("a standby that has lost its disk catches up, and takes the place of the cluster", async () => {
+  await using directory = await temporary();
+  const report = await runMix(requireOurBinary(), {
+    plan: {
+      setting: { tls: true, users: true },
+      clockRates: [1],
+      standby: { clockRate: 1, isPlanned: true },
+      boutMs: 3_000,
+      bouts: [
+        [{ fault: { kind: "empty-disk", member: 0, atStandby: true }, startMs: 1_000, lastsMs: 0 }],
+        [],
+      ],
+    },
+    title: "a standby",
+    reportPath: join(directory.path, "report.html"),
+    log: () => {},
+  });
+  expect(report.faults).toBe(1);
+  expect(report.comparedReads).toBeGreaterThan(0);
 });
 
 /** If this fails, two faults that end together start a member twice, and one of the processes is never ended. */

@@ -1,7 +1,7 @@
 /** All kinds of faults. A kind that stands here twice is drawn twice as often. */
 import { renewCertificate, replaceAuthority, shortCertificate } from "./certificates.js";
 import { clockJump } from "./clocks.js";
-import { failedWrites, fullDisk, powerLoss, powerLossAll, slowDisk } from "./disks.js";
+import { emptyDisk, failedWrites, fullDisk, powerLoss, powerLossAll, slowDisk } from "./disks.js";
 import type { FaultKind } from "./kind.js";
 import { cut, slowNetwork } from "./network.js";
 import { oneMoreMember } from "./one-more-member.js";
@@ -54,7 +54,15 @@ export const otherKinds: readonly FaultKind[] = [
   oneMoreMember,
 ];
 
-const byName = new Map([...stoppingKinds, ...otherKinds].map((kind) => [kind.name, kind]));
+/** The same two lists for a standby of one member. */
+export const standbyKinds: Readonly<Record<"stopping" | "other", readonly FaultKind[]>> = {
+  stopping: [kill, kill, pause, pause, powerLoss, powerLoss, failedWrites, emptyDisk],
+  other: [slowDisk, fullDisk, clockJump, defragment, snapshot, renewCertificate, replaceAuthority],
+};
+
+const byName = new Map(
+  [stoppingKinds, otherKinds, ...Object.values(standbyKinds)].flat().map((kind) => [kind.name, kind]),
+);
 
 /** Throws if there is no such kind, as in a plan of another version. */
 export function kindNamed(name: string): FaultKind {

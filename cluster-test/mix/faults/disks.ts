@@ -74,6 +74,19 @@ export const powerLoss: FaultKind<OfMember & Lost> = {
   },
 };
 
+/** For a standby, which then takes the whole store again. A member of the first cluster needs `replace`. */
+export const emptyDisk: FaultKind<OfMember> = {
+  name: "empty-disk",
+  draw: freeMember,
+  async begin({ member }, { victims, ground, keptDown }) {
+    keptDown.add(member);
+    await victims.kill(member);
+    await ground.loseData(victims.member(member));
+    keptDown.delete(member);
+    return () => victims.restart(member);
+  },
+};
+
 export const powerLossAll: FaultKind<Lost> = {
   name: "power-loss-all",
   draw: (dice, field) => allMembers(dice, field) && drawLost(dice),

@@ -16,6 +16,8 @@ export interface Fault {
   readonly kind: string;
   /** The member that is hit, if it is a single one. They are counted from 0. */
   readonly member?: number;
+  /** It hits the standby, and not the cluster. */
+  readonly atStandby?: true;
   readonly [detail: string]: unknown;
 }
 

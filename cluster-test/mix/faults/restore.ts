@@ -6,11 +6,12 @@
 import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { connect, type QuorateClient } from "../../../src/client/index.js";
+import { connect } from "../../../src/client/index.js";
 import { snapshotStatus } from "../../../src/storage/etcd/snapshot-status.js";
 import { runToEnd } from "../../../test/support/child-process.js";
 import { advertisedPeerUrl, type MemberPlan, startMember } from "../../../test/support/cluster.js";
 import { repositoryRoot } from "../../../test/support/server-binary.js";
+import { differenceOf, keysAt } from "../key-lines.js";
 import { callMs, unlessRefused } from "./calls.js";
 import { anyMember, type FaultKind, type Field, type OfMember } from "./kind.js";
 
@@ -42,10 +43,10 @@ export const restore: FaultKind<OfMember> = {
     const found = await restoredKeys(file, plan, revision, field);
     const operation = { client, startedMs, endedMs: performance.now(), revision, keys: found.length };
     field.restores.operations.push(operation);
-    const wrong = differences(expected, found);
-    if (wrong.length > 0)
+    const wrong = differenceOf(expected, found);
+    if (wrong !== undefined)
       field.restores.breaches.push({
-        what: `${wrong.length} keys are wrong at revision ${revision}: ${wrong.slice(0, 5).join("; ")}`,
+        what: `the keys at revision ${revision} have ${wrong}`,
         operations: [operation],
       });
     return undefined;
@@ -72,7 +73,7 @@ async function save(member: number, { victims }: Field): Promise<Saved | undefin
   // The member is being rebuilt, and has no data yet.
   if (revision === 0) return undefined;
   await using client = victims.connect();
-  return { bytes, revision, expected: await keysAt(client, revision) };
+  return { bytes, revision, expected: await keysAt(client, revision, { serializable: false }) };
 }
 
 async function restoredKeys(
@@ -96,29 +97,10 @@ async function restoredKeys(
     // On a busy machine, the member may answer late.
     const timeouts = { dialMs: restoreMs, callMs: restoreMs };
     await using client = connect({ endpoints: [restored.endpoint], timeouts, ...(auth && { auth }) });
-    return await keysAt(client, revision);
+    return await keysAt(client, revision, { serializable: false });
   } finally {
     await restored.process.kill();
     await rm(plan.dataDir, { recursive: true });
     await rm(file);
   }
-}
-
-/** A line for each key. */
-async function keysAt({ kv }: QuorateClient, revision: number): Promise<readonly string[]> {
-  const lines: string[] = [];
-  for await (const { kvs } of kv.rangeStream("", { prefix: true, revision }))
-    for (const { key, value, createRevision, modRevision, version, lease } of kvs) {
-      const numbers = `created ${createRevision} changed ${modRevision} version ${version} lease ${lease}`;
-      lines.push(`${Buffer.from(key).toString()} = ${Buffer.from(value).toString("latin1")} ${numbers}`);
-    }
-  return lines;
-}
-
-function differences(expected: readonly string[], found: readonly string[]): readonly string[] {
-  const [right, restored] = [new Set(expected), new Set(found)];
-  return [
-    ...expected.filter((line) => !restored.has(line)).map((line) => `missing: ${line}`),
-    ...found.filter((line) => !right.has(line)).map((line) => `not there before: ${line}`),
-  ];
 }
