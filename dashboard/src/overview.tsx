@@ -1,5 +1,6 @@
 /** The first screen: what is wrong and what to do, the members, and their last hour. */
-import { type ClusterView, problemsOf, shownName } from "../../src/cli/top/cluster-view.js";
+import { type ClusterView, shownName } from "../../src/cli/top/cluster-view.js";
+import { problemsOf } from "../../src/cli/top/problems.js";
 import { loadCluster } from "./cluster.js";
 import { loadHistory } from "./load.js";
 import { LoadView } from "./load-view.js";

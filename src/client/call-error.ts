@@ -2,17 +2,9 @@
 
 import { LostStatus } from "../http2/client-call.js";
 import { RefusedStatus, type RpcStatus } from "../http2/rpc.js";
-import type { CallTarget } from "./call.js";
+import type { SentCall } from "./call-target.js";
 import { AuthError, authProblemOf, GrpcCode, QuorateClientError, refusingRole } from "./errors.js";
 import { clientLimits } from "./limits.js";
-import type { CallOptions } from "./options.js";
-
-export interface SentCall {
-  readonly target: CallTarget;
-  /** As `performance.now()`. */
-  readonly deadlineMs: number;
-  readonly signal: CallOptions["signal"];
-}
 
 /**
  * Converts foreign errors to `Internal`, so that callers see only one error class. They do not show whether

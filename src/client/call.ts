@@ -2,28 +2,15 @@
 
 import { onAbort } from "../base/on-abort.js";
 import { setTimeout } from "../base/timers.js";
-import type { CallEvents, CallMetadata } from "../http2/client.js";
+import type { CallEvents } from "../http2/client.js";
 import { RpcStatus, StatusCode } from "../http2/rpc.js";
-import { type SentCall, toClientError } from "./call-error.js";
+import { toClientError } from "./call-error.js";
+import type { CallTarget, SentCall } from "./call-target.js";
 import type { DuplexHandlers, DuplexStream } from "./connection.js";
-import type { EndpointChannel } from "./endpoint-channel.js";
 import { AuthError, authProblemOf, closedText, GrpcCode, QuorateClientError, unsent } from "./errors.js";
 import { withJson } from "./json.js";
 import type { ClientMethod } from "./method.js";
 import type { CallOptions } from "./options.js";
-
-/** The channel, metadata and token of one call. */
-export interface CallTarget {
-  readonly channel: EndpointChannel;
-  readonly metadata: CallMetadata;
-  readonly token: Promise<string | undefined>;
-  /** False if the log-in gave none, because authentication was off. */
-  readonly hasToken: boolean;
-  /** True if the call may also go to another endpoint. */
-  readonly hasOthers: boolean;
-  /** When the call was ready to be sent, as `performance.now()`. */
-  readonly startedMs: number;
-}
 
 /** Returns the time at which a call ends. Errors: `QuorateClientError` InvalidArgument for NaN. */
 export function deadlineAfter(timeoutMs: number): number {

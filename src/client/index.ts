@@ -117,7 +117,7 @@ export type {
   TimeoutOptions,
   TlsOptions,
 } from "./options.js";
-export type { LimitSubject, Limits, Load, Records, UsageMaxima } from "./own-services.js";
+export type { LimitSubject, Limits, Load, Records, UsageMaxima } from "./quorate-services.js";
 export type { TxnBuilder } from "./txn.js";
 export type { Watches, WatchOptions } from "./watch.js";
 export type { WatchBatch, WatchEvent, Watcher } from "./watcher.js";

@@ -1,11 +1,7 @@
 /** What operators ask on a bad day: what fills the store, why it is slow, and whether a deleted key can come back. */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import {
-  type ClusterView,
-  type MemberPace,
-  type Problem,
-  problemsOf,
-} from "../../src/cli/top/cluster-view.js";
+import type { ClusterView, MemberPace, Problem } from "../../src/cli/top/cluster-view.js";
+import { problemsOf } from "../../src/cli/top/problems.js";
 import { startServer, type TestServer } from "../../src/embedded/testing.js";
 import { type Outcome, run } from "./fake-host.js";
 

@@ -2,7 +2,8 @@
 
 import { expect, test } from "vitest";
 import { newMessage } from "../../src/base/new-message.js";
-import { type MemberStatus, type MemberView, problemsOf } from "../../src/cli/top/cluster-view.js";
+import type { MemberStatus, MemberView } from "../../src/cli/top/cluster-view.js";
+import { problemsOf } from "../../src/cli/top/problems.js";
 import { StatusResponse } from "../../src/gen/etcdserver.js";
 import { type TroubleKind, withTroubles } from "../../src/net/api/troubles.js";
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/new-message.js";
 import { GrpcCode } from "../../src/client/errors.js";
-import { HomeKeeper } from "../../src/client/home.js";
+import { HomeKeeper } from "../../src/client/home-endpoint.js";
 import type { KeepAliveOptions, KeptLease, LeaseLostError } from "../../src/client/kept-lease.js";
 import { Leases } from "../../src/client/lease.js";
 import { clientLimits } from "../../src/client/limits.js";

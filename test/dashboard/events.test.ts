@@ -2,7 +2,8 @@
 import { expect, test } from "vitest";
 import { happeningsOf } from "../../dashboard/src/events.js";
 import type { Sample } from "../../dashboard/src/load-sample.js";
-import { type MemberView, problemsOf } from "../../src/cli/top/cluster-view.js";
+import type { MemberView } from "../../src/cli/top/cluster-view.js";
+import { problemsOf } from "../../src/cli/top/problems.js";
 
 const status = {
   version: "3.7.1",

@@ -2,7 +2,7 @@
 import type { Auth } from "../../client/index.js";
 import type { CommandContext } from "../command.js";
 import { onlyArgument } from "../failure.js";
-import type { AuthChangeResponse } from "../printers/printable.js";
+import type { HeaderOnlyResponse } from "../printers/printable.js";
 
 /** The only argument of `command`, such as "role add". Errors: CliFailure. */
 export function nameOf({ positional }: CommandContext, command: string): string {
@@ -14,9 +14,9 @@ export function nameOf({ positional }: CommandContext, command: string): string 
 export async function changeAuth(
   context: CommandContext,
   done: string,
-  change: (auth: Auth) => Promise<AuthChangeResponse>,
+  change: (auth: Auth) => Promise<HeaderOnlyResponse>,
 ): Promise<void> {
   const session = await context.session();
   const response = await change(session.client().auth);
-  session.printer.print({ kind: "authChange", done, response });
+  session.printer.print({ kind: "done", text: done, response });
 }

@@ -66,7 +66,7 @@ $ quorate limit set user app --requests 100`,
       throw badArguments("limit set command requires --keys, --bytes or --requests");
     const session = await context.session();
     const response = await session.client().limits.set(subject, maxima);
-    session.printer.print({ kind: "authChange", done: "Limit set", response });
+    session.printer.print({ kind: "done", text: "Limit set", response });
   },
 };
 
@@ -77,7 +77,7 @@ const removeCommand: Subcommand = {
     const subject = readSubject(context, "remove");
     const session = await context.session();
     const response = await session.client().limits.remove(subject);
-    session.printer.print({ kind: "authChange", done: "Limit removed", response });
+    session.printer.print({ kind: "done", text: "Limit removed", response });
   },
 };
 

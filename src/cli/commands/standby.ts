@@ -157,7 +157,7 @@ $ quorate standby follow http://10.1.0.1:2379 --endpoints=http://10.0.0.1:2379`,
       throw badArguments("standby follow command needs the client URLs of a cluster");
     const session = await context.session();
     const response = await session.client().standby.begin(endpoints);
-    session.printer.print({ kind: "authChange", done: `Follows ${endpoints.join(",")}`, response });
+    session.printer.print({ kind: "done", text: `Follows ${endpoints.join(",")}`, response });
   },
 };
 
@@ -195,7 +195,7 @@ const resumeCommand: Subcommand = {
     if (context.positional.length > 0) throw badArguments("standby resume command requires no arguments");
     const session = await context.session();
     const response = await session.client().standby.handOver([]);
-    session.printer.print({ kind: "authChange", done: "Writes resumed", response });
+    session.printer.print({ kind: "done", text: "Writes resumed", response });
   },
 };
 

@@ -4,10 +4,10 @@ import { pause } from "../../base/timers.js";
 import type { CommandContext, CommandSpec } from "../command.js";
 import { badArguments, CliFailure, ExitCode, failureText } from "../failure.js";
 import type { Session } from "../session.js";
-import { problemsOf } from "../top/cluster-view.js";
 import { safe } from "../top/lines.js";
 import { ClusterReader } from "../top/load-cluster.js";
 import { plainTable, problemText } from "../top/plain-table.js";
+import { problemsOf } from "../top/problems.js";
 import { showTop } from "../top/show.js";
 
 const intervalSeconds = 2;

@@ -80,7 +80,7 @@ function ownLines(item: Printable, hex: boolean): string[] | undefined {
     case "leaseKeepAlive":
       return [field("ID", leaseText(item.response.ID, hex)), field("TTL", item.response.TTL)];
     case "leaseRevoke":
-    case "authChange":
+    case "done":
       return [];
     case "leaseTimeToLive": {
       const { ID, TTL, grantedTTL, keys } = item.response;

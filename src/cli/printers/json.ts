@@ -127,7 +127,7 @@ function jsonOf(item: Exclude<Printable, { readonly kind: "get" }>, hex: boolean
     }
     case "moveLeader":
     case "leaseRevoke":
-    case "authChange":
+    case "done":
       return message(item.response, shape(header));
     case "downgrade":
       return message(item.response, shape(header, "version"));

@@ -63,8 +63,8 @@ export interface WatchAnswer {
   readonly cancelReason: string;
 }
 
-/** The responses to all changes of users and roles look the same. */
-export interface AuthChangeResponse {
+/** The response to a change of a user, a role, a limit or a standby. */
+export interface HeaderOnlyResponse {
   readonly header: ResponseHeader | undefined;
 }
 
@@ -109,8 +109,8 @@ export type Printable =
       readonly response: LeaseTimeToLiveResponse;
     }
   | { readonly kind: "leaseList"; readonly response: LeaseLeasesResponse }
-  /** A change of a user or a role. `done` says in the format simple what was changed. */
-  | { readonly kind: "authChange"; readonly done: string; readonly response: AuthChangeResponse }
+  /** A change whose response has nothing but its header. `text` says in the format simple what was changed. */
+  | { readonly kind: "done"; readonly text: string; readonly response: HeaderOnlyResponse }
   | { readonly kind: "authStatus"; readonly response: AuthStatusResponse }
   | { readonly kind: "userGet"; readonly user: string; readonly response: AuthUserGetResponse }
   | { readonly kind: "userList"; readonly response: AuthUserListResponse }

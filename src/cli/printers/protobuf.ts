@@ -65,7 +65,7 @@ const messages: Readonly<Partial<Record<Printable["kind"], Encoder>>> = {
   moveLeader: MoveLeaderResponse,
   downgrade: DowngradeResponse,
   alarm: AlarmResponse,
-  authChange: AuthUserAddResponse,
+  done: AuthUserAddResponse,
   authStatus: AuthStatusResponse,
   userGet: AuthUserGetResponse,
   userList: AuthUserListResponse,

@@ -86,8 +86,8 @@ function partsOf(item: Printable, hex: boolean): Uint8Array[] {
       const { leases } = item.response;
       return [line(`found ${leases.length} leases`), ...leases.map(({ ID }) => line(leaseId(ID)))];
     }
-    case "authChange":
-      return [line(item.done)];
+    case "done":
+      return [line(item.text)];
     case "authStatus": {
       const { enabled, authRevision } = item.response;
       return [line(`Authentication Status: ${enabled}`), line(`AuthRevision: ${authRevision}`)];

@@ -1,9 +1,9 @@
 /** `top` for scripts: the members as one table, and what is wrong. */
 import { drawTable } from "../printers/table.js";
-import { problemsOf } from "./cluster-view.js";
 import { type Column, columns, roleOf } from "./columns.js";
 import { safe } from "./lines.js";
 import type { TopMember, TopView } from "./load-cluster.js";
+import { problemsOf } from "./problems.js";
 
 /** Scripts know these by their places. */
 const firstTitles = ["member", "role", "behind", "data", "version", "address"] as const;

@@ -1,10 +1,10 @@
 /** What `top` shows, and what its keys do. Pure, so that tests need no terminal. */
 import { busyLines } from "./busy-lines.js";
-import { problemsOf } from "./cluster-view.js";
 import { type Column, columns, msText, rateText, requestsOf, sorted } from "./columns.js";
 import { type Line, safe } from "./lines.js";
 import type { TopView } from "./load-cluster.js";
 import { memberPage } from "./member-page.js";
+import { problemsOf } from "./problems.js";
 import { addCounts, p50Ms, p99Ms, perSecond } from "./rates.js";
 import { memberTable } from "./table.js";
 

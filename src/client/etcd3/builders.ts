@@ -2,7 +2,7 @@
 import type { GetOptions, KeyValue as OwnKeyValue, RangeOptions } from "../index.js";
 import { type Header, headerOf, type KeyValue, pairOf, type RangeAnswer, type Text } from "./answers.js";
 import { isLostLease } from "./errors.js";
-import type { Namespace } from "./index.js";
+import type { KeySpace } from "./key-space.js";
 import { type Rangable, Range } from "./range.js";
 
 type LeaseId = string | number;
@@ -12,7 +12,7 @@ type Revision = string | number;
 export abstract class Call<T> implements PromiseLike<T> {
   private chosen: readonly [key: Buffer, options: RangeOptions] | undefined;
 
-  constructor(protected readonly space: Namespace) {}
+  constructor(protected readonly space: KeySpace) {}
 
   abstract exec(): Promise<unknown>;
 
@@ -221,7 +221,7 @@ export class PutBuilder extends Call<PutAnswer> {
   private leaseId: LeaseId | Promise<LeaseId> = 0;
 
   constructor(
-    space: Namespace,
+    space: KeySpace,
     /** Called when the lease turns out to be gone. */
     private readonly onLostLease: (error: Error) => void = () => {},
   ) {

@@ -5,10 +5,10 @@
 // The declarations use types of Node.js. TypeScript 7 loads them only where a project or a declaration asks for them.
 /// <reference types="node" preserve="true" />
 
-import { prefixEnd, zeroByte } from "../../base/bytes.js";
-import { connect, type KeyValue as OwnKeyValue, type QuorateClient } from "../index.js";
-import { type KeyValue, pairOf, type Text } from "./answers.js";
+import { connect } from "../index.js";
+import type { Text } from "./answers.js";
 import { DeleteBuilder, MultiRangeBuilder, PutBuilder, SingleRangeBuilder } from "./builders.js";
+import { KeySpace } from "./key-space.js";
 import { Lease, type LeaseOptions } from "./lease.js";
 import { Lock } from "./lock.js";
 import { WatchBuilder } from "./watch.js";
@@ -21,18 +21,8 @@ export { Lock } from "./lock.js";
 export { type Rangable, Range } from "./range.js";
 export { WatchBuilder, Watcher } from "./watch.js";
 
-/** Keys below a prefix, which the caller does not see. */
-export class Namespace {
-  readonly prefix: Buffer;
-
-  constructor(
-    /** The client of this package. It sees the whole keys. */
-    readonly client: QuorateClient,
-    prefix: Text,
-  ) {
-    this.prefix = Buffer.from(prefix);
-  }
-
+/** The calls for the keys below a prefix, which the caller does not see. */
+export class Namespace extends KeySpace {
   get(key: Text): SingleRangeBuilder {
     return new SingleRangeBuilder(this).key(key);
   }
@@ -64,20 +54,6 @@ export class Namespace {
 
   namespace(prefix: Text): Namespace {
     return new Namespace(this.client, this.inStore(prefix));
-  }
-
-  inStore(key: Text): Buffer {
-    return Buffer.concat([this.prefix, Buffer.from(key)]);
-  }
-
-  /** The end of a range of the caller. A zero byte is the end of the namespace. */
-  endInStore(end: Buffer): Uint8Array {
-    return end.equals(zeroByte) && this.prefix.length > 0 ? prefixEnd(this.prefix) : this.inStore(end);
-  }
-
-  /** A pair of the store as the caller sees it. */
-  seen(kv: OwnKeyValue): KeyValue {
-    return pairOf(kv, this.prefix.length);
   }
 }
 

@@ -4,7 +4,7 @@ import { GrpcCode, type KeptLease, type LeaseLostError } from "../index.js";
 import { type Header, headerOf, type Text } from "./answers.js";
 import { PutBuilder } from "./builders.js";
 import { isLostLease } from "./errors.js";
-import type { Namespace } from "./index.js";
+import type { KeySpace } from "./key-space.js";
 
 export interface LeaseOptions {
   /** False: the lease ends after its TTL. Default: true. */
@@ -27,7 +27,7 @@ export class Lease extends EventEmitter<{ lost: [reason: Error]; keepaliveSuccee
   private hasEnded = false;
 
   constructor(
-    private readonly space: Namespace,
+    private readonly space: KeySpace,
     ttlSeconds: number,
     { autoKeepAlive }: LeaseOptions,
   ) {

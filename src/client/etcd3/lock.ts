@@ -2,8 +2,8 @@
 import { compare, put } from "../index.js";
 import type { Text } from "./answers.js";
 import { EtcdLockFailedError } from "./errors.js";
-import type { Namespace } from "./index.js";
-import type { Lease } from "./lease.js";
+import type { KeySpace } from "./key-space.js";
+import { Lease } from "./lease.js";
 
 /** Old and new programs exclude each other. It does not wait, as `Mutex` in `quorate/recipes` does. */
 export class Lock {
@@ -11,7 +11,7 @@ export class Lock {
   private lease: Lease | undefined;
 
   constructor(
-    private readonly space: Namespace,
+    private readonly space: KeySpace,
     private readonly key: Text,
   ) {}
 
@@ -24,7 +24,7 @@ export class Lock {
   /** Errors: `EtcdLockFailedError` if the lock is taken. */
   async acquire(): Promise<this> {
     const key = this.space.inStore(this.key);
-    const lease = this.space.lease(this.ttlSeconds);
+    const lease = new Lease(this.space, this.ttlSeconds, {});
     this.lease = lease;
     const take = put(key, "", { lease: BigInt(await lease.grant()) });
     try {

@@ -2,8 +2,9 @@
  * The connection of a TypeScript client over the simulated network, for all its calls. A call stays in its place or crosses the
  * line. It reaches the handlers that a server has, as encoded bytes.
  */
-import type { CallTarget } from "../../../src/client/call.js";
+
 import { toClientError } from "../../../src/client/call-error.js";
+import type { CallTarget } from "../../../src/client/call-target.js";
 import type { Connection, DuplexHandlers, DuplexStream } from "../../../src/client/connection.js";
 import { GrpcCode, QuorateClientError, refusingRole, unsent } from "../../../src/client/errors.js";
 import type { ClientMethod } from "../../../src/client/method.js";

@@ -1,3 +1,4 @@
+/** Brings a client back to its home endpoint, the one that it began with, when the member there answers again. */
 import { zeroByte } from "../base/bytes.js";
 import { newMessage } from "../base/new-message.js";
 import { setTimeout, type Timer } from "../base/timers.js";

@@ -1,0 +1,164 @@
+/** What is wrong with a cluster, and what to do. Pure: the dashboard runs it in a browser. */
+import { clockProblems } from "./clock-problems.js";
+import {
+  type Alarm,
+  type BusyCaller,
+  type ClusterView,
+  type MemberView,
+  type Problem,
+  shownName,
+} from "./cluster-view.js";
+import { isSilent, linkProblems, silentProblem, toleranceOf } from "./link-problems.js";
+import { isApart, troubleProblems } from "./trouble-problems.js";
+
+/** A member this far behind does not catch up by itself under load. */
+const lagEntries = 5_000;
+
+/** From here on, there may be too little time to make room. */
+const fullShare = 0.8;
+
+/** Half of the time at which etcd's own alert begins: writes already feel it. */
+const slowSyncMs = 100;
+/** From here on, requests wait for the thread of the member. */
+const busyShare = 0.85;
+/** From here on, other programs make requests noticeably slower. */
+const waitShare = 0.3;
+/** Writes that take longer are slow wherever the members are. */
+const slowWriteMs = 200;
+/** The part of all requests that makes one caller the cause. */
+const mainShare = 0.5;
+
+/** The most urgent comes first. */
+export function problemsOf(view: ClusterView): readonly Problem[] {
+  const { members, alarms, newestIndex } = view;
+  const problems: Problem[] = [];
+  const nameOf = (id: string): string => {
+    const member = members.find((one) => one.id === id);
+    return member === undefined ? "A removed member" : shownName(member);
+  };
+  const silent = members.filter(isSilent);
+  const said = troubleProblems(members);
+  const apart = said.filter(({ kind }) => kind === "apart");
+  // All that answer know of no cluster, and so where nobody else is.
+  if (apart.length > 0 && apart.length + silent.length === members.length) return apart;
+  problems.push(...apart);
+  for (const { alarm, memberID } of alarms) {
+    if (alarm === "CORRUPT")
+      problems.push({
+        text: `${nameOf(memberID)} has other data than the others`,
+        advice: "It has stopped serving. Rebuild it from the others: quorate member repair",
+        page: "members",
+      });
+    else if (alarm === "NOSPACE")
+      problems.push({
+        text: "The store is full: requests that add data are refused",
+        advice: "Delete keys and compact, or raise --quota-backend-bytes. What takes the space: quorate size",
+        page: "space",
+      });
+  }
+  // The leader may answer the other members, and not this program.
+  const isLed = members.some(({ status }) => status?.hasLeader);
+  if (!isLed && !members.some(({ isAwaited }) => isAwaited))
+    problems.push({
+      text: "No leader answers: writes wait",
+      advice:
+        silent.length > 0
+          ? "Start the members that are down. A majority must run"
+          : "A majority must reach each other. An election takes some seconds",
+    });
+  problems.push(...silent.map((member) => silentProblem(member, members)), ...linkProblems(members));
+  const { spare, lost } = toleranceOf(members);
+  if (lost > 0 && spare === 0)
+    problems.push({
+      text: "No further member may fail",
+      advice: "If one more stops, writes stop too",
+    });
+  for (const { name, status } of members) {
+    const lag = status === undefined || isApart(status) ? 0 : newestIndex - status.appliedIndex;
+    if (lag > lagEntries)
+      problems.push({
+        text: `${name} is ${lag} entries behind`,
+        advice: "Its disk or its network is slow, or it has just started",
+      });
+  }
+  problems.push(
+    ...paceProblems(view),
+    ...spaceProblems(members, alarms),
+    ...clockProblems(members),
+    ...said.filter(({ kind }) => kind !== "apart"),
+  );
+  return problems;
+}
+
+/** Why a cluster is slow although nothing is broken. */
+function paceProblems({ members, callers = [] }: ClusterView): readonly Problem[] {
+  const problems: Problem[] = [];
+  for (const member of members) {
+    const { syncP99Ms = 0 } = member.pace ?? {};
+    if (syncP99Ms >= slowSyncMs)
+      problems.push({
+        text: `${shownName(member)} waits for its disk: one write in a hundred takes more than ${Math.round(syncP99Ms)} ms`,
+        advice: "Find what else writes to this disk (iostat -x 1), or give the log its own disk: --wal-dir",
+      });
+  }
+  problems.push(...processorProblems(members, callers));
+  const slowest = Math.max(0, ...members.map(({ pace }) => pace?.writeP50Ms ?? 0));
+  if (problems.length === 0 && slowest >= slowWriteMs)
+    problems.push({
+      text: `Half of the writes take more than ${Math.round(slowest)} ms, although disks and processors are free`,
+      advice:
+        "Look at the network between the members: etcd_network_peer_round_trip_time_seconds. Large transactions are slow too",
+    });
+  return problems;
+}
+
+function processorProblems(
+  members: readonly MemberView[],
+  callers: readonly BusyCaller[],
+): readonly Problem[] {
+  const problems: Problem[] = [];
+  let hasMuchWork = false;
+  for (const member of members) {
+    const { processorShare = 0, processorWaitShare = 0, requestsPerSecond = 0 } = member.pace ?? {};
+    hasMuchWork ||= processorShare + processorWaitShare >= busyShare;
+    if (processorShare >= busyShare)
+      problems.push({
+        text: `${shownName(member)} uses its whole processor (${Math.round(100 * processorShare)} %)`,
+        advice: `Requests wait for it. Spread the clients over all members. What it does: go tool pprof ${member.urls[0] ?? "URL"}/debug/pprof/profile (with --enable-pprof)`,
+      });
+    // Without requests, nobody notices.
+    else if (processorWaitShare >= waitShare && requestsPerSecond >= 1)
+      problems.push({
+        text: `${shownName(member)} waits for a processor ${Math.round(100 * processorWaitShare)} % of the time`,
+        advice: "Other programs on its machine have them: look at top, or at the limits of its container",
+      });
+  }
+  const all = members.reduce((sum, { pace }) => sum + (pace?.requestsPerSecond ?? 0), 0);
+  if (!hasMuchWork) return problems;
+  const main = callers.filter(({ requestsPerSecond }) => requestsPerSecond >= mainShare * all);
+  const about = main.find(({ kind }) => kind === "prefix");
+  const from = main.find(({ kind }) => kind !== "prefix");
+  for (const { kind, name, requestsPerSecond } of [about, from].filter((caller) => caller !== undefined))
+    problems.push({
+      text: `The ${kind} ${name} makes ${Math.round((100 * requestsPerSecond) / all)} % of all requests: ${Math.round(requestsPerSecond)} a second`,
+      advice:
+        kind === "address"
+          ? "Look at the programs there first"
+          : `Look at this program first, or limit it: quorate limit set ${kind} ${name} --requests N`,
+    });
+  return problems;
+}
+
+function spaceProblems(members: readonly MemberView[], alarms: readonly Alarm[]): readonly Problem[] {
+  const shares = members.map(({ status }) => (status?.quotaBytes ? status.usedBytes / status.quotaBytes : 0));
+  const fullest = Math.max(0, ...shares);
+  if (fullest < fullShare || alarms.some(({ alarm }) => alarm === "NOSPACE")) return [];
+  return [
+    {
+      text: `The store is ${Math.floor(100 * fullest)} % full`,
+      advice:
+        "Delete keys and compact, or raise --quota-backend-bytes. When it is full, it refuses new data. What takes the space: quorate size",
+      page: "space",
+    },
+  ];
+}
