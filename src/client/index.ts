@@ -90,7 +90,7 @@ export {
 } from "./errors.js";
 export { toJson } from "./json.js";
 export { type KeepAliveOptions, type KeptLease, LeaseLostError } from "./kept-lease.js";
-export type { CompactOptions, Kv } from "./kv.js";
+export type { CompactOptions, Kv, PagesOptions } from "./kv.js";
 export type { GrantOptions, Leases } from "./lease.js";
 export type { LiveDecoder } from "./live/client-source.js";
 export type { LiveCopy, LiveOptions } from "./live/live-copy.js";

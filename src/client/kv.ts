@@ -13,7 +13,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from "../gen/etcdserver.js";
-import type { BytesLike, IntegerLike } from "./bytes.js";
+import { type BytesLike, type IntegerLike, toKeyRange } from "./bytes.js";
 import type { Connection } from "./connection.js";
 import { GrpcCode, QuorateClientError } from "./errors.js";
 import { type ClientMethod, clientMethod } from "./method.js";
@@ -26,6 +26,7 @@ import {
   rangeRequest,
 } from "./operation.js";
 import type { CallOptions } from "./options.js";
+import { type Paging, pagesOf } from "./pages.js";
 import { TxnBuilder } from "./txn.js";
 
 const service = "/etcdserverpb.KV";
@@ -49,6 +50,9 @@ export interface CompactOptions extends CallOptions {
   readonly physical?: boolean | undefined;
 }
 
+/** `timeoutMs` is for each page. */
+export interface PagesOptions extends Paging, Pick<GetOptions, "keysOnly">, CallOptions {}
+
 /** Reads and writes keys. Available as `client.kv`. */
 export class Kv {
   constructor(private readonly connection: Connection) {}
@@ -60,6 +64,20 @@ export class Kv {
    */
   get(key: BytesLike, options: GetOptions & CallOptions = {}): Promise<RangeResponse> {
     return this.connection.unary(rangeMethod, rangeRequest(key, options), options);
+  }
+
+  /**
+   * Reads all keys with a prefix in their order, in as many reads as they need. The next page is read when the loop asks for it.
+   * There is at least one page, and the header of the first one has the revision at which the reads began. Errors, thrown by the
+   * loop: those of `get`, so OutOfRange if that revision is compacted meanwhile.
+   *
+   *     for await (const { kvs } of client.kv.pages("jobs/")) console.log(kvs.length);
+   */
+  pages(prefix: BytesLike, options: PagesOptions = {}): AsyncGenerator<RangeResponse, void, undefined> {
+    const { keysOnly, timeoutMs, signal } = options;
+    return pagesOf(toKeyRange(prefix, { prefix: true }), options, (key, read) =>
+      this.get(key, { ...read, keysOnly, timeoutMs, signal }),
+    );
   }
 
   /**

@@ -43,11 +43,11 @@ export const clientLimits = {
   clientLiveEarlyBytesMax: mib,
   /** Changes, in bytes, that a live copy takes over before its loops have a turn. A loop that does nothing slow never has more to do. */
   clientLiveTurnBytesMax: mib,
-  /** Bytes that one answer should have while a live copy reads its keys. Then other calls of the client need not wait for long. */
-  clientLivePageBytes: 4 * mib,
+  /** Bytes that one answer should have while a range is read in pages, as by a live copy. Then other calls of the client need not wait for long. */
+  clientPageBytes: 4 * mib,
   /** Keys of the first such answer, when nobody knows yet how large they are, and of any later one. */
-  clientLiveFirstPageKeys: 100,
-  clientLivePageKeysMax: 20_000,
+  clientFirstPageKeys: 100,
+  clientPageKeysMax: 20_000,
   /** Interval, in ms, at which a live copy confirms that it has the newest state. That is one small read. */
   clientLiveCheckMs: 3_000,
   /** Longest pause, in ms, before a live copy that lost its watch tries again. */

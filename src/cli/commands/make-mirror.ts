@@ -1,9 +1,8 @@
 /** `make-mirror`: copies keys to another cluster, and then each change, until it is stopped. */
-import { concatBytes, zeroByte } from "../../base/bytes.js";
+import { concatBytes } from "../../base/bytes.js";
 import { type FlagValues, intFlag, parseArguments, switchFlag, textFlag } from "../../base/go/flags.js";
 import { setInterval } from "../../base/timers.js";
-import { toKeyRange } from "../../client/bytes.js";
-import { del, put, type QuorateClient, type RangeResponse, type WatchEvent } from "../../client/index.js";
+import { del, put, type QuorateClient, type WatchEvent } from "../../client/index.js";
 import { argumentBytes } from "../argument-bytes.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments, onlyArgument } from "../failure.js";
@@ -101,19 +100,11 @@ class Mirror {
   /** Copies the keys as of one revision, which it returns. */
   async copyAll(): Promise<bigint> {
     const { prefix, rename } = this.options;
-    const { key: first, rangeEnd } = toKeyRange(prefix, { prefix: true });
     let revision = 0n;
-    for (let from: Uint8Array | undefined = first; from !== undefined; ) {
-      const page: RangeResponse = await this.source.kv.get(from, {
-        rangeEnd,
-        revision,
-        limit: pageKeys,
-        ...patient,
-      });
+    for await (const page of this.source.kv.pages(prefix, { pageKeysMax: pageKeys, ...patient })) {
       revision ||= page.header!.revision;
       await Promise.all(page.kvs.map((kv) => this.destination.kv.put(rename(kv.key), kv.value, patient)));
       this.copied += page.kvs.length;
-      from = page.more ? concatBytes([page.kvs.at(-1)!.key, zeroByte]) : undefined;
     }
     return revision;
   }

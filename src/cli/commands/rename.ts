@@ -3,8 +3,7 @@
  * the old ones, if nobody has changed them since they were read. So a reader finds each key under exactly one name, and the command can be
  * stopped and run again at any time.
  */
-import { concatBytes, zeroByte } from "../../base/bytes.js";
-import { toKeyRange } from "../../client/bytes.js";
+import { concatBytes } from "../../base/bytes.js";
 import {
   compare,
   del,
@@ -95,22 +94,20 @@ class Rename {
     options: { readonly keysOnly?: boolean },
     act: (kvs: readonly KeyValue[]) => Promise<void>,
   ): Promise<boolean> {
-    const { key: first, rangeEnd } = toKeyRange(this.options.from, { prefix: true });
-    let limit = Math.min(firstKeys, this.stepKeys);
-    for (let at = first; ; ) {
-      const { kvs, more } = await this.client.kv.get(at, { ...options, rangeEnd, limit });
+    const pages = this.client.kv.pages(this.options.from, {
+      ...options,
+      // A long run must survive a compaction, and each step checks its keys.
+      sameRevision: false,
+      firstPageKeys: firstKeys,
+      pageBytes: stepBytesMax,
+      pageKeysMax: this.stepKeys,
+    });
+    let hasKeys = false;
+    for await (const { kvs } of pages) {
+      hasKeys ||= kvs.length > 0;
       for (const part of parts(kvs, this.stepKeys)) await act(part);
-      const last = kvs.at(-1);
-      if (last === undefined) return at !== first;
-      if (!more) return true;
-      at = concatBytes([last.key, zeroByte]);
-      // The next values are probably as large as these.
-      const bytes = kvs.reduce((sum, { value }) => sum + value.length, 0);
-      limit = Math.max(
-        1,
-        Math.min(this.stepKeys, Math.floor((stepBytesMax * kvs.length) / Math.max(bytes, 1))),
-      );
     }
+    return hasKeys;
   }
 
   private newName(key: Uint8Array): Uint8Array {

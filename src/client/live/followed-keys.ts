@@ -8,7 +8,6 @@
  *
  * The watch always begins before the read or the comparison. So no store can be replaced unnoticed between both.
  */
-import { concatBytes, zeroByte } from "../../base/bytes.js";
 import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
 import type { KeyRange } from "../bytes.js";
@@ -22,6 +21,7 @@ import {
 } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
+import { pagesOf } from "../pages.js";
 import { KeyStore, type StoredChange } from "./key-store.js";
 import {
   type LiveSource,
@@ -205,26 +205,9 @@ export class FollowedKeys {
   }
 
   /** All keys at one revision. Undefined: the newest. */
-  private async *pages(revision: bigint | undefined): AsyncGenerator<SourceAnswer, void, undefined> {
+  private pages(revision: bigint | undefined): AsyncIterable<SourceAnswer> {
     const { signal } = this.closing;
-    let { key } = this.range;
-    let limit: number = clientLimits.clientLiveFirstPageKeys;
-    let at = revision;
-    let bytes = 0;
-    let size = 0;
-    while (!signal.aborted) {
-      const { rangeEnd } = this.range;
-      const answer = await this.source.get(key, { rangeEnd, limit, revision: at, signal });
-      yield answer;
-      const { header, kvs, more } = answer;
-      if (!more) return;
-      at ??= header!.revision;
-      for (const kv of kvs) bytes += kv.key.length + kv.value.length;
-      size += kvs.length;
-      key = concatBytes([kvs.at(-1)!.key, zeroByte]);
-      const pageKeys = Math.ceil(clientLimits.clientLivePageBytes / (bytes / size));
-      limit = Math.min(pageKeys, clientLimits.clientLivePageKeysMax);
-    }
+    return pagesOf(this.range, { revision }, (key, read) => this.source.get(key, { ...read, signal }));
   }
 
   /** Errors: `QuorateClientError` Unavailable if the answer comes from a member that may lag behind. */

@@ -37,8 +37,8 @@ const smallLimits = {
   clientLiveBacklogBytesMax: 3_000,
   clientLiveEarlyBytesMax: 1_000,
   clientLiveTurnBytesMax: 1_000,
-  clientLiveFirstPageKeys: 2,
-  clientLivePageBytes: 50,
+  clientFirstPageKeys: 2,
+  clientPageBytes: 50,
 };
 const endingUsMax = 120_000_000;
 
