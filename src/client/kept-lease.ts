@@ -1,6 +1,7 @@
 /**
  * A lease that the client keeps alive. The client counts its TTL from the time when it sent the request. The
- * server starts to count later, so the client knows that a lease is lost before it expires at the server.
+ * server starts to count later, and the client leaves a margin for clocks that drift. So the client knows that a lease is lost before
+ * it expires at the server.
  */
 import { setMaxListeners } from "node:events";
 import { onAbort } from "../base/on-abort.js";
@@ -93,7 +94,7 @@ export class KeptLease implements AsyncDisposable {
     setMaxListeners(0, this.losing.signal);
     const nowMs = performance.now();
     this.ttlMs = known === undefined ? clientLimits.clientLeaseFirstAnswerMs : known.ttlSeconds * 1_000;
-    this.deadlineMs = (known?.grantedAtMs ?? nowMs) + this.ttlMs;
+    this.deadlineMs = known === undefined ? nowMs + this.ttlMs : this.endMs(known.grantedAtMs);
     this.nextAskMs = known === undefined ? nowMs : known.grantedAtMs + this.ttlMs / renewalsPerTtl;
     this.schedule();
     this.stopListening = onAbort(options.signal, () => this.aborted(options.signal?.reason));
@@ -164,7 +165,7 @@ export class KeptLease implements AsyncDisposable {
       return;
     }
     this.ttlMs = Number(response.TTL) * 1_000;
-    this.deadlineMs = askedAtMs + this.ttlMs;
+    this.deadlineMs = this.endMs(askedAtMs);
     // Answers to earlier renewals say nothing more.
     for (const earlier of [...this.askedOnMs.keys()]) if (earlier <= stream) this.askedOnMs.delete(earlier);
     if (this.askedOnMs.size === 0) {
@@ -223,6 +224,11 @@ export class KeptLease implements AsyncDisposable {
     const dueMs = this.askedAtMs === undefined ? this.nextAskMs : this.answerDueMs(this.askedAtMs);
     const waitMs = Math.min(dueMs, this.deadlineMs) - performance.now();
     this.timer = setTimeout(() => this.act(), Math.max(0, waitMs));
+  }
+
+  /** The earliest time at which the server may end the lease, if it has answered a request of `askedAtMs`. */
+  private endMs(askedAtMs: number): number {
+    return askedAtMs + this.ttlMs * (1 - clientLimits.clientLeaseDriftShare);
   }
 
   private answerDueMs(askedAtMs: number): number {

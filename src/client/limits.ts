@@ -54,6 +54,11 @@ export const clientLimits = {
   clientLivePauseMsMax: 5_000,
   /** A stream, or a call that seems to lack a user, fails after this many attempts, each refused with a new token. */
   clientTokenRefusalsMax: 3,
+  /**
+   * A lease counts as lost this part of its TTL early. If the clock of the program is 3 % slow and that of the leader 3 % fast, the
+   * leader ends it after 0.97 / 1.03 = 94.2 % of the TTL on the program's clock.
+   */
+  clientLeaseDriftShare: 0.06,
   /** Deadline in ms for the first answer about a lease of unknown TTL. etcd's client assumes the same TTL. */
   clientLeaseFirstAnswerMs: 5_000,
 } as const;

@@ -16,6 +16,8 @@ afterEach(() => {
 });
 
 const ttlSeconds = 9;
+/** 6 % of the TTL, for clocks that drift. */
+const marginMs = 540;
 
 class GrantingConnection extends FakeConnection<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
   private granted = 0n;
@@ -54,14 +56,14 @@ describe("a kept lease", () => {
     expect([renewed.mock.calls.length, lease.lost.aborted, lease.ttlSeconds]).toEqual([5, false, 9]);
   });
 
-  test("is lost when its TTL has passed since the client sent the last answered request", async () => {
+  test("is lost shortly before its TTL has passed since the client sent the last answered request", async () => {
     const { connection, lease } = await keep();
     // The response takes a second. The server may have renewed the lease at any time in between.
     await pass(1_000);
     renew(connection);
     connection.refusal = failure(GrpcCode.Unavailable, "no connection");
     connection.latest.break();
-    await pass(7_999);
+    await pass(7_999 - marginMs);
     expect(lease.lost.aborted).toBe(false);
     await pass(1);
     expect(lease.lost.aborted).toBe(true);
@@ -97,7 +99,7 @@ describe("a kept lease", () => {
     expect(connection.latest.sent).toEqual([{ ID: 1n }]);
     renew(connection);
     expect(stuck!.isOver).toBe(true);
-    await pass(8_900);
+    await pass(8_900 - marginMs);
     expect(lease.lost.aborted).toBe(false);
   });
 
@@ -122,7 +124,7 @@ describe("a kept lease", () => {
     expect(connection.streams.length).toBe(4);
     expect([lease.lost.aborted, connection.latest.sent]).toEqual([false, [{ ID: 1n }]]);
     renew(connection);
-    await pass(8_900);
+    await pass(8_900 - marginMs);
     expect(lease.lost.aborted).toBe(false);
   });
 
@@ -143,7 +145,7 @@ describe("a kept lease", () => {
     const [slow, silent] = connection.streams;
     expect(silent!.sent.length).toBe(1);
     slow!.answer(newMessage(LeaseKeepAliveResponse, { ID: 1n, TTL: BigInt(ttlSeconds) }));
-    await pass(5_999);
+    await pass(5_999 - marginMs);
     expect(lease.lost.aborted).toBe(false);
     await pass(1);
     expect(lease.lost.aborted).toBe(true);
