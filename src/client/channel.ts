@@ -4,7 +4,7 @@ import { onAbort } from "../base/on-abort.js";
 import { setInterval, setTimeout } from "../base/timers.js";
 import type { GrpcChannelSettings } from "../http2/client.js";
 import { parseEndpoint } from "./endpoint.js";
-import { type DatedFailure, EndpointChannel } from "./endpoint-channel.js";
+import { type DatedFailure, type Dial, EndpointChannel } from "./endpoint-channel.js";
 import { closedText, GrpcCode, QuorateClientError, TlsError, type TlsProblem } from "./errors.js";
 import { clientLimits } from "./limits.js";
 import type { ConnectOptions } from "./options.js";
@@ -29,7 +29,7 @@ export class ChannelSet {
   private current: number;
   private readonly closing = new AbortController();
 
-  constructor(options: ConnectOptions) {
+  constructor(options: ConnectOptions, dial: Dial) {
     if (options.endpoints.length === 0) {
       throw new QuorateClientError(
         GrpcCode.InvalidArgument,
@@ -44,7 +44,7 @@ export class ChannelSet {
       const isSecure =
         endpoint.tls === "required" || (endpoint.tls === "optional" && options.tls !== undefined);
       if (isSecure) tls ??= new TlsSettings(options.tls ?? {});
-      return new EndpointChannel(endpoint, isSecure ? tls : undefined, settings);
+      return new EndpointChannel(endpoint, isSecure ? tls : undefined, settings, dial);
     });
     this.home = options.balance === "ordered" ? 0 : Math.floor(Math.random() * this.channels.length);
     this.current = this.home;

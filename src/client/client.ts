@@ -1,4 +1,5 @@
 /** The client: one connection and one object for each service. */
+import { connectGrpc } from "../http2/client.js";
 import { Auth } from "./auth.js";
 import type { BytesLike } from "./bytes.js";
 import { Cluster } from "./cluster.js";
@@ -105,5 +106,5 @@ export function connect(options: ConnectOptions): QuorateClient {
   // A program without types may give the endpoint itself.
   if (!Array.isArray(options?.endpoints))
     throw unsent(GrpcCode.InvalidArgument, 'endpoints are missing: connect({ endpoints: ["host:2379"] })');
-  return new QuorateClient(new GrpcConnection(options));
+  return new QuorateClient(new GrpcConnection(options, connectGrpc));
 }

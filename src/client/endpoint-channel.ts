@@ -1,6 +1,6 @@
 /** The connection to one endpoint. It is made when a call needs it, and again after it was lost. */
 import { pause } from "../base/timers.js";
-import { connectGrpc, type GrpcChannel, type GrpcChannelSettings } from "../http2/client.js";
+import type { GrpcChannel, GrpcChannelOptions, GrpcChannelSettings } from "../http2/client.js";
 import { HandshakeError } from "../http2/client-connect.js";
 import { RpcStatus } from "../http2/rpc.js";
 import { type ConnectFailure, connectFailure } from "./connect-failure.js";
@@ -8,13 +8,19 @@ import type { ParsedEndpoint } from "./endpoint.js";
 import { clientLimits } from "./limits.js";
 import { connectOptions, type TlsSettings } from "./tls-settings.js";
 
+/** What the client needs of one connection. */
+export type Transport = Pick<GrpcChannel, "closed" | "unary" | "openStream" | "drain">;
+
+/** Makes a connection: `connectGrpc`, or the simulator. */
+export type Dial = (options: GrpcChannelOptions) => Promise<Transport>;
+
 export interface DatedFailure extends ConnectFailure {
   readonly atMs: number;
 }
 
 export class EndpointChannel {
   /** The latest connection. It refuses calls once it is closed. */
-  grpc: GrpcChannel | undefined;
+  grpc: Transport | undefined;
   /** Why the latest attempt that is over failed; undefined if it succeeded, or if the server did not answer. */
   failure: DatedFailure | undefined;
   private attempt: Promise<void> | undefined;
@@ -30,6 +36,7 @@ export class EndpointChannel {
     /** Undefined: plain TCP. */
     private readonly tls: TlsSettings | undefined,
     private readonly settings: Omit<GrpcChannelSettings, "tls">,
+    private readonly dial: Dial,
   ) {}
 
   get isReady(): boolean {
@@ -69,7 +76,7 @@ export class EndpointChannel {
     const { address, name } = this.endpoint;
     const tls = this.tls?.get();
     try {
-      this.grpc = await connectGrpc({
+      this.grpc = await this.dial({
         ...this.settings,
         ...address,
         tls: tls && connectOptions(tls, "path" in address ? "localhost" : address.host),

@@ -13,7 +13,7 @@ import { toQuorateError } from "./call-error.js";
 import type { CallTarget } from "./call-target.js";
 import { ChannelSet } from "./channel.js";
 import type { Connection, DuplexHandlers, DuplexStream } from "./connection.js";
-import type { EndpointChannel } from "./endpoint-channel.js";
+import type { Dial, EndpointChannel } from "./endpoint-channel.js";
 import {
   AuthError,
   type AuthProblem,
@@ -55,12 +55,12 @@ export class GrpcConnection implements Connection {
   private readonly authMs: number;
   private readonly sendBytesMax: number;
 
-  constructor(options: ConnectOptions) {
+  constructor(options: ConnectOptions, dial: Dial) {
     for (const [name, value] of Object.entries(options.timeouts ?? {})) {
       if (Number.isNaN(value)) throw unsent(GrpcCode.InvalidArgument, `timeouts.${name} is not a number`);
     }
     this.tokens = new TokenSource(options.auth, (user, password) => this.authenticate(user, password));
-    this.channels = new ChannelSet(options);
+    this.channels = new ChannelSet(options, dial);
     this.callMs = options.timeouts?.callMs ?? clientLimits.clientCallMs;
     this.dialMs = options.timeouts?.dialMs ?? clientLimits.clientDialMs;
     this.authMs = options.timeouts?.authMs ?? this.callMs;

@@ -17,6 +17,7 @@ import {
   ResponseHeader,
   WatchResponse,
 } from "../../src/gen/etcdserver.js";
+import { connectGrpc } from "../../src/http2/client.js";
 import { type Answers, type FakeServer, startFakeServer } from "./fake-server.js";
 
 const unavailable = { code: GrpcCode.Unavailable, details: "etcdserver: request timed out" };
@@ -131,13 +132,18 @@ test("a clock that is set back by an hour keeps no client from a server that is 
   const gone = await startFakeServer({});
   gone.stop();
   const settings = { receiveBytesMax: 1_000, connectTimeoutMs: 1_000, keepaliveIntervalMs: 10_000 };
-  const channel = new EndpointChannel(parseEndpoint(gone.endpoint), undefined, {
-    ...settings,
-    keepaliveTimeoutMs: 10_000,
-    authority: undefined,
-    pingsOnlyInCalls: true,
-    holdsProcess: false,
-  });
+  const channel = new EndpointChannel(
+    parseEndpoint(gone.endpoint),
+    undefined,
+    {
+      ...settings,
+      keepaliveTimeoutMs: 10_000,
+      authority: undefined,
+      pingsOnlyInCalls: true,
+      holdsProcess: false,
+    },
+    connectGrpc,
+  );
   opened.push({ stop: () => channel.close() });
   await channel.connect();
   expect(channel.isReady).toBe(false);

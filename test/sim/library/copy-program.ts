@@ -1,7 +1,8 @@
 /** A program far from the members that keeps a live copy, and compares it with what has really happened. */
+import { checkFreshReads } from "../../../cluster-test/mix/fresh-reads.js";
 import { type LiveCopy, QuorateClientError } from "../../../src/client/index.js";
 import { Dice } from "../dice.js";
-import { clientIn, copied, type Ground, untilAnswered } from "./ground.js";
+import { clientIn, copied, type Ground, type Programs, untilAnswered } from "./ground.js";
 
 const lookUs = 300_000;
 const patientMs = 60_000;
@@ -11,11 +12,27 @@ const roundingMs = 2;
 /** An answered write, as the store named it. */
 interface Acknowledged {
   readonly revision: number;
+  /** By the clock of the program, as `asOf`. */
   readonly atMs: number;
   readonly epoch: number;
 }
 
-export class CopyProgram {
+export function copyPrograms(names: readonly string[], ground: Ground): Programs {
+  const programs = names.map((name) => new CopyProgram(name, ground));
+  return {
+    start() {
+      for (const program of programs) void program.run();
+    },
+    stop() {
+      for (const program of programs) program.stop();
+    },
+    async finish() {
+      for (const program of programs) await program.finish();
+    },
+  };
+}
+
+class CopyProgram {
   private readonly dice: Dice;
   private stopped = false;
   private copy: LiveCopy<string> | undefined;
@@ -86,8 +103,8 @@ export class CopyProgram {
   }
 
   private note(): void {
-    const { journal, world } = this.ground;
-    this.seen.push({ revision: journal.acknowledged, atMs: world.nowMs, epoch: journal.epoch });
+    const { journal } = this.ground;
+    this.seen.push({ revision: journal.acknowledged, atMs: Date.now(), epoch: journal.epoch });
   }
 
   private checkAge(copy: LiveCopy<string>): void {
@@ -107,6 +124,7 @@ export class CopyProgram {
   private async checkFresh(copy: LiveCopy<string>, timeoutMs: number | undefined): Promise<void> {
     const { journal, world, broken } = this.ground;
     const { acknowledged, epoch } = journal;
+    const startedMs = world.nowMs;
     try {
       await copy.fresh({ timeoutMs });
     } catch (error) {
@@ -114,6 +132,7 @@ export class CopyProgram {
       if (timeoutMs !== undefined) broken("true age", `${this.name} got no fresh copy: ${error.message}`);
       return;
     }
+    const times = { client: this.name, startedMs, endedMs: world.nowMs };
     // The journal is beside the members, and never far behind.
     const [revision, state] = [Number(copy.revision), new Map(copy)];
     await world.pause(1_000);
@@ -124,11 +143,9 @@ export class CopyProgram {
         "right copy",
         `${this.name} has ${shown(state)} at revision ${revision}, and the store had ${shown(expected)}`,
       );
-    if (this.isMissing(copy, acknowledged))
-      broken(
-        "true age",
-        `${this.name} is at revision ${copy.revision} after fresh(), and ${acknowledged} was acknowledged before`,
-      );
+    const newest = journal.between(0, acknowledged, copied).at(-1)?.revision ?? 0;
+    const [breach] = checkFreshReads([{ ...times, acknowledged: newest, seen: revision }]);
+    if (breach !== undefined) broken("true age", `after fresh(), ${breach.what}`);
   }
 
   /** The store has changes of these keys up to `revision` that the copy lacks. */

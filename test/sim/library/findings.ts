@@ -10,6 +10,10 @@ export const promises = {
   "one holder": "a lock has one holder at a time",
   "given up": "a lock that was given up is free for others",
   lease: "a program hears of the end of its lease before the store ends it",
+  "leaders in order": "an observer sees the leaders of an election in their order, and none before its time",
+  "one write": "a write is never executed twice",
+  "true outcome":
+    "a write that was answered is there, and one that failed without `mayHaveBeenApplied` is not",
 } as const;
 
 export type Promised = keyof typeof promises;

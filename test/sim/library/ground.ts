@@ -1,10 +1,13 @@
 /** What all actors of a run share. */
-import { type QuorateClient, QuorateClientError } from "../../../src/client/index.js";
+import { QuorateClient } from "../../../src/client/client.js";
+import { GrpcConnection } from "../../../src/client/grpc-connection.js";
+import { QuorateClientError } from "../../../src/client/index.js";
 import type { PlaceName } from "../places/line.js";
 import type { World } from "../places/world.js";
 import type { Promised } from "./findings.js";
 import type { Journal } from "./journal.js";
 import type { LibraryOptions } from "./options.js";
+import { dialFrom } from "./transport.js";
 
 export interface Ground {
   readonly world: World;
@@ -14,10 +17,20 @@ export interface Ground {
   readonly broken: (promise: Promised, text: string) => void;
 }
 
+/** The programs of one subject, with their judge. */
+export interface Programs {
+  start(): void;
+  /** They begin nothing new. */
+  stop(): void;
+  /** All faults are over. Resolves after the last checks. */
+  finish(): Promise<void>;
+}
+
 /** A client in this place. It knows the members of each cluster that may take writes. */
 export function clientIn(place: PlaceName, { world, options }: Ground): QuorateClient {
   const { a, b } = world.clusters;
-  return world.client(place, options.faults.includes("change") ? [...a.urls, ...b.urls] : a.urls);
+  const endpoints = options.faults.includes("change") ? [...a.urls, ...b.urls] : a.urls;
+  return new QuorateClient(new GrpcConnection({ endpoints }, dialFrom(place, world.wires)));
 }
 
 /** All keys that the writers change begin with it. */

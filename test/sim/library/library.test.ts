@@ -1,6 +1,6 @@
 /**
- * Programs that use the client library, for each of some seeds. A failure means that a program could rely on a wrong copy, or on a lock that
- * another one has too. `npm run sim -- --library` repeats a single seed, or runs many more.
+ * Programs that use the client library, for each of some seeds. A failure means that a program could rely on a wrong copy, on a lock that
+ * another one has too, or on a write that is executed twice. `npm run sim -- --library` repeats a single seed, or runs many more.
  */
 import { expect, test } from "vitest";
 import { describeLibraryOptions, libraryOptionsOf } from "./options.js";
@@ -14,6 +14,7 @@ test.each([
   [2, "copies"],
   [3, "locks"],
   [4, "locks"],
+  [5, "writes"],
 ] as const)("seed %i keeps the promises about %s", async (seed, subject) => {
   const options = libraryOptionsOf(seed, { durationMs, subject });
   const { violation, answered } = await simulateLibrary(options);

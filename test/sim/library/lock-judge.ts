@@ -1,27 +1,39 @@
-/** Judges the locks and sessions of all programs, beside the members. */
+/** Runs the programs with locks, and judges their locks, elections and sessions from beside the members. */
+import { checkSightings, checkSuccessors } from "../../../cluster-test/mix/elections.js";
 import { checkHolds } from "../../../cluster-test/mix/locks.js";
 import { utf8Text } from "../../../src/base/bytes.js";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { untilCompacted } from "../../../src/client/recipes/queue-key.js";
-import { clientIn, type Ground, untilAnswered } from "./ground.js";
-import { type LockProgram, queueNames, sessionPrefix } from "./lock-program.js";
+import { clientIn, type Ground, type Programs, untilAnswered } from "./ground.js";
+import { LockProgram, queueNames, sessionPrefix } from "./lock-program.js";
 
 /** A program that has ended all its calls has left the queue after this time, or as soon as its cleaning gets an answer. */
 const leaveUsMax = 15_000_000;
 const lookUs = 500_000;
 
-export class LockJudge {
+export class LockJudge implements Programs {
   private readonly client: QuorateClient;
+  private readonly programs: readonly LockProgram[];
 
   constructor(
+    names: readonly string[],
     private readonly ground: Ground,
-    private readonly programs: readonly LockProgram[],
   ) {
     this.client = clientIn("a", ground);
+    this.programs = names.map((name) => new LockProgram(name, ground));
+  }
+
+  start(): void {
+    for (const program of this.programs) void program.run();
+    void this.watchSessions();
+  }
+
+  stop(): void {
+    for (const program of this.programs) program.stop();
   }
 
   /** When the key of a lease vanishes, its program must know that the lease is lost. */
-  async run(): Promise<void> {
+  private async watchSessions(): Promise<void> {
     for (;;) {
       const sessions = this.client.watch(sessionPrefix, { prefix: true, without: "put" });
       for await (const { events } of untilCompacted(sessions)) {
@@ -44,6 +56,10 @@ export class LockJudge {
       if (breach !== undefined) this.ground.broken("one holder", breach.what);
       await this.waitUntilFree(name);
     }
+    const leads = this.programs.flatMap(({ holds }) => holds.election);
+    const sightings = this.programs.flatMap(({ sightings }) => sightings);
+    const [breach] = [...checkSightings(sightings), ...checkSuccessors(leads, sightings)];
+    if (breach !== undefined) this.ground.broken("leaders in order", breach.what);
   }
 
   private async waitUntilFree(name: string): Promise<void> {

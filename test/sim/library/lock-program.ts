@@ -1,5 +1,7 @@
 /** A program far from the members that takes locks, gives up requests for them, and records when it held them. */
+import type { Sighting } from "../../../cluster-test/mix/elections.js";
 import type { Hold } from "../../../cluster-test/mix/locks.js";
+import { utf8Text } from "../../../src/base/bytes.js";
 import { type QuorateClient, QuorateClientError } from "../../../src/client/index.js";
 import {
   Election,
@@ -11,16 +13,19 @@ import {
   type Session,
 } from "../../../src/client/recipes/index.js";
 import { Dice } from "../dice.js";
-import { clientIn, type Ground } from "./ground.js";
+import { clientIn, type Ground, untilAnswered } from "./ground.js";
 
 export const queueNames = ["lock", "election"] as const;
 /** Each session has a key with this prefix, attached to its lease. */
 export const sessionPrefix = "session/";
-const ttlSeconds = 3;
+/** A leader counts in ticks, and so ends a lease a little late. Only the longer lease drifts by more than that. */
+const ttlsSeconds = [3, 8];
 
 export class LockProgram {
   /** Of the lock, and of the lead. */
   readonly holds: Readonly<Record<(typeof queueNames)[number], Hold[]>> = { lock: [], election: [] };
+  /** The leaders that it has observed. */
+  readonly sightings: Sighting[] = [];
   /** By the key that each of them has written. */
   readonly sessions = new Map<string, Session>();
   private readonly dice: Dice;
@@ -40,6 +45,7 @@ export class LockProgram {
   async run(): Promise<void> {
     const { world } = this.ground;
     const client = clientIn("b", this.ground);
+    void untilAnswered(world, () => this.observe(client));
     let session: Session | undefined;
     while (!this.stopped) {
       await world.pause(this.dice.exponential(200_000));
@@ -53,10 +59,21 @@ export class LockProgram {
     }
   }
 
+  private async observe(client: QuorateClient): Promise<void> {
+    const { world } = this.ground;
+    for await (const { kv } of new Election(client, "election").observe()) {
+      const value = utf8Text(kv.value);
+      const times = { client: this.name, startedMs: world.nowMs, endedMs: world.nowMs };
+      const leader = { fence: kv.createRevision, revision: kv.modRevision, value };
+      this.sightings.push({ ...times, ...leader, isKnown: value === proclaimedBy(kv.lease) });
+    }
+  }
+
   private async open(client: QuorateClient): Promise<Session> {
     // A member would choose a random id.
     const id = BigInt(this.dice.below(2 ** 31)) + 1n;
-    const session = await openSession(client, { lease: await client.leases.keep(ttlSeconds, { id }) });
+    const lease = await client.leases.keep(this.dice.pick(ttlsSeconds), { id });
+    const session = await openSession(client, { lease });
     const key = `${sessionPrefix}${session.lease.toString(16)}`;
     this.sessions.set(key, session);
     await client.kv.put(key, this.name, { lease: session.lease });
@@ -71,7 +88,11 @@ export class LockProgram {
       void world.pause(dice.exponential(dice.pick([10_000, 300_000]))).then(() => caller.abort());
     const { signal } = caller;
     if (dice.chance(0.3)) {
-      const leadership = await new Election(client, "election").campaign(session, this.name, { signal });
+      const leadership = await new Election(client, "election").campaign(
+        session,
+        proclaimedBy(session.lease),
+        { signal },
+      );
       await this.hold(leadership, () => client.txn().if(leadership.isLeader()).commit(), "election");
       return;
     }
@@ -103,4 +124,9 @@ export class LockProgram {
       await held[Symbol.asyncDispose]();
     }
   }
+}
+
+/** What a session proclaims in the election. */
+function proclaimedBy(lease: bigint): string {
+  return `candidate ${lease}`;
 }

@@ -5,7 +5,7 @@
  *   --minutes M      starts no new seed after M minutes
  *   --seconds S      simulated seconds with load and faults; default 20
  *   --members N      1 or 3; by default the seed decides
- *   --subject NAME   copies or locks; by default the seed decides
+ *   --subject NAME   copies, locks or writes; by default the seed decides
  *   --faults a,b     kinds of faults, or "none"; by default the seed decides (options.ts)
  *   --bug NAME       plants a bug (planted-bugs.ts)
  *   --trace          prints the whole trace
@@ -13,7 +13,13 @@
 import { parseArgs } from "node:util";
 import { printHelpIfAsked } from "../../support/script-help.js";
 import { namesIn } from "../names-in.js";
-import { describeLibraryOptions, type LibraryOverrides, libraryFaults, libraryOptionsOf } from "./options.js";
+import {
+  describeLibraryOptions,
+  type LibraryOverrides,
+  libraryFaults,
+  libraryOptionsOf,
+  subjects,
+} from "./options.js";
 import { plantedLibraryBugs } from "./planted-bugs.js";
 import { runLibrarySeeds } from "./run-seeds.js";
 import { simulateLibrary } from "./simulate-library.js";
@@ -39,7 +45,7 @@ const { seconds, members, subject, faults, bug, trace } = values;
 const overrides: LibraryOverrides = {
   durationMs: seconds === undefined ? undefined : Number(seconds) * 1_000,
   members: members === undefined ? undefined : Number(members),
-  subject: subject === undefined ? undefined : namesIn(subject, ["copies", "locks"] as const)[0],
+  subject: subject === undefined ? undefined : namesIn(subject, subjects)[0],
   faults: faults === undefined ? undefined : namesIn(faults, libraryFaults),
   bug: bug === undefined ? undefined : namesIn(bug, plantedLibraryBugs)[0],
   verbose: trace,

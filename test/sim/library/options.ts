@@ -5,12 +5,13 @@ import type { PlantedLibraryBug } from "./planted-bugs.js";
 
 /**
  * What happens to the members (nemesis.ts), and to the line, the history and the store (trouble.ts). With "change", a second cluster follows the
- * first, and they change places.
+ * first, and they change places. With "drift", clocks run fast or slow (clocks.ts).
  */
 const memberFaults = ["kill", "power", "pause", "partition", "slowDisk", "stop"] as const;
-const troubles = ["cut", "reset", "compact", "restore"] as const;
+export const troubles = ["cut", "outage", "reset", "compact", "restore"] as const;
 
-export const libraryFaults = [...memberFaults, ...troubles, "change"] as const;
+export const libraryFaults = [...memberFaults, ...troubles, "change", "drift"] as const;
+export const subjects = ["copies", "locks", "writes"] as const;
 export type LibraryFault = (typeof libraryFaults)[number];
 export type TroubleKind = (typeof troubles)[number];
 
@@ -19,8 +20,8 @@ export interface LibraryOptions {
   readonly members: number;
   /** Simulated time with load and faults. After it, all faults end. */
   readonly durationMs: number;
-  /** A store from a backup has old locks and leases, so the programs keep only copies there. */
-  readonly subject: "copies" | "locks";
+  /** A store from a backup has old locks and leases, and lacks writes, so the programs keep only copies there. */
+  readonly subject: (typeof subjects)[number];
   readonly faults: readonly LibraryFault[];
   /** Programs that use the library. */
   readonly programs: number;
@@ -37,7 +38,7 @@ export function libraryOptionsOf(seed: number, overrides: LibraryOverrides = {})
     seed,
     members: dice.pick([1, 3]),
     durationMs: 20_000,
-    subject: dice.pick(["copies", "locks"]),
+    subject: dice.pick(subjects),
     faults: libraryFaults.filter(() => dice.chance(0.5)),
     programs: 2 + dice.below(3),
     bug: undefined,

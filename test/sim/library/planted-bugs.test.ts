@@ -7,6 +7,8 @@ import { type LibrarySummary, runLibrarySeeds } from "./run-seeds.js";
 
 interface Expectation {
   readonly subject: LibraryOptions["subject"];
+  /** Few seeds choose these together, so naming them saves time. */
+  readonly faults?: LibraryOptions["faults"];
   /** The promise that it breaks. */
   readonly foundBy: Promised;
 }
@@ -16,11 +18,14 @@ const expected: Readonly<Record<PlantedLibraryBug, Expectation>> = {
   "loop-too-slow": { subject: "copies", foundBy: "every change" },
   "sampled-history": { subject: "copies", foundBy: "right copy" },
   "kept-lock": { subject: "locks", foundBy: "given up" },
+  "repeated-write": { subject: "writes", foundBy: "one write" },
+  "denied-write": { subject: "writes", foundBy: "true outcome" },
+  "exact-clocks": { subject: "locks", faults: ["outage", "drift"], foundBy: "lease" },
 };
 
 test.each(plantedLibraryBugs)("%s is found within a hundred seeds", async (bug) => {
-  const { subject, foundBy } = expected[bug];
+  const { subject, faults, foundBy } = expected[bug];
   const isFound = ({ violations }: LibrarySummary): boolean =>
     [...violations.values()].some((text) => text.startsWith(`${foundBy}:`));
-  expect(isFound(await runLibrarySeeds(seeds, { bug, subject }, isFound))).toBe(true);
+  expect(isFound(await runLibrarySeeds(seeds, { bug, subject, faults }, isFound))).toBe(true);
 });

@@ -1,4 +1,7 @@
 /** Known mistakes of the client library, each with the promise that it breaks. The simulator must find them (planted-bugs.test.ts). */
+import { GrpcCode, isClientError, unsent } from "../../../src/client/errors.js";
+import { GrpcConnection } from "../../../src/client/grpc-connection.js";
+import { clientLimits } from "../../../src/client/limits.js";
 import { ChangeLoops } from "../../../src/client/live/change-loop.js";
 import { KeyStore } from "../../../src/client/live/key-store.js";
 import { seatsOf } from "../../../src/client/recipes/seats.js";
@@ -11,6 +14,12 @@ export const plantedLibraryBugs = [
   "sampled-history",
   /** A lock that was given up stays if the request for it got no answer. */
   "kept-lock",
+  /** A write that got no answer is sent again, as a read is. */
+  "repeated-write",
+  /** A write whose connection broke is reported as one without an effect. */
+  "denied-write",
+  /** A lease lasts its whole TTL by the clock of the program. */
+  "exact-clocks",
 ] as const;
 export type PlantedLibraryBug = (typeof plantedLibraryBugs)[number];
 
@@ -58,6 +67,31 @@ export function plant(bug: PlantedLibraryBug | undefined): () => void {
     case "kept-lock": {
       const seats = Object.getPrototypeOf(seatsOf({} as Session)) as object;
       return replaceMethod(seats, "sweep", () => async () => {});
+    }
+    case "repeated-write":
+      return replaceMethod(
+        GrpcConnection.prototype,
+        "mayRepeat",
+        (usual) =>
+          function (this: never, method: object, ...rest: unknown[]) {
+            return usual.call(this, ...([{ ...method, repeatable: true }, ...rest] as never[]));
+          } as Methods[string],
+      );
+    case "denied-write":
+      return replaceMethod(
+        GrpcConnection.prototype,
+        "unary",
+        (usual) =>
+          function (this: never, ...call: never[]) {
+            return (usual.apply(this, call) as Promise<unknown>).catch((error: unknown) => {
+              throw isClientError(error, GrpcCode.Unavailable) ? unsent(error.code, error.message) : error;
+            });
+          },
+      );
+    case "exact-clocks": {
+      const { clientLeaseDriftShare } = clientLimits;
+      Object.assign(clientLimits, { clientLeaseDriftShare: 0 });
+      return () => void Object.assign(clientLimits, { clientLeaseDriftShare });
     }
   }
 }

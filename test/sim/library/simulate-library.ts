@@ -1,5 +1,6 @@
-/** One run of the client library, from one seed: programs with copies or locks, far from the members of their cluster. */
+/** One run of the client library, from one seed: programs with copies, locks or writes, far from the members of their cluster. */
 import { clientLimits } from "../../../src/client/limits.js";
+import { Dice } from "../dice.js";
 import { Chronicle } from "../places/chronicle.js";
 import { startMs } from "../places/cluster.js";
 import { Findings } from "../places/findings.js";
@@ -9,14 +10,15 @@ import { World } from "../places/world.js";
 import { outsidePromises } from "../scheduler.js";
 import { supervised } from "../supervised.js";
 import type { Violation } from "../violation.js";
-import { CopyProgram } from "./copy-program.js";
+import { driftClocks } from "./clocks.js";
+import { copyPrograms } from "./copy-program.js";
 import { broken } from "./findings.js";
-import type { Ground } from "./ground.js";
+import type { Ground, Programs } from "./ground.js";
 import { Journal } from "./journal.js";
 import { LockJudge } from "./lock-judge.js";
-import { LockProgram } from "./lock-program.js";
 import { type LibraryOptions, placesOptionsFor } from "./options.js";
 import { plant } from "./planted-bugs.js";
+import { SetPrograms } from "./set-programs.js";
 import { Trouble } from "./trouble.js";
 import { inVirtualTime } from "./virtual-time.js";
 import { Writer } from "./writer.js";
@@ -41,6 +43,13 @@ const smallLimits = {
   clientPageBytes: 50,
 };
 const endingUsMax = 120_000_000;
+
+const programsOf: Record<LibraryOptions["subject"], (names: readonly string[], ground: Ground) => Programs> =
+  {
+    copies: copyPrograms,
+    locks: (names, ground) => new LockJudge(names, ground),
+    writes: (names, ground) => new SetPrograms(names, ground),
+  };
 
 export function simulateLibrary(options: LibraryOptions): Promise<LibraryResult> {
   return outsidePromises(() => {
@@ -68,10 +77,7 @@ function run(options: LibraryOptions): LibraryResult {
     broken: (promise, text) => world.violated(broken(promise, text)),
   };
   const names = Array.from({ length: options.programs }, (_, at) => `p${at}`);
-  const hasLocks = options.subject === "locks";
-  const lockPrograms = hasLocks ? names.map((name) => new LockProgram(name, ground)) : [];
-  const copyPrograms = hasLocks ? [] : names.map((name) => new CopyProgram(name, ground));
-  const judge = new LockJudge(ground, lockPrograms);
+  const programs = programsOf[options.subject](names, ground);
   const writer = new Writer(ground);
   const trouble = new Trouble(ground);
   const operator = options.faults.includes("change") ? operatorOf(ground, places) : undefined;
@@ -85,12 +91,12 @@ function run(options: LibraryOptions): LibraryResult {
       }
       operated = operator?.run();
       troubled = trouble.run();
-      for (const actor of [writer, ...lockPrograms, ...copyPrograms, ...(hasLocks ? [judge] : [])])
-        void actor.run();
+      void writer.run();
+      programs.start();
     });
     world.until(() => false, options.durationMs * 1_000);
     trace.event("all faults have ended");
-    for (const actor of [trouble, writer, ...lockPrograms, ...copyPrograms]) actor.stop();
+    for (const actor of [trouble, writer, programs]) actor.stop();
     operator?.stop();
     let hasEnded = false;
     const end = async (): Promise<void> => {
@@ -101,17 +107,19 @@ function run(options: LibraryOptions): LibraryResult {
       await operator?.settle();
       // The members elect a leader, and the programs end their calls.
       await world.pause(10_000_000);
-      for (const actor of [...copyPrograms, ...(hasLocks ? [judge] : [])]) await actor.finish();
+      await programs.finish();
       hasEnded = true;
     };
     scheduler.after(0, undefined, () => void end());
     if (!world.until(() => hasEnded, endingUsMax) && !world.isOver())
       world.violated(new Error("the programs did not come to an end"));
   };
+  const { random } = Dice.of(options.seed, "programs");
+  const machine = { wallMs: startMs, rate: driftClocks(world, options), random: () => random.fraction() };
   supervised(
     options.seed,
     (error) => world.violated(error),
-    () => inVirtualTime(scheduler, startMs, act),
+    () => inVirtualTime(scheduler, machine, act),
   );
   return {
     options,

@@ -2,9 +2,11 @@
 import { QuorateClientError } from "../../../src/client/index.js";
 import { Dice } from "../dice.js";
 import { clientIn, copied, type Ground, untilAnswered } from "./ground.js";
-import type { TroubleKind } from "./options.js";
+import { type TroubleKind, troubles } from "./options.js";
 
 const everyUs = 2_000_000;
+/** Longer than any lease of the programs. */
+const outageUs = 9_000_000;
 
 export class Trouble {
   private readonly dice: Dice;
@@ -22,9 +24,7 @@ export class Trouble {
   async run(): Promise<void> {
     const { world, options, journal } = this.ground;
     void journal.follow(clientIn("a", this.ground));
-    const kinds = (["cut", "reset", "compact", "restore"] as const).filter((kind) =>
-      options.faults.includes(kind),
-    );
+    const kinds = troubles.filter((kind) => options.faults.includes(kind));
     while (!this.stopped && kinds.length > 0) {
       await world.pause(this.dice.exponential(everyUs));
       if (this.stopped) return;
@@ -39,9 +39,10 @@ export class Trouble {
     const { line } = world;
     if (kind === "compact") return this.compact();
     if (kind === "restore") return this.restore();
-    if (kind === "cut") {
+    if (kind === "cut" || kind === "outage") {
       line.cut();
-      await world.pause(this.dice.exponential(this.dice.pick([100_000, 2_000_000])));
+      const cutUs = this.dice.exponential(this.dice.pick([100_000, 2_000_000]));
+      await world.pause(kind === "cut" ? cutUs : outageUs);
       if (this.ground.options.faults.includes("compact") && this.dice.chance(0.5)) await this.compact();
     }
     line.reset();

@@ -1,5 +1,5 @@
 /**
- * Timers and clocks of the client library in virtual time. The library runs in programs, so it uses the global ones. All of a simulation
+ * Timers, clocks and random numbers of the client library in virtual time. The library runs in programs, so it uses the global ones. All of a simulation
  * runs in one go, so nobody else notices.
  */
 import type { Scheduler } from "../scheduler.js";
@@ -12,15 +12,29 @@ interface VirtualTimer {
 
 const replaced = ["setTimeout", "setInterval", "clearTimeout", "clearInterval"] as const;
 
-/** `wallMs`: Unix time at the start. */
-export function inVirtualTime(scheduler: Scheduler, wallMs: number, act: () => void): void {
+export interface ProgramMachine {
+  /** Unix time at the start. */
+  readonly wallMs: number;
+  /** Of both clocks, in local seconds per true second. */
+  readonly rate: number;
+  /** As `Math.random`. */
+  readonly random: () => number;
+}
+
+export function inVirtualTime(
+  scheduler: Scheduler,
+  { wallMs, rate, random }: ProgramMachine,
+  act: () => void,
+): void {
   const usual = replaced.map((name) => [name, globalThis[name]] as const);
-  const usualNow = Date.now;
+  const [usualNow, usualRandom] = [Date.now, Math.random];
   const start = (fire: () => void, delayMs: number | undefined, repeats: boolean): VirtualTimer => {
     const timer: VirtualTimer = { isOver: false, unref: () => timer, ref: () => timer };
     const next = (): void => {
       // As in Node.js, each timer needs at least a millisecond.
-      scheduler.after(Math.max(1, delayMs ?? 0) * 1_000, scheduler.current, () => {
+      const delayUs = (Math.max(1, delayMs ?? 0) * 1_000) / rate;
+      // No owner: a program can go on in the event of a member, and its timer must not end with that member.
+      scheduler.after(delayUs, undefined, () => {
         if (timer.isOver) return;
         timer.isOver = !repeats;
         fire();
@@ -33,7 +47,7 @@ export function inVirtualTime(scheduler: Scheduler, wallMs: number, act: () => v
   const clear = (timer: VirtualTimer | undefined): void => {
     if (timer !== undefined) timer.isOver = true;
   };
-  const nowMs = (): number => scheduler.nowUs / 1_000;
+  const nowMs = (): number => (scheduler.nowUs / 1_000) * rate;
   Object.assign(globalThis, {
     setTimeout: (fire: () => void, delayMs?: number) => start(fire, delayMs, false),
     setInterval: (fire: () => void, delayMs?: number) => start(fire, delayMs, true),
@@ -42,11 +56,13 @@ export function inVirtualTime(scheduler: Scheduler, wallMs: number, act: () => v
   });
   Object.defineProperty(performance, "now", { configurable: true, value: nowMs });
   Date.now = () => Math.floor(wallMs + nowMs());
+  Math.random = random;
   try {
     act();
   } finally {
     Object.assign(globalThis, Object.fromEntries(usual));
     Reflect.deleteProperty(performance, "now");
     Date.now = usualNow;
+    Math.random = usualRandom;
   }
 }

@@ -1,0 +1,100 @@
+/**
+ * What stands in for HTTP/2 below the library: one connection to one member, over the simulated wires. All above it is real: the choice of
+ * the endpoint, deadlines, and the decision whether a call is sent again.
+ */
+import { concatBytes } from "../../../src/base/bytes.js";
+import type { Dial, Transport } from "../../../src/client/endpoint-channel.js";
+import {
+  type CallEvents,
+  type CallMetadata,
+  GrpcChannel,
+  type GrpcClientStream,
+} from "../../../src/http2/client.js";
+import { LostStatus } from "../../../src/http2/client-call.js";
+import { RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
+import { toRpcStatus } from "../../../src/net/api/error-table.js";
+import type { MemberProcess } from "../member-process.js";
+import type { Seat } from "../places/connection.js";
+import type { PlaceName } from "../places/line.js";
+import { urlOf, type Wires } from "../places/wires.js";
+import { StreamCall, type StreamCallDeps } from "../stream-call.js";
+
+const windowBytes = 65_536;
+
+/** For a program in this place. */
+export function dialFrom(place: PlaceName, wires: Wires): Dial {
+  return async (options) => {
+    if ("path" in options) throw new TypeError("simulated members have no unix sockets");
+    const seat: Seat = { place, process: undefined };
+    const process = await wires.reach(seat, urlOf({ name: options.host }), options.connectTimeoutMs);
+    if (process === undefined) throw new RpcStatus(StatusCode.Unavailable, "no connection");
+    return new SimulatedTransport(seat, process, wires);
+  };
+}
+
+class SimulatedTransport implements Transport {
+  closed = false;
+  /** The real one: it needs nothing but `openStream`. */
+  readonly unary = GrpcChannel.prototype.unary;
+  /** Ends each running call. */
+  private readonly running = new Set<(status: RpcStatus) => void>();
+
+  constructor(
+    private readonly seat: Seat,
+    private readonly process: MemberProcess,
+    private readonly wires: Wires,
+  ) {
+    // The wires report a broken connection to its calls. This call never starts, and so hears of it also while no other one runs.
+    wires.open(this.callOf({ received: () => {}, ended: () => {} }), seat, (text) => {
+      this.closed = true;
+      for (const end of [...this.running]) end(new LostStatus(StatusCode.Unavailable, text));
+    });
+  }
+
+  drain(): void {
+    this.closed = true;
+  }
+
+  openStream(path: string, metadata: CallMetadata, events: CallEvents, timeoutMs?: number): GrpcClientStream {
+    const { running, process, wires } = this;
+    const end = (status: RpcStatus): void => {
+      if (!running.delete(end)) return;
+      call.leave();
+      events.onEnd(status);
+    };
+    const call = this.callOf({
+      received: ({ bytes }) => events.onMessage(bytes),
+      ended: (error) =>
+        end(error === undefined ? new RpcStatus(StatusCode.Ok, "") : toRpcStatus(error, rethrow)),
+    });
+    Object.assign(call, { metadata: (name: string) => metadata[name] });
+    running.add(end);
+    if (this.closed) queueMicrotask(() => end(new RefusedStatus(StatusCode.Unavailable, "no connection")));
+    else call.start(() => wires.methodAt(process, path));
+    if (timeoutMs !== undefined)
+      setTimeout(
+        () => end(new RpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded")),
+        timeoutMs,
+      );
+    return {
+      write: (message) => {
+        if (running.has(end)) call.send(message instanceof Uint8Array ? message : concatBytes(message));
+        return true;
+      },
+      end: () => {},
+      pause: () => call.pauseReading(),
+      resume: () => call.read(),
+      cancel: () => end(new RpcStatus(StatusCode.Canceled, "context canceled")),
+    };
+  }
+
+  private callOf(listener: Pick<StreamCallDeps, "received" | "ended">): StreamCall {
+    const { seat, process, wires } = this;
+    const way = { route: wires.route(seat, process), trace: wires.trace };
+    return new StreamCall(process, { windowBytes }, { ...way, ...listener });
+  }
+}
+
+function rethrow(error: unknown): never {
+  throw error;
+}
