@@ -16,16 +16,9 @@ import {
   type Watcher,
 } from "../index.js";
 import { HeldPlace, waitForFront } from "./held-place.js";
-import {
-  frontOptions,
-  ifInPlace,
-  type Place,
-  queuePrefix,
-  RecipeError,
-  readPatiently,
-  untilCompacted,
-  type WaitOptions,
-} from "./queue-key.js";
+import { readPatiently, untilCompacted } from "./patient-reads.js";
+import { frontOptions, ifInPlace, type Place, queuePrefix, type WaitOptions } from "./queue-key.js";
+import { RecipeError } from "./recipe-error.js";
 import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
 

@@ -2,14 +2,12 @@
 
 import { setMaxListeners } from "node:events";
 import { onAbort } from "../../base/on-abort.js";
-import { pause } from "../../base/timers.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
-import { isDeleted, type Place, placeLost, RecipeError, readPatiently, sessionLost } from "./queue-key.js";
+import { isDeleted, persistently, readPatiently } from "./patient-reads.js";
+import { frontOptions, type Place } from "./queue-key.js";
+import { placeLost, RecipeError, sessionLost } from "./recipe-error.js";
 import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
-
-/** Pause in ms before a key is watched again after an error. */
-const guardPauseMs = 1_000;
 
 /** Notices when a place is lost: with its session, or because somebody deleted its key. */
 class PlaceGuard {
@@ -23,7 +21,8 @@ class PlaceGuard {
   ) {
     setMaxListeners(0, this.losing.signal);
     this.stopListening = onAbort(session.lost, () => this.lose(session.lost.reason));
-    void this.follow();
+    // Without a server, the session ends in time.
+    void persistently(this.over.signal, () => this.follow());
   }
 
   get lost(): AbortSignal {
@@ -50,18 +49,13 @@ class PlaceGuard {
     const { key, revision, header } = this.place;
     const { signal } = this.over;
     let startRevision = header.revision + 1n;
-    while (!signal.aborted) {
-      try {
-        // It ends without an event if the history was compacted.
-        if (await isDeleted(client, key, startRevision, signal)) return this.lose(placeLost());
-        const { kvs, header } = await readPatiently(client, key, { signal });
-        if (kvs[0]?.createRevision !== revision) return this.lose(placeLost());
-        startRevision = header!.revision + 1n;
-      } catch {
-        // Without a server, the session ends in time.
-        if (!signal.aborted) await pause(guardPauseMs);
-      }
+    while (!(await isDeleted(client, key, startRevision, signal))) {
+      // The history was compacted.
+      const { kvs, header } = await readPatiently(client, key, { signal });
+      if (kvs[0]?.createRevision !== revision) break;
+      startRevision = header!.revision + 1n;
     }
+    this.lose(placeLost());
   }
 }
 
@@ -123,26 +117,21 @@ export async function waitForFront(
   const { client } = session;
   const guard = new PlaceGuard(session, place);
   const either = AbortSignal.any(signal === undefined ? [guard.lost] : [guard.lost, signal]);
+  const ownAndNext = {
+    ...frontOptions,
+    order: "descend",
+    limit: 2,
+    maxCreateRevision: place.revision,
+  } as const;
   try {
     for (;;) {
-      const before = await readPatiently(client, prefix, {
-        prefix: true,
-        sortBy: "create",
-        order: "descend",
-        limit: 1,
-        maxCreateRevision: place.revision - 1n,
-        signal: either,
-      });
-      const [next] = before.kvs;
-      if (next !== undefined) {
-        // If the history was compacted, read again.
-        await isDeleted(client, next.key, before.header!.revision + 1n, either);
-        continue;
-      }
-      // The key may be gone, and nobody has noticed yet.
-      const own = await readPatiently(client, place.key, { signal: either });
-      if (own.kvs[0]?.createRevision !== place.revision) throw placeLost();
-      return own.header!;
+      const { kvs, header } = await readPatiently(client, prefix, { ...ownAndNext, signal: either });
+      const [own, next] = kvs;
+      // The key may be gone, and the guard has not noticed yet.
+      if (own?.createRevision !== place.revision) throw placeLost();
+      if (next === undefined) return header!;
+      // After a compaction too, the queue is read again.
+      await isDeleted(client, next.key, header!.revision + 1n, either);
     }
   } catch (error) {
     if (!guard.lost.aborted) throw error;

@@ -4,7 +4,8 @@
  */
 export { Election, type Leader, type Leadership } from "./election.js";
 export { type HeldLock, Mutex } from "./mutex.js";
-export { RecipeError, type WaitOptions } from "./queue-key.js";
+export type { WaitOptions } from "./queue-key.js";
+export { RecipeError } from "./recipe-error.js";
 export type { RegisterOptions, Registration } from "./registration.js";
 export type { FoundEntry, ServiceAddress, ServiceDetails } from "./service-entries.js";
 export type { FormatOptions, ServiceFormatName } from "./service-formats.js";

@@ -13,7 +13,7 @@ import {
   type QuorateClient,
   type RequestOp,
 } from "../index.js";
-import { eventsFrom } from "./queue-key.js";
+import { eventsFrom } from "./patient-reads.js";
 import type { ServiceDetails } from "./service-entries.js";
 import type { EntryDetails } from "./service-formats.js";
 

@@ -11,7 +11,9 @@
  * own keys in this queue, deletes those without a seat, and never uses their names again.
  */
 import { utf8Bytes } from "../../base/bytes.js";
+import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
+import { unsent } from "../errors.js";
 import {
   type BytesLike,
   type CallOptions,
@@ -20,30 +22,19 @@ import {
   GrpcCode,
   get,
   isClientError,
-  type KeyValue,
   put,
   QuorateClientError,
   type RequestOp,
+  type TxnBuilder,
   type TxnResponse,
 } from "../index.js";
-import {
-  canceledError,
-  eventsFrom,
-  ifInPlace,
-  type Place,
-  rangeOf,
-  readPatiently,
-  type Seat,
-  sessionLost,
-} from "./queue-key.js";
+import { eventsFrom, persistently, readPatiently } from "./patient-reads.js";
+import { ifInPlace, rangeOf, type Seat } from "./queue-key.js";
+import { sessionLost } from "./recipe-error.js";
 import type { Session } from "./session.js";
-import { Turns } from "./turns.js";
 
 /** Pause in ms between attempts to join. The members take about a second to elect a leader. */
 const retryPauseMs = 100;
-
-/** Pause in ms between attempts to delete a key, which nobody waits for. */
-const cleanPauseMs = 1_000;
 
 /** A call that is given up waits so many ms for the deletion of its key, so that others usually find the queue without it. */
 const leaveMsMax = 100;
@@ -54,7 +45,8 @@ class Seats {
   private readonly candidates = new Map<string, Seat>();
   /** Queues in which a key can appear at any time. */
   private readonly watched = new Set<string>();
-  private readonly turns = new Turns();
+  /** By queue: resolves when all tasks have had their turn. */
+  private readonly turns = new Map<string, Promise<void>>();
   private extraSeats = 0;
 
   constructor(private readonly session: Session) {}
@@ -79,7 +71,10 @@ class Seats {
     return seat;
   }
 
-  /** Does `work` when the earlier tasks in this queue have done theirs, or when it is too late for it. */
+  /**
+   * Does `work` when the earlier tasks in this queue have done theirs. After an abort or the loss of the session, `work` begins at once,
+   * and must fail.
+   */
   inTurn<Result>(
     queue: string,
     signal: AbortSignal | undefined,
@@ -87,25 +82,24 @@ class Seats {
   ): Promise<Result> {
     const { lost } = this.session;
     const isOver = signal === undefined ? lost : AbortSignal.any([lost, signal]);
-    return this.turns.take(queue, isOver, work);
+    const before = this.turns.get(queue) ?? Promise.resolve();
+    const done = new Promise<void>((begin) => {
+      const stopListening = onAbort(isOver, begin);
+      void before.then(begin).then(stopListening);
+    }).then(work);
+    const turn: Promise<void> = Promise.allSettled([before, done]).then(() => {
+      if (this.turns.get(queue) === turn) this.turns.delete(queue);
+    });
+    this.turns.set(queue, turn);
+    return done;
   }
 
   /**
-   * Joins the queue, or finds the place that the seat already has; then nothing is written. The operations `also` run in the same
-   * transaction. After a lost answer, the transaction is sent again: the key belongs to this seat alone. After an error, the session has
-   * left the queue, or leaves it as soon as a server answers.
+   * Joins the queue, or finds the place that the seat already has; then nothing is written, and `existing` is its pair. The operations
+   * `also` run in the same transaction. After an error, the session has left the queue, or leaves it as soon as a server answers.
    */
-  async take(
-    seat: Seat,
-    value: BytesLike,
-    also: readonly RequestOp[],
-    signal: AbortSignal | undefined,
-  ): Promise<{
-    readonly place: Place;
-    readonly existing: KeyValue | undefined;
-    readonly answer: TxnResponse;
-  }> {
-    const { client, lease, lost } = this.session;
+  async take(seat: Seat, value: BytesLike, also: readonly RequestOp[], signal: AbortSignal | undefined) {
+    const { client, lease } = this.session;
     const { key } = seat;
     const txn = client
       .txn()
@@ -113,33 +107,37 @@ class Seats {
       .then(put(key, value, { lease }), ...also)
       .else(get(key), ...also);
     try {
-      for (;;) {
-        if (signal?.aborted === true) throw canceledError();
-        if (lost.aborted) throw sessionLost(lost.reason);
-        try {
-          const answer = await txn.commit({ signal });
-          const header = answer.header!;
-          const existing = answer.succeeded ? undefined : rangeOf(answer, 0).kvs[0];
-          const revision = existing === undefined ? header.revision : existing.createRevision;
-          Object.assign(seat, { state: "taken", revision });
-          return { place: { seat, key, revision, header }, existing, answer };
-        } catch (error) {
-          if (isClientError(error, GrpcCode.NotFound)) throw sessionLost(error);
-          if (!(error instanceof QuorateClientError)) throw error;
-          if (error.mayHaveBeenApplied) {
-            seat.state = "asked";
-            void this.sweep(seat.first);
-          }
-          const isLost = error.code === GrpcCode.Unavailable && error.mayHaveBeenApplied;
-          if (!isLost && error.code !== GrpcCode.DeadlineExceeded) throw error;
-          // An abort ends the loop above.
-          await pause(retryPauseMs, signal);
-        }
-      }
+      const answer = await this.ask(seat, txn, signal);
+      const header = answer.header!;
+      const existing = answer.succeeded ? undefined : rangeOf(answer, 0).kvs[0];
+      const revision = existing?.createRevision ?? header.revision;
+      Object.assign(seat, { state: "taken", revision });
+      return { place: { seat, key, revision, header }, existing, answer };
     } catch (error) {
       // An earlier campaign can have the seat already.
       if (seat.state !== "taken") await this.giveUp(seat);
       throw error;
+    }
+  }
+
+  /** After a lost answer, the transaction is sent again: the key belongs to this seat alone. */
+  private async ask(seat: Seat, txn: TxnBuilder, signal: AbortSignal | undefined): Promise<TxnResponse> {
+    const { lost } = this.session;
+    for (; ; await pause(retryPauseMs, signal)) {
+      if (signal?.aborted === true) throw unsent(GrpcCode.Canceled, "context canceled");
+      if (lost.aborted) throw sessionLost(lost.reason);
+      try {
+        return await txn.commit({ signal });
+      } catch (error) {
+        if (isClientError(error, GrpcCode.NotFound)) throw sessionLost(error);
+        if (!(error instanceof QuorateClientError)) throw error;
+        if (error.mayHaveBeenApplied) {
+          seat.state = "asked";
+          void this.sweep(seat.first);
+        }
+        const isLost = error.code === GrpcCode.Unavailable && error.mayHaveBeenApplied;
+        if (!isLost && error.code !== GrpcCode.DeadlineExceeded) throw error;
+      }
     }
   }
 
@@ -175,9 +173,9 @@ class Seats {
         }
       }
     };
-    if (!this.watched.has(first)) void this.persistently(watch);
+    if (!this.watched.has(first)) void persistently(lost, watch);
     this.watched.add(first);
-    return this.persistently(() => this.clean(first));
+    return persistently(lost, () => this.clean(first));
   }
 
   /** Deletes the keys without a seat. Returns the revision at which there were no others. */
@@ -193,18 +191,6 @@ class Seats {
   private hasNoSeat(first: string, key: Uint8Array): boolean {
     const name = Buffer.from(key).toString();
     return !this.all.has(name) && (name === first || name.startsWith(`${first}/`));
-  }
-
-  /** Repeats the work until it succeeds, or until the keys go with the session. */
-  private async persistently(work: () => Promise<unknown>): Promise<void> {
-    while (!this.session.lost.aborted) {
-      try {
-        await work();
-        return;
-      } catch {
-        await pause(cleanPauseMs, this.session.lost, false);
-      }
-    }
   }
 }
 

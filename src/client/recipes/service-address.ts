@@ -1,6 +1,6 @@
 /** Names and addresses of services: what is valid, and how an address is written. */
 import { isIP, isIPv6 } from "node:net";
-import { RecipeError } from "./queue-key.js";
+import { RecipeError } from "./recipe-error.js";
 import { type ServiceAddress, splitAddress } from "./service-entries.js";
 
 /** A label of a DNS name (RFC 1123), or with underscores as in `_http._tcp`. */

@@ -11,7 +11,7 @@
  */
 import { createHash } from "node:crypto";
 import { isIPv4 } from "node:net";
-import { RecipeError } from "./queue-key.js";
+import { RecipeError } from "./recipe-error.js";
 import { isDnsName } from "./service-address.js";
 import {
   addressText,

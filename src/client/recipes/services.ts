@@ -1,6 +1,7 @@
 /** Services by name: programs register where they are, others find them and follow the changes. */
 import type { CallOptions, ConnectionListener, KeyValue, LiveCopy, QuorateClient } from "../index.js";
-import { readPatiently, type WaitOptions } from "./queue-key.js";
+import { readPatiently } from "./patient-reads.js";
+import type { WaitOptions } from "./queue-key.js";
 import { type RegisterOptions, Registration, ttlSecondsDefault } from "./registration.js";
 import { parseAddress } from "./service-address.js";
 import { addressText, type FoundEntry } from "./service-entries.js";

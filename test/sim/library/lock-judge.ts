@@ -3,7 +3,7 @@ import { checkSightings, checkSuccessors } from "../../../cluster-test/mix/elect
 import { checkHolds } from "../../../cluster-test/mix/locks.js";
 import { utf8Text } from "../../../src/base/bytes.js";
 import type { QuorateClient } from "../../../src/client/index.js";
-import { untilCompacted } from "../../../src/client/recipes/queue-key.js";
+import { untilCompacted } from "../../../src/client/recipes/patient-reads.js";
 import { clientIn, type Ground, type Programs, untilAnswered } from "./ground.js";
 import { LockProgram, queueNames, sessionPrefix } from "./lock-program.js";
 

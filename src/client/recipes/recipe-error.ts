@@ -1,0 +1,27 @@
+/** An error of a recipe, other than a failed call. */
+export class RecipeError extends Error {
+  override readonly name = "RecipeError";
+  constructor(
+    readonly reason:
+      | "session-lost"
+      | "not-leader"
+      | "no-leader"
+      | "not-held"
+      | "bad-name"
+      | "bad-address"
+      | "bad-format",
+    message: string,
+    override readonly cause?: unknown,
+  ) {
+    super(message);
+  }
+}
+
+export function sessionLost(cause: unknown): RecipeError {
+  return new RecipeError("session-lost", "the session was lost", cause);
+}
+
+/** To its holder, this is the same as a lost session: others may have the lock. */
+export function placeLost(): RecipeError {
+  return new RecipeError("session-lost", "somebody deleted the key of this session", undefined);
+}
