@@ -14,9 +14,8 @@ import { LostStatus } from "../../../src/http2/client-call.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import type { MemberProcess } from "../member-process.js";
-import type { Seat } from "../places/connection.js";
 import type { PlaceName } from "../places/line.js";
-import { urlOf, type Wires } from "../places/wires.js";
+import { type Seat, urlOf, type Wires } from "../places/wires.js";
 import { StreamCall, type StreamCallDeps } from "../stream-call.js";
 
 const windowBytes = 65_536;
