@@ -1,6 +1,7 @@
 /** Live copies of a real etcd. Before 3.4.25 and 3.5.8, its progress notifications can overtake events. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { connect, type QuorateClient } from "../../src/client/index.js";
+import { freePorts } from "../support/ports.js";
 import { startProxy } from "./breaking-proxy.js";
 import { etcdVersion, type RealEtcd, startEtcd } from "./real-etcd.js";
 
@@ -48,5 +49,36 @@ describe.skipIf(etcdVersion === undefined)("live copies of etcd", () => {
     proxy.resume();
     await expect.poll(() => [...copy]).toEqual([["a", "3"]]);
     proxy.stop();
+  });
+
+  test("a copy notices a store in which the same changes were made again, except for one value", async () => {
+    // The id of a cluster comes from its peer URLs, and another id would be noticed by itself.
+    const url = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+    const peerFlags = [
+      `--listen-peer-urls=${url}`,
+      `--initial-advertise-peer-urls=${url}`,
+      `--initial-cluster=default=${url}`,
+    ];
+    const startWith = async (value: string) => {
+      const server = await startEtcd(peerFlags);
+      onTestFinished(() => server.stop());
+      await using writer = connect({ endpoints: [server.endpoint] });
+      await writer.kv.put("r/changed", value);
+      return { server, header: (await writer.kv.put("r/last", "same")).header! };
+    };
+    const first = await startWith("old");
+    const proxy = await startProxy(first.server.endpoint);
+    onTestFinished(() => proxy.stop());
+    await using cut = connect({ endpoints: [proxy.endpoint] });
+    await using copy = await cut.live("r/");
+    proxy.pause();
+    await first.server.stop();
+
+    const second = await startWith("new");
+    expect(second.header).toEqual(first.header);
+    proxy.leadTo(second.server.endpoint);
+    proxy.resume();
+    await expect.poll(() => copy.fresh().then(() => true), { timeout: 30_000 }).toBe(true);
+    expect(Object.fromEntries(copy)).toEqual({ changed: "new", last: "same" });
   });
 });
