@@ -10,11 +10,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
 import { type Authority, type KeyPair, makeAuthority } from "../test/support/certificates.js";
 import type { ClusterPlan, MemberPlan } from "../test/support/cluster.js";
+import { patienceMs } from "../test/support/patience.js";
 import { Turns } from "./turns.js";
 
 const pieceGapMs = 50;
 const fileGapMs = 500;
-const connectMs = 5_000;
 const forServers = "subjectAltName=IP:127.0.0.1";
 /** Without a common name: with one, the JSON API refuses users. */
 const clientSubject = "/O=clients";
@@ -136,7 +136,7 @@ export class Certificates {
         resolve(socket.getPeerX509Certificate()!.fingerprint256);
         socket.destroy();
       });
-      socket.setTimeout(connectMs, () => socket.destroy(new Error(`no answer at port ${port}`)));
+      socket.setTimeout(patienceMs, () => socket.destroy(new Error(`no answer at port ${port}`)));
       socket.once("error", reject);
     });
   }
