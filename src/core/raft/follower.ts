@@ -33,7 +33,7 @@ export function stepFollower(state: RaftState, message: RoleMessage): ProposeOut
     case "MsgReadIndex":
       if (state.leader !== noMember) {
         const from = message.from === noMember ? state.id : message.from;
-        state.send({ ...message, from, to: state.leader, term: 0 });
+        state.send({ type: "MsgReadIndex", to: state.leader, from, term: 0, context: message.context });
       }
       return accepted;
     case "MsgReadIndexResp":
@@ -52,11 +52,7 @@ function followLeader(state: RaftState, leader: MemberId): void {
 function forwardProposal(state: RaftState, message: ProposeMessage): ProposeOutcome {
   if (state.leader === noMember) return dropped("noLeader");
   const from = message.from === noMember ? state.id : message.from;
-  state.send({
-    ...message,
-    from,
-    to: state.leader,
-    term: state.config.bindForwardedProposals ? state.term : 0,
-  });
+  const term = state.config.bindForwardedProposals ? state.term : 0;
+  state.send({ type: "MsgProp", to: state.leader, from, term, entries: message.entries });
   return accepted;
 }

@@ -56,10 +56,9 @@ function fieldsOf(message: Message): SentFields {
     case "MsgPreVote":
       return { ...message, context: message.forced ? transferContext : emptyBytes };
     case "MsgReadIndex":
-    case "MsgReadIndexResp": {
-      const { context, ...rest } = message;
-      return { ...rest, entries: [{ type: EntryType.Normal, data: context }] };
-    }
+      return { entries: [{ type: EntryType.Normal, data: message.context }] };
+    case "MsgReadIndexResp":
+      return { index: message.index, entries: [{ type: EntryType.Normal, data: message.context }] };
     default:
       return message;
   }
@@ -99,9 +98,11 @@ interface Fields {
   readonly context: Uint8Array;
 }
 
-interface SentFields extends Partial<Omit<Fields, "type" | "entries">> {
+type SentFields = {
+  readonly [Name in Exclude<keyof Fields, "type" | "entries">]?: Fields[Name] | undefined;
+} & {
   readonly entries?: readonly (Entry | Proposal)[];
-}
+};
 
 const readFields = messageReader<Fields>({
   type: field.uint32(1),
@@ -131,22 +132,19 @@ export function decodeMessage(bytes: Uint8Array): Message {
 function toMessage(fields: Fields): Message {
   const type = typesByNumber.get(fields.type);
   if (type === undefined) throw new ProtoError(`no message between members has type ${fields.type}`);
-  const { to, from, term, index, logTerm, commit, reject, rejectHint, context } = fields;
-  const decided = fields.decided === 0 ? {} : { decided: fields.decided };
+  const { to, from, term, index, logTerm, commit, reject, rejectHint, context, entries } = fields;
+  const decided = fields.decided || undefined;
+  const isNotice = fields.isNotice || undefined;
   switch (type) {
     case "MsgTransferLeader":
     case "MsgTimeoutNow":
       return { type, to, from, term };
     case "MsgProp":
-      if (fields.entries.length === 0) throw new ProtoError("MsgProp without entries");
-      return { type, to, from, term, entries: fields.entries };
+      if (entries.length === 0) throw new ProtoError("MsgProp without entries");
+      return { type, to, from, term, entries };
     case "MsgApp":
       checkConsecutive(fields);
-      return {
-        ...{ type, to, from, term, index, logTerm, entries: fields.entries, commit },
-        ...decided,
-        ...(fields.isNotice ? { isNotice: true } : {}),
-      };
+      return { type, to, from, term, index, logTerm, entries, commit, decided, isNotice };
     case "MsgAppResp":
       return { type, to, from, term, index, reject, rejectHint, logTerm };
     case "MsgVote":
@@ -159,7 +157,7 @@ function toMessage(fields: Fields): Message {
       if (fields.snapshot === undefined) throw new ProtoError("MsgSnap without a snapshot");
       return { type, to, from, term, snapshot: fields.snapshot };
     case "MsgHeartbeat":
-      return { type, to, from, term, commit, context, ...decided };
+      return { type, to, from, term, commit, context, decided };
     case "MsgHeartbeatResp":
       return { type, to, from, term, context };
     case "MsgReadIndex":

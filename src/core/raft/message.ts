@@ -47,12 +47,12 @@ export interface AppendMessage extends Addressed {
   readonly entries: readonly Entry[];
   readonly commit: Index;
   /** Of the leader's log, if it is above `commit`. Members of etcd pass over it. */
-  readonly decided?: Index;
+  readonly decided?: Index | undefined;
   /**
    * Only the commit index is new. It needs no answer, because each message with entries gets one, and the leader finds lost ones with
    * heartbeats. Members of etcd answer.
    */
-  readonly isNotice?: boolean;
+  readonly isNotice?: true | undefined;
 }
 
 export interface AppendResponse extends Addressed {
@@ -92,7 +92,7 @@ export interface HeartbeatMessage extends Addressed {
   readonly type: "MsgHeartbeat";
   readonly commit: Index;
   /** As in `AppendMessage`. The follower has these entries. */
-  readonly decided?: Index;
+  readonly decided?: Index | undefined;
   /** Identifies the reads that the response confirms; empty for none. */
   readonly context: Uint8Array;
 }

@@ -36,9 +36,20 @@ export function trySendAppend(
   if (isEmpty && ifEmpty === "skip") return false;
   const needsAnswer = !isEmpty || ifEmpty === "ask" || windowFull || progress.state === "probe";
   const commit = log.committed;
-  const message = { to, from: state.id, term: state.term, index, logTerm, entries, commit };
-  const notice = state.config.quietNotices && !needsAnswer ? { isNotice: true } : {};
-  state.send({ type: "MsgApp", ...message, ...decidedBy(state), ...notice });
+  const { id: from, term, config } = state;
+  const isNotice = (config.quietNotices && !needsAnswer) || undefined;
+  state.send({
+    type: "MsgApp",
+    to,
+    from,
+    term,
+    index,
+    logTerm,
+    entries,
+    commit,
+    decided: decidedBy(state),
+    isNotice,
+  });
   progress.sentEntries(entries.length, dataBytes(entries));
   progress.sentCommitIndex(commit);
   return true;
@@ -70,16 +81,15 @@ export function broadcastHeartbeat(state: RaftState): void {
     // Limit the commit index to `match`: the member's entries after it may differ from the leader's.
     const commit = Math.min(progress.match, state.log.committed);
     // A follower that lacks decided entries gets them with the next append message, which names them again.
-    const isComplete = progress.match >= state.log.decided;
-    const message = { to, from: state.id, term: state.term, commit, context };
-    state.send({ type: "MsgHeartbeat", ...message, ...(isComplete ? decidedBy(state) : {}) });
+    const decided = progress.match >= state.log.decided ? decidedBy(state) : undefined;
+    state.send({ type: "MsgHeartbeat", to, from: state.id, term: state.term, commit, context, decided });
     progress.sentCommitIndex(commit);
   }
 }
 
 /** For messages to followers. It is left out in normal operation, when everything decided is committed. */
-function decidedBy({ log }: RaftState): { readonly decided?: Index } {
-  return log.decided > log.committed ? { decided: log.decided } : {};
+function decidedBy({ log }: RaftState): Index | undefined {
+  return log.decided > log.committed ? log.decided : undefined;
 }
 
 /**

@@ -86,7 +86,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
         term: given.logTerm,
         index: given.index + 1 + at,
       }));
-      const notice = entries.length === 0 ? { isNotice: true } : {};
+      const notice = entries.length === 0 ? { isNotice: true as const } : {};
       return { ...given, term: Math.max(given.term, given.logTerm), entries, ...notice };
     }),
   fc.record({
