@@ -55,6 +55,8 @@ export const published: readonly PublishedFigure[] = [
       (metric) => ({ id: `put-${size}`, metric, limit: size === "1kb" ? "thread" : "disk" }) as const,
     ),
   ),
+  { id: "put-4kb-16c", metric: "throughput", limit: "disk" },
+  { id: "put-100kb-16c", metric: "throughput", limit: "disk" },
   { id: "get-4kb", metric: "throughput", limit: "client" },
   { id: "get-100kb", metric: "throughput", limit: "client" },
   { id: "list-4kb", metric: "throughput", limit: "thread" },

@@ -34,7 +34,7 @@ export interface OrdinaryRow extends RowBase {
   readonly kind: "ordinary";
   readonly members: 1 | 3;
   readonly workload: "put" | "get";
-  /** "new": in the first minute after the start. "busy": warm, beside programs that use all processors. */
+  /** "new": in the first 15 seconds of load. "busy": warm, beside programs that use all processors. */
   readonly state: "new" | "warm" | "busy";
 }
 
@@ -163,7 +163,7 @@ const restRows = ([1, 3] as const).map(
   }),
 );
 
-const states = { new: "first minute", warm: "warm", busy: "on a busy machine" } as const;
+const states = { new: "first 15 s", warm: "warm", busy: "on a busy machine" } as const;
 
 const ordinaryRows = ([1, 3] as const).flatMap((members) =>
   (["new", "warm", "busy"] as const).flatMap((state) =>
@@ -172,10 +172,13 @@ const ordinaryRows = ([1, 3] as const).flatMap((members) =>
         ...{ kind: "ordinary", members, workload, state },
         id: `${workload}-ordinary-${members}m-${state}`,
         title: `${workload}, 80 a second, ${members} member${members === 1 ? "" : "s"}, ${states[state]}`,
-        targets: [
-          { metric: "p50", bound: 0.9 },
-          { metric: "p99", bound: 1 },
-        ],
+        targets:
+          state === "new"
+            ? [{ metric: "p50", bound: 1.2 }]
+            : [
+                { metric: "p50", bound: 0.9 },
+                { metric: "p99", bound: 1 },
+              ],
       }),
     ),
   ),

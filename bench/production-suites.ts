@@ -20,7 +20,9 @@ import { loadKeys } from "./rows.js";
 import type { BenchCluster, Launches } from "./servers.js";
 
 const mixMs = { full: 5_000, quick: 1_500 } as const;
-const ordinaryMs = { full: 10_000, quick: 4_000 } as const;
+/** At a steady rate, V8 compiles for so long after the load has begun. */
+const steadyWarmingMs = { full: 20_000, quick: 1_500 } as const;
+const ordinaryMs = { full: 15_000, quick: 4_000 } as const;
 const ordinaryRate = 80;
 /** So few that writing them does not warm a member. */
 const newKeys = 50;
@@ -43,9 +45,27 @@ export async function measureProductionRow(
   row: ProductionRow,
 ): Promise<RowResult> {
   const result = newResult(row);
+  if (!isNew(row)) await measureOnce(bench, launches, row, result);
+  else {
+    const oneRun = { ...bench, options: { ...bench.options, runs: 1 } };
+    for (let run = 0; run < bench.options.runs; run++) await measureOnce(oneRun, launches, row, result);
+  }
+  return result;
+}
+
+/** True if each run needs servers that have just started. */
+function isNew(row: ProductionRow): boolean {
+  return row.kind === "ordinary" && row.state === "new";
+}
+
+async function measureOnce(
+  bench: Bench,
+  launches: Launches,
+  row: ProductionRow,
+  result: RowResult,
+): Promise<void> {
   await using clusters = await startClusters(bench, launches, row.kind === "leaderless" ? 3 : row.members);
-  const isNew = row.kind === "ordinary" && row.state === "new";
-  const store = row.kind === "mix" ? row : { keys: isNew ? newKeys : loadKeys };
+  const store = row.kind === "mix" ? row : { keys: isNew(row) ? newKeys : loadKeys };
   for (const cluster of Object.values(clusters)) await fill(bench, cluster, store);
   switch (row.kind) {
     case "mix":
@@ -62,7 +82,6 @@ export async function measureProductionRow(
     case "ordinary":
       await measureOrdinary(bench, clusters, row, result);
   }
-  return result;
 }
 
 function samplesOf(result: RowResult, { side }: BenchCluster) {
@@ -71,16 +90,18 @@ function samplesOf(result: RowResult, { side }: BenchCluster) {
 }
 
 async function measureMix(bench: Bench, clusters: Clusters, row: MixRow, result: RowResult): Promise<void> {
-  const durationMs = bench.options.quick ? mixMs.quick : mixMs.full;
+  const size = bench.options.quick ? "quick" : "full";
   const { keys, valueBytes, watchers } = row;
   // The lean client cannot send at a steady rate.
-  const [measured, ...others] = row.loads.map((load) =>
-    loadOf(bench.options, { client: "grpc-go", keys, valueBytes, durationMs, ...load }),
+  const loads = row.loads.map((load) =>
+    loadOf(bench.options, { client: "grpc-go", keys, valueBytes, ...load }),
   );
-  const isSteady = measured!.rate > 0;
-  if (isSteady) await warm(bench, clusters, asFastAsPossible(measured!));
+  const isSteady = loads[0]!.rate > 0;
+  if (isSteady) await warm(bench, clusters, asFastAsPossible(loads[0]!));
   // The first run of each server warms it.
   await interleave(clusters, bench.options.runs + 1, async (cluster, run) => {
+    const durationMs = (isSteady && run === 0 ? steadyWarmingMs : mixMs)[size];
+    const [measured, ...others] = loads.map((load) => ({ ...load, durationMs }));
     const { endpoints } = cluster;
     const watches = loadOf(bench.options, { workload: "hold-resource", streams: watchers });
     const holding = watchers === 0 ? undefined : await startHolding(bench.generator, endpoints, watches);

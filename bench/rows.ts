@@ -158,6 +158,9 @@ const valueSizes = [
   { bytes: 1_400_000, name: "1.4 MB", keys: 50, puts: 120, limit: 0, putTarget: 1 },
 ] as const;
 
+/** With fewer clients the batches are smaller, and the time of a sync counts more. */
+const fewClientsTargets: Readonly<Record<string, number>> = { "4 KB": 1.3, "100 KB": 1.2 };
+
 function valueRows(): readonly LoadRow[] {
   return valueSizes.flatMap(({ bytes, name, keys, puts, limit, putTarget }) => {
     const common = {
@@ -184,6 +187,15 @@ function valueRows(): readonly LoadRow[] {
         ...(bytes < 10_000 ? [] : [{ metric: "written", bound: 2.5, absolute: true } as const]),
       ],
     };
+    const fewTarget = fewClientsTargets[name];
+    const few = {
+      ...put,
+      clients: 16,
+      connections: 4,
+      id: `put-${id}-16c`,
+      title: `put ${name}, 16 clients`,
+    };
+    const allPuts = fewTarget === undefined ? [put] : [put, { ...few, targets: [atLeast(fewTarget)] }];
     const get: LoadRow = {
       ...{
         ...common,
@@ -199,7 +211,7 @@ function valueRows(): readonly LoadRow[] {
       ...{ ...get, workload: "page", limit, id: `list-${id}` },
       title: `list of ${limit} values of ${name}, 50 clients`,
     };
-    return limit === 0 ? [put, get] : [put, get, page];
+    return limit === 0 ? [...allPuts, get] : [...allPuts, get, page];
   });
 }
 
