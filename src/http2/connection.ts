@@ -27,7 +27,8 @@ import { ReceiveBudget } from "./receive-budget.js";
 import { Sender } from "./sender.js";
 import type { Setting } from "./settings.js";
 import { Stream, type StreamHandler } from "./stream.js";
-import { atNextTick, flushAtEndOfTurn, isMuchSent } from "./turn-flush.js";
+import { flushAtEndOfTurn } from "./turn-flush.js";
+import { WindowPing, windowPingHigh, windowPingLow } from "./window-ping.js";
 
 type Phase = "open" | "draining" | "lastStreamsNamed" | "closed";
 
@@ -46,10 +47,7 @@ export class Connection implements ReceivingEnd {
   );
   private readonly resetByUs = new Set<number>();
   private phase: Phase = "open";
-  /** Answers to pings that are in the output, and how many ticks they have waited for a response. */
-  private pingAnswerBytes = 0;
-  private pingAnswerTicks = 0;
-  private isTicking = false;
+  private readonly windowPing = new WindowPing();
   private readonly openedMs = performance.now();
 
   constructor(
@@ -139,11 +137,13 @@ export class Connection implements ReceivingEnd {
     if (this.streams.size === 0 && this.phase === "lastStreamsNamed") this.endSocket();
   }
 
-  /** Answers a ping (section 6.7), with the next response if one comes soon. */
+  /** Answers a ping (section 6.7). */
   answerPing(payloadHigh: number, payloadLow: number): void {
-    const before = this.output.queuedBytes;
-    this.writePing(payloadHigh, payloadLow, Flag.Ack);
-    this.pingAnswerBytes += this.output.queuedBytes - before;
+    if (!this.windowPing.hold(payloadHigh, payloadLow)) this.writePing(payloadHigh, payloadLow, Flag.Ack);
+  }
+
+  private answerWindowPing(): void {
+    if (this.windowPing.release()) this.writePing(windowPingHigh, windowPingLow, Flag.Ack);
   }
 
   private writePing(payloadHigh: number, payloadLow: number, flags: number): void {
@@ -222,6 +222,7 @@ export class Connection implements ReceivingEnd {
       );
       return;
     }
+    this.answerWindowPing();
     const action = this.keepalive.sweep(nowMs);
     if (action === "ping") this.writePing(0, 0, 0);
     else if (action === "close") this.fail(new ConnectionError(ErrorCode.NoError, "keepalive ping failed"));
@@ -275,37 +276,13 @@ export class Connection implements ReceivingEnd {
       return;
     }
     const more = this.sender.pump();
-    if (this.holdsPingAnswers) return;
+    if (this.windowPing.isDueAfter(output.queuedBytes)) this.answerWindowPing();
     output.flush();
-    this.pingAnswerBytes = 0;
-    this.pingAnswerTicks = 0;
     if (more && !output.congested) {
       output.flushRequested = true;
       setImmediate(flushConnection, this);
     }
   }
-
-  /**
-   * True if the output has only answers to pings, and a response will soon follow: to a request that is here, or while many connections are
-   * busy, to the next one. gRPC clients send a ping for nearly every response that they read, and writes for the answers alone took a tenth
-   * of the processor time of a put.
-   */
-  private get holdsPingAnswers(): boolean {
-    if (this.pingAnswerBytes === 0 || this.output.queuedBytes > this.pingAnswerBytes) return false;
-    const newest = this.streams.get(this.inbound.streamIds.lastPeer);
-    const isAnswering = newest?.remoteClosed === true && !newest.localClosed;
-    if (this.pingAnswerTicks > 1 || !(isAnswering || isMuchSent())) return false;
-    if (!this.isTicking) atNextTick(this.tick);
-    this.isTicking = true;
-    return true;
-  }
-
-  private readonly tick = (): void => {
-    this.isTicking = false;
-    if (this.pingAnswerBytes === 0) return;
-    this.pingAnswerTicks++;
-    this.flush();
-  };
 
   private received(chunk: Buffer): Buffer | undefined {
     if (this.closed) return undefined;

@@ -87,10 +87,8 @@ export const http2Limits = {
   /** Messages above this size are sent uncompressed: gzip takes about 10 ms for 1 MiB. */
   gzipBytesMax: 512 * kib,
 
-  /** The answer to a ping waits one to two times so long for a response that it can leave with, ms. */
-  pingAnswerMs: 25,
-  /** Time over which the output of all connections is counted, ms. If there is little, answers to pings do not wait for the next request. */
-  outputRateMs: 20,
+  /** grpc-go's ping for its window is answered after so many bytes. It makes the window larger from 43 KB on (window-ping.ts). */
+  windowPingBytes: 32 * kib,
 
   // protection against floods
   /** Control frames that wait for a peer that does not read: after 10,000 of them the connection is closed. */

@@ -1,6 +1,7 @@
-/** An answer to a ping is sent at the end of the turn, together with the responses of that turn. */
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { flushAtEndOfTurn, isMuchSent } from "../../src/http2/turn-flush.js";
+/** An answer to a ping is sent at the end of the turn, together with the responses of that turn. Only grpc-go's ping for its window waits longer. */
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { http2Limits } from "../../src/http2/limits.js";
+import { WindowPing } from "../../src/http2/window-ping.js";
 import { frame, grpcRequest, RawPeer, startServer, type TestServer, unary } from "./support.js";
 
 let server: TestServer;
@@ -32,34 +33,49 @@ test("the answer to a ping is sent in one write with the response to the next re
   peer.destroy();
 });
 
-test("on a busy server, the answer waits for the response to a request that is still on its way", async () => {
-  const peer = await RawPeer.open(server.port);
-  // As gRPC clients do. Otherwise the request would wait until the ping is acknowledged.
-  peer.socket.setNoDelay(true);
-  await peer.settle();
-  let streamId = 1;
-  const isSentWithResponse = async (): Promise<boolean> => {
-    for (let sent = 0; sent < 1_000; sent++) flushAtEndOfTurn({ flush() {} });
-    if (!isMuchSent()) return false;
-    const chunks: Buffer[] = [];
-    const listener = (chunk: Buffer): void => void chunks.push(chunk);
-    peer.socket.on("data", listener);
-    peer.send(ping);
-    await new Promise((resolve) => setTimeout(resolve, 2));
-    const id = streamId;
-    streamId += 2;
-    peer.send(grpcRequest(id, "/test.Test/Echo", Buffer.from("a")));
-    await peer.frame((frame) => frame.type === 0x1 && frame.streamId === id && (frame.flags & 1) === 1);
-    peer.socket.off("data", listener);
-    return chunks.length === 1;
-  };
-  // Without processor time, the answer may go first, or a single ping arrive together with the request.
-  const areFiveInARow = async (): Promise<boolean> => {
-    for (let at = 0; at < 5; at++) if (!(await isSentWithResponse())) return false;
-    return true;
-  };
-  await expect.poll(areFiveInARow).toBe(true);
-  peer.destroy();
+describe("grpc-go's ping for its window", () => {
+  const payload = Buffer.from([2, 4, 16, 16, 9, 14, 7, 7]);
+  const windowPing = frame(0x6, 0, 0, payload);
+  const isItsAnswer = (got: { type: number; flags: number; payload: Buffer }): boolean =>
+    isAnswer(got) && got.payload.equals(payload);
+  const words = [payload.readUInt32BE(0), payload.readUInt32BE(4)] as const;
+
+  async function echo(peer: RawPeer, id: number, bytes: number, ...before: readonly Buffer[]): Promise<void> {
+    peer.send(...before, grpcRequest(id, "/test.Test/Echo", Buffer.alloc(bytes)));
+    await peer.frame(({ type, flags, streamId }) => type === 0x1 && streamId === id && (flags & 1) === 1);
+  }
+
+  // Otherwise each response and each event wakes both ends once more: a tenth of the processor time at 300 requests a second.
+  test("is not answered with a small response, but in the end", async () => {
+    const peer = await RawPeer.open(server.port);
+    await peer.settle();
+    await echo(peer, 1, 100, windowPing);
+    const answer = await peer.frame(isItsAnswer);
+    expect(peer.frames.indexOf(answer)).toBeGreaterThan(
+      peer.frames.findLastIndex(({ streamId }) => streamId === 1),
+    );
+    peer.destroy();
+  });
+
+  // Otherwise the window would stay small, and large answers would wait for it.
+  test("is answered at once after a large transfer", async () => {
+    const peer = await RawPeer.open(server.port);
+    for (const id of [1, 3, 5]) await echo(peer, id, 12_000);
+    peer.send(windowPing);
+    await peer.settle();
+    expect(peer.frames.filter(isItsAnswer)).toHaveLength(1);
+    peer.destroy();
+  });
+
+  test("is answered once for so many bytes, and each of them once", () => {
+    const held = new WindowPing();
+    const half = http2Limits.windowPingBytes / 2;
+    for (let round = 0; round < 2; round++) {
+      expect([held.hold(...words), held.hold(...words), held.hold(0, 0)]).toEqual([true, false, false]);
+      expect([held.isDueAfter(half), held.isDueAfter(half)]).toEqual([false, true]);
+      expect([held.release(), held.release()]).toEqual([true, false]);
+    }
+  });
 });
 
 test("the answer does not wait for a slow request", async () => {

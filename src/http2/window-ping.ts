@@ -1,0 +1,42 @@
+/**
+ * Delays the answer to the ping with which grpc-go measures a connection.
+ *
+ * When such a peer reads data, it sends this ping and counts the bytes that arrive until the answer. If they nearly fill its window of 64 KiB
+ * or more, it makes the window larger. It has one such ping on its way at a time, and no time limit for it.
+ *
+ * With prompt answers, each small response or event is followed by a ping, and wakes both ends once more. So the answer waits until the
+ * count can matter, or until the next sweep of the connection. Large transfers get their answers at once, and their windows grow as before.
+ */
+import { http2Limits } from "./limits.js";
+
+/** The payload of that ping. Pings that check whether the connection is alive have others. */
+export const windowPingHigh = 0x02_04_10_10;
+export const windowPingLow = 0x09_0e_07_07;
+
+export class WindowPing {
+  private isHeld = false;
+  /** Sent since the last answer: about what the peer has counted. */
+  private sentBytes = 0;
+
+  /** A ping has arrived. Returns true if its answer waits. */
+  hold(payloadHigh: number, payloadLow: number): boolean {
+    if (payloadHigh !== windowPingHigh || payloadLow !== windowPingLow || this.isHeld) return false;
+    this.isHeld = this.sentBytes < http2Limits.windowPingBytes;
+    if (!this.isHeld) this.sentBytes = 0;
+    return this.isHeld;
+  }
+
+  /** Counts bytes that are about to leave. Returns true if an answer that waits should follow them. */
+  isDueAfter(bytes: number): boolean {
+    this.sentBytes += bytes;
+    return this.sentBytes >= http2Limits.windowPingBytes;
+  }
+
+  /** Returns true if an answer was waiting. The caller sends it. */
+  release(): boolean {
+    if (!this.isHeld) return false;
+    this.isHeld = false;
+    this.sentBytes = 0;
+    return true;
+  }
+}
