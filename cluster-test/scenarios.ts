@@ -11,7 +11,7 @@ import { runDeadFollower } from "./dead-follower.js";
 import { effects } from "./effects/scenario.js";
 import { runFailpointLoop } from "./failpoint-loop.js";
 import { runFullDisk } from "./full-disk.js";
-import { runKubernetes } from "./kubernetes/run.js";
+import { kubeDay, kubernetes } from "./kubernetes/scenarios.js";
 import { runLeaseMass } from "./lease-mass.js";
 import { mix } from "./mix/scenario.js";
 import { type MixedReport, runMixed } from "./mixed.js";
@@ -310,18 +310,6 @@ const standbyFar: Scenario = {
   },
 };
 
-const kubernetes: Scenario = {
-  name: "kubernetes",
-  about:
-    "members are killed under an API server of Kubernetes: no acknowledged change and no event of a watch is lost",
-  run: async ({ binary, rounds, log }) => {
-    if (findProgram("go") === undefined) return "go is not in PATH";
-    log("building kube-apiserver, which takes minutes the first time");
-    const program = await goTool("kube-apiserver");
-    return runKubernetes(binary, { program, clients: 6, rounds: rounds ?? 6, changesBetween: 50, log });
-  },
-};
-
 const alerts: Scenario = {
   name: "alerts",
   about:
@@ -356,6 +344,7 @@ export const scenarios: readonly Scenario[] = [
   takeover,
   takeoverLarge,
   kubernetes,
+  kubeDay,
   alerts,
   effects,
   mix,

@@ -3,11 +3,11 @@
  * repeated after a look at the object, as Kubernetes' own controllers do it.
  */
 import { patienceMs, within } from "../within.js";
-import type { KubeApiServer, KubeObject, KubeWatchEvent } from "./api-server.js";
+import type { KubeApiServer } from "./api-server.js";
+import { compareObjects, type KubeObject, type KubeWatchEvent } from "./objects.js";
 
 const namespace = "faults";
 const path = `/api/v1/namespaces/${namespace}/configmaps`;
-const namesPerPage = 50;
 /** The last object. When the watch has shown it, all events before it are there. */
 const last = "last";
 
@@ -27,11 +27,6 @@ export interface History {
   readonly stored: ReadonlyMap<string, string>;
 }
 
-interface List {
-  readonly metadata: { readonly continue?: string };
-  readonly items: readonly KubeObject[];
-}
-
 export class ConfigMaps {
   private readonly changes: Change[] = [];
   private readonly events: KubeWatchEvent[] = [];
@@ -43,8 +38,9 @@ export class ConfigMaps {
   private constructor(
     private readonly server: KubeApiServer,
     clients: number,
+    version: number,
   ) {
-    this.lastSeen = this.watch();
+    this.lastSeen = this.watch(version);
     // Reported by `check`.
     this.lastSeen.catch(() => {});
     this.clients = Array.from({ length: clients }, (_, client) => this.run(client));
@@ -52,9 +48,9 @@ export class ConfigMaps {
   }
 
   static async start(server: KubeApiServer, clients: number): Promise<ConfigMaps> {
-    const { status } = await server.ask("POST", "/api/v1/namespaces", { metadata: { name: namespace } });
-    if (status !== 201) throw new Error(`the namespace was not created: ${status}`);
-    return new ConfigMaps(server, clients);
+    await server.create("/api/v1/namespaces", { metadata: { name: namespace } });
+    const { version } = await server.list(path);
+    return new ConfigMaps(server, clients, version);
   }
 
   /** Resolves when this object was written `times` times. */
@@ -124,38 +120,19 @@ export class ConfigMaps {
     });
   }
 
-  /** Resolves with the event of the last object. Goes on after the newest event if the server ends the watch. */
-  private async watch(): Promise<void> {
-    let newest = 0;
-    let isOver = false;
+  /** Resolves with the event of the last object. */
+  private async watch(version: number): Promise<void> {
     const note = (event: KubeWatchEvent): void => {
-      if (event.type === "ERROR") throw new Error(`the watch failed: ${JSON.stringify(event.object)}`);
-      const version = Number(event.object.metadata.resourceVersion);
-      if (version <= newest) throw new Error(`an event of version ${version} came after ${newest}`);
-      newest = version;
       this.events.push(event);
-      isOver = event.object.metadata.name === last;
-      if (isOver) this.watching.abort();
+      if (event.object.metadata.name === last) this.watching.abort();
     };
-    const { signal } = this.watching;
-    while (!signal.aborted) {
-      const from = newest === 0 ? "" : `&resourceVersion=${newest}`;
-      await this.server.watch(`${path}?watch=1${from}`, note, signal);
-    }
-    if (!isOver) throw new Error("the watch was stopped");
+    const end = await this.server.watch(path, version, note, this.watching.signal);
+    if (this.events.at(-1)?.object.metadata.name !== last) throw new Error(`the watch has ended: ${end}`);
   }
 
   private async list(): Promise<ReadonlyMap<string, string>> {
-    const found = new Map<string, string>();
-    let next = "";
-    do {
-      const { status, body } = await this.server.ask("GET", `${path}?limit=${namesPerPage}&continue=${next}`);
-      if (status !== 200) throw new Error(`the list was refused: ${JSON.stringify(body)}`);
-      const { metadata, items } = body as List;
-      for (const { metadata: of, data } of items) if (data?.count) found.set(of.name, data.count);
-      next = encodeURIComponent(metadata.continue ?? "");
-    } while (next !== "");
-    return found;
+    const { items } = await this.server.list<KubeObject>(path);
+    return new Map(items.flatMap(({ metadata, data }) => (data?.count ? [[metadata.name, data.count]] : [])));
   }
 }
 
@@ -187,14 +164,4 @@ function eventKey({ metadata, data }: KubeObject, isDeleted: boolean): string {
   return isDeleted
     ? `${metadata.name} deleted`
     : `${metadata.name} ${data?.count} ${metadata.resourceVersion}`;
-}
-
-function compareObjects(
-  what: string,
-  found: ReadonlyMap<string, string>,
-  expected: ReadonlyMap<string, string>,
-): void {
-  for (const name of new Set([...found.keys(), ...expected.keys()]))
-    if (found.get(name) !== expected.get(name))
-      throw new Error(`${what} has ${name} at ${found.get(name)}, not at ${expected.get(name)}`);
 }

@@ -115,7 +115,7 @@ async function untilGone(server: KubeApiServer, path: string): Promise<void> {
 }
 
 /** Returns the revision at which all members have the same data. */
-async function agree(victims: Victims): Promise<number> {
+export async function agree(victims: Victims): Promise<number> {
   await using client = victims.connect();
   const revision = await verifyRevision(client, 0);
   await verifyHashes(client, victims.endpoints, revision);

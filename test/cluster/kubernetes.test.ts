@@ -1,7 +1,7 @@
 /** The checker of `npm run cluster-test -- kubernetes` finds what Kubernetes would suffer from: a lost object or event. */
 import { describe, expect, test } from "vitest";
-import type { KubeWatchEvent } from "../../cluster-test/kubernetes/api-server.js";
 import { checkHistory, type History } from "../../cluster-test/kubernetes/config-maps.js";
+import type { KubeWatchEvent } from "../../cluster-test/kubernetes/objects.js";
 
 function event(type: KubeWatchEvent["type"], name: string, count: string, version: number): KubeWatchEvent {
   return { type, object: { metadata: { name, resourceVersion: String(version) }, data: { count } } };

@@ -3,7 +3,8 @@
  * programs with all that they are made of: `clients` has grpcurl, the load generator ghz and h2spec; `etcd` has etcd
  * and etcdctl of the release whose behaviour is ours, and with them etcd-raft's sources; `etcd35` and `etcd36` have the
  * earlier releases that quorate members join; `backup` has the programs that read etcd's files; `coredns` has a small
- * CoreDNS; `kubernetes` has its API server; `prometheus` has Prometheus, and jsonnet, in which etcd's alerts are written.
+ * CoreDNS; `kwok` plays nodes and pods for Kubernetes; `prometheus` has Prometheus, and jsonnet, in which etcd's alerts are
+ * written.
  */
 import { readdirSync } from "node:fs";
 import { mkdir, rename, rm } from "node:fs/promises";
@@ -28,7 +29,7 @@ const tools = {
   "etcdutl 3.6": { module: "etcd36", file: "etcdutl" },
   bbolt: { module: "backup", file: "bbolt" },
   coredns: { module: "coredns", file: "coredns" },
-  "kube-apiserver": { module: "kubernetes", file: "kubernetes" },
+  kwok: { module: "kwok", file: "kwok" },
   prometheus: { module: "prometheus", file: "prometheus" },
   jsonnet: { module: "prometheus", file: "jsonnet" },
 } as const;
@@ -53,9 +54,9 @@ export async function goTool(name: GoTool): Promise<string> {
   return join(folder, file);
 }
 
-/** Folder with the sources of a module that etcd is made of, or of `module@version`. Needs `go`, and the proxy the first time. */
-export async function goModuleSources(path: string): Promise<string> {
-  const source = join(here, "etcd");
+/** Folder with the sources of a module that `tool` is made of, or of `module@version`. Needs `go`, and the proxy the first time. */
+export async function goModuleSources(path: string, tool: GoTool = "etcd"): Promise<string> {
+  const source = join(here, tools[tool].module);
   await run("go", ["mod", "download", path], source);
   return (await run("go", ["list", "-m", "-f", "{{.Dir}}", path], source)).trim();
 }
