@@ -4,6 +4,7 @@ import { type Access, isPlain } from "../access.js";
 import { Appends } from "./appends.js";
 import { Bank } from "./bank.js";
 import { Chapters, type CheckedWorkload } from "./chapters.js";
+import { Copies } from "./copies.js";
 import { Elections } from "./elections.js";
 import type { Compactions } from "./faults/kind.js";
 import { FreshReads } from "./fresh-reads.js";
@@ -44,6 +45,7 @@ const kinds: Readonly<Record<string, (prefix: string, tools: Tools) => Workload>
   watches: (prefix, tools) => new Watches(prefix, tools),
   seams: (prefix, { own }) => new Seams(prefix, own),
   reads: (prefix, { access }) => new FreshReads(prefix, access),
+  copies: (prefix, { access, own }) => new Copies(prefix, access.endpoints.length, own),
   ids: (prefix, { own }) => new UniqueIds(prefix, own),
   leases: (prefix, { own }) => new Leases(prefix, own),
   locks: (prefix, { own }) => new Locks(prefix, own),

@@ -97,13 +97,15 @@ const serverSabotages = {
 
   /** One member applies a put with another value. */
   "value-changed-on-one-member": {
-    state: ({ mvcc }, name) => {
-      if (!name.endsWith("1")) return;
-      const put = mvcc.put.bind(mvcc);
-      mvcc.put = (request) =>
-        put(
-          mvcc.revision % 50 === 0 ? { ...request, value: request.value.map((byte) => byte ^ 1) } : request,
-        );
+    state: (state, name) => {
+      if (name.endsWith("1")) changeSomeValues(state);
+    },
+  },
+
+  /** A standby does the same. */
+  "value-changed-on-standby": {
+    state: (state) => {
+      if (process.argv.includes("--standby-of")) changeSomeValues(state);
     },
   },
 } satisfies Readonly<Record<string, Partial<ServerSabotage>>>;
@@ -147,6 +149,12 @@ function writeLate(log: DurableLog): void {
     return undefined;
   };
   log.release = () => written.then(release);
+}
+
+function changeSomeValues({ mvcc }: ReplicatedState): void {
+  const put = mvcc.put.bind(mvcc);
+  mvcc.put = (request) =>
+    put(mvcc.revision % 50 === 0 ? { ...request, value: request.value.map((byte) => byte ^ 1) } : request);
 }
 
 function eachTransaction(

@@ -14,6 +14,8 @@ interface Prey {
   readonly checkers: readonly string[];
   /** The kinds of faults that bring about the moment in which it shows. Undefined: all. */
   readonly faults?: readonly string[];
+  /** The bug is one of a standby. */
+  readonly standby?: true;
 }
 
 /** For bugs that show while a leader does not know that it is deposed. */
@@ -30,8 +32,10 @@ const preys: Readonly<Partial<Record<ServerBug, Prey>>> = {
   "log-written-late": { checkers: ["members"] },
   "serve-unconfirmed-read": { checkers: ["reads"], faults: deposed },
   "decide-alone-among-others": { checkers: ["reads"], faults: deposed },
-  "apply-twice": { checkers: ["members"] },
-  "value-changed-on-one-member": { checkers: ["members"] },
+  // After a kill of one member alone, it lags and gets an image before a client can read there.
+  "apply-twice": { checkers: ["copies"], faults: ["kill-all"] },
+  "value-changed-on-one-member": { checkers: ["copies"], faults: ["move-leader"] },
+  "value-changed-on-standby": { checkers: ["standby"], faults: ["move-leader"], standby: true },
   "skip-fsync": { checkers: ["members"], faults: ["power-loss-all"] },
   "watch-not-told-of-snapshot": { checkers: ["watches"], faults: ["cut"] },
   "previous-pair-of-wrong-revision": { checkers: ["watches"], faults: ["move-leader"] },
@@ -84,7 +88,7 @@ interface HuntOptions extends Prey {
 /** Ends when all `checkers` have found the bug. Returns after how many seconds each checker has found it. */
 async function hunt(
   binary: ServerBinary,
-  { checkers, faults, minutes, members, seed, log }: HuntOptions,
+  { checkers, faults, standby, minutes, members, seed, log }: HuntOptions,
 ): Promise<ReadonlyMap<string, number>> {
   const { path } = await makeTempDir("planted-bug");
   const startedMs = performance.now();
@@ -93,7 +97,7 @@ async function hunt(
     performance.now() - startedMs > 60_000 * minutes || checkers.every((checker) => seconds.has(checker));
   for (let run = seed; !isOver(); run++) {
     const title = `seed ${run}`;
-    const plan = drawPlan({ members, seed: run, bouts: boutsPerRun, boutMs, faults });
+    const plan = drawPlan({ members, seed: run, bouts: boutsPerRun, boutMs, faults, standby });
     const reportPath = join(path, `${run}.html`);
     try {
       await runMix(binary, { plan, title, reportPath, log: () => {} });

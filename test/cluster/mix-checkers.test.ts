@@ -1,5 +1,6 @@
 /** Histories that break the promises which mixed runs of cluster-test/ check. */
 import { describe, expect, test } from "vitest";
+import { type Copy, checkCopies } from "../../cluster-test/mix/copies.js";
 import { checkSightings, checkSuccessors, type Sighting } from "../../cluster-test/mix/elections.js";
 import { checkFreshReads, type FreshRead } from "../../cluster-test/mix/fresh-reads.js";
 import { checkLeases, type LeaseLife, type Look } from "../../cluster-test/mix/leases.js";
@@ -13,6 +14,18 @@ import type { Breach } from "../../cluster-test/mix/workload.js";
 /** An operation of 5 ms. */
 const at = (startedMs: number, client = "c1") => ({ client, startedMs, endedMs: startedMs + 5 });
 const textsOf = (breaches: readonly Breach[]): readonly string[] => breaches.map(({ what }) => what);
+
+test("a member that has another value or revision than was acknowledged, or no key, is found", () => {
+  const put = { key: "a", value: "1", revision: 7 };
+  const check = (...found: readonly Copy[]) =>
+    textsOf(checkCopies([{ ...at(0, "m2"), written: [put], found }]));
+  // The put of b had no answer.
+  expect(check(put, { key: "b", value: "2", revision: 8 })).toEqual([]);
+  const wrong = 'a was acknowledged as "1" at revision 7, and m2 has';
+  expect(check({ ...put, value: "0" })).toEqual([`${wrong} "0" at revision 7`]);
+  expect(check({ ...put, revision: 8 })).toEqual([`${wrong} "1" at revision 8`]);
+  expect(check()).toEqual([`${wrong} nothing`]);
+});
 
 describe("registers", () => {
   const put = (startedMs: number, value: string, revision: number | undefined): RegisterOperation => ({
