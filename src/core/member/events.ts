@@ -27,7 +27,7 @@ export type CoreEvent =
   /** A client keeps a lease alive; the answer is in `Effects.renewals`. */
   | { readonly type: "renewLease"; readonly ticket: RenewalTicket; readonly lease: LeaseId }
   | { readonly type: "message"; readonly message: Message }
-  /** An append is durable. `responses` are its messages to this member; the driver has sent the others. */
+  /** An append is durable. `responses` are its messages to this member. The others were sent. */
   | { readonly type: "persisted"; readonly responses: readonly Message[] }
   /** The store is durable up to `mark`, and the log has the mark: earlier entries may leave memory. */
   | { readonly type: "cut"; readonly mark: LogMark; readonly archivedIndex: Index }
