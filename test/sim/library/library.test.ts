@@ -2,7 +2,7 @@
  * Programs that use the client library, for each of some seeds. A failure means that a program could rely on a wrong copy, on a lock that
  * another one has too, or on a write that is executed twice. `npm run sim -- --library` repeats a single seed, or runs many more.
  */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { describeLibraryOptions, libraryOptionsOf } from "./options.js";
 import { simulateLibrary } from "./simulate-library.js";
 
@@ -20,4 +20,13 @@ test.each([
   const { violation, answered } = await simulateLibrary(options);
   expect(violation?.message, describeLibraryOptions(options)).toBeUndefined();
   expect(answered).toBeGreaterThan(20);
+});
+
+test("a seed gives the same run again, also where clients choose among endpoints", async () => {
+  const options = libraryOptionsOf(6, { durationMs: 1_000, subject: "locks", members: 3, faults: [] });
+  const traceWith = async (chance: number): Promise<number> => {
+    using _ = vi.spyOn(Math, "random").mockReturnValue(chance);
+    return (await simulateLibrary(options)).traceHash;
+  };
+  expect(await traceWith(0)).toBe(await traceWith(0.9));
 });

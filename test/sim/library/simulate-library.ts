@@ -77,11 +77,12 @@ function run(options: LibraryOptions): LibraryResult {
     broken: (promise, text) => world.violated(broken(promise, text)),
   };
   const names = Array.from({ length: options.programs }, (_, at) => `p${at}`);
-  const programs = programsOf[options.subject](names, ground);
   const writer = new Writer(ground);
   const trouble = new Trouble(ground);
   const operator = options.faults.includes("change") ? operatorOf(ground, places) : undefined;
   const act = (): void => {
+    // In virtual time, because a new client draws its first endpoint.
+    const programs = programsOf[options.subject](names, ground);
     let troubled: Promise<void> | undefined;
     let operated: Promise<void> | undefined;
     scheduler.after(0, undefined, () => {
