@@ -41,6 +41,8 @@ export class RawWatches {
   private readonly watches: Watch[];
   private creating: Watch[] = [];
   private readonly live = new Map<bigint, Watch>();
+  /** Compacted watches whose end the server may confirm once more. */
+  private readonly canceled = new Set<bigint>();
   private readonly clients: readonly grpc.Client[];
   private call: Call | undefined;
   private closed = false;
@@ -163,6 +165,7 @@ export class RawWatches {
     call.cancel();
     this.creating = [];
     this.live.clear();
+    this.canceled.clear();
     const { recorder } = this.deps;
     for (const watch of this.watches) {
       watch.id = undefined;
@@ -199,9 +202,9 @@ export class RawWatches {
       for (const watch of this.live.values()) this.deliver(watch, recorded);
     } else {
       const watch = this.live.get(answer.watchId);
-      if (watch === undefined)
+      if (watch !== undefined) this.deliver(watch, recorded);
+      else if (!answer.canceled || !this.canceled.delete(answer.watchId))
         this.nonsense ??= `an answer for an unknown watch: ${JSON.stringify(recorded)}`;
-      else this.deliver(watch, recorded);
     }
     this.settle();
   }
@@ -212,7 +215,11 @@ export class RawWatches {
       if (!answer.fragment) watch.next = Math.max(watch.next, answer.revision + 1);
       return;
     }
-    this.live.delete(watch.id!);
+    const watchId = watch.id!;
+    this.live.delete(watchId);
+    // As Go's client does. Until then, etcd counts a compacted watch as behind, and answers no progress request on its stream.
+    this.canceled.add(watchId);
+    this.call!.write({ requestUnion: { $case: "cancelRequest", value: { watchId } } });
     watch.next = answer.compactRevision;
     watch.record = this.deps.recorder.begin(watch.name, watch.plan, watch.next);
     this.ask(watch);
