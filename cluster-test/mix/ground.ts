@@ -11,7 +11,7 @@ import type { Ground } from "../victims.js";
 import { FaultyDisks } from "./faulty-disks.js";
 import { Links } from "./links.js";
 
-const [skewedClock, ownRelays] = ["skewed-clock.mjs", "own-relays.mjs"].map(
+const [skewedClock, memberRelays] = ["skewed-clock.mjs", "member-relays.mjs"].map(
   (name) => `--import=${fileURLToPath(new URL(name, import.meta.url))}`,
 );
 
@@ -66,11 +66,11 @@ export class MixGround implements Ground {
     if (at < 0) {
       // Only the relays of the members lead to them, but a guest calls them directly.
       const direct = this.members.map((one) => `${one.advertisedPeerPort}:${one.peerPort}`).join();
-      return ["env", `NODE_OPTIONS=${ownRelays}`, `QUORATE_RELAYS=${direct}`, path, ...args];
+      return ["env", `NODE_OPTIONS=${memberRelays}`, `QUORATE_RELAYS=${direct}`, path, ...args];
     }
     const environment = [
       `GOFAIL_HTTP=127.0.0.1:${this.failpointPorts[at]}`,
-      `NODE_OPTIONS=${skewedClock} ${ownRelays}`,
+      `NODE_OPTIONS=${skewedClock} ${memberRelays}`,
       `QUORATE_RELAYS=${this.links.relaysOf(at)}`,
       `QUORATE_CLOCK_RATE=${this.clockRates[at]}`,
       `QUORATE_CLOCK_FILE=${clockFile(member)}`,

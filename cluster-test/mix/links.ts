@@ -1,6 +1,6 @@
 /**
  * Relays on loopback between the members of a cluster. They cut and slow single directions, without root. A relay knows who
- * calls, also if the data is encrypted: our members have one for each other member (own-relays.mjs). Other programs share the
+ * calls, also if the data is encrypted: our members have one for each other member (member-relays.mjs). Other programs share the
  * relay that stands at the advertised port of a member, and the system says whose the connection is.
  *
  * What is sent over a cut direction is not lost: it arrives after the cut, as TCP would send it again. A lost packet arrives
@@ -69,7 +69,7 @@ export class Links {
     return links;
   }
 
-  /** The relays of member `at`, as own-relays.mjs reads them. Empty where all members share them. */
+  /** The relays of member `at`, as member-relays.mjs reads them. Empty where all members share them. */
   relaysOf(at: number): string {
     return this.relays[at]?.join() ?? "";
   }

@@ -71,16 +71,16 @@ beforeEach(async () => {
     logger: silentLogger,
     refusals: new RefusalLog(silentLogger),
     metrics: new PeerMetrics(own, new MetricRegistry()),
-    called: (peer: Peer) => {
-      callers.push(peer);
-      return !hasOtherLink;
-    },
-    protocol: {
-      hear: () => {},
-      attach: (peer: bigint, stream: PeerStream) => {
-        attached.push({ peer, kind: stream.kind });
-        takes(stream);
+    links: {
+      attachOther: (peer: Peer) => {
+        callers.push(peer);
+        const attach = (stream: PeerStream): void => {
+          attached.push({ peer: peer.id, kind: stream.kind });
+          takes(stream);
+        };
+        return hasOtherLink ? undefined : { attach };
       },
+      otherLink: () => undefined,
     },
     hashKv: async (revision: number) => {
       if (revision < 5) throw storeError("Compacted");
