@@ -45,7 +45,7 @@ describe("grpc-go's ping for its window", () => {
     await peer.frame(({ type, flags, streamId }) => type === 0x1 && streamId === id && (flags & 1) === 1);
   }
 
-  // Otherwise each response and each event wakes both ends once more: a tenth of the processor time at 300 requests a second.
+  // Otherwise each response and each event wakes both ends once more. With a connection for each client, a put costs a third more.
   test("is not answered with a small response, but in the end", async () => {
     const peer = await RawPeer.open(server.port);
     await peer.settle();

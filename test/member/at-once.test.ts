@@ -39,10 +39,10 @@ describe("a single voter", () => {
     const cluster = singleVoter();
     cluster.pass(3_000);
     expect(cluster.leftSeconds(7n)).toBeLessThan(58);
-    expect(cluster.leader.core.renewAtOnce(7n, cluster.nowMs, originMs)).toBe(60);
+    expect(cluster.leader.core.renewAlone(7n)).toBe(60);
     cluster.pass(tickMs);
     expect(cluster.leftSeconds(7n)).toBe(60);
-    expect(cluster.leader.core.renewAtOnce(8n, cluster.nowMs, originMs)).toBe("gone");
+    expect(cluster.leader.core.renewAlone(8n)).toBe("gone");
   });
 
   test("does not renew at once a lease that has a checkpoint in the log or has run out", () => {
@@ -50,13 +50,13 @@ describe("a single voter", () => {
     const { core, leases } = cluster.leader;
     const lease = leases.find(7n)!;
     lease.remainingSeconds = 30;
-    expect(core.renewAtOnce(7n, cluster.nowMs, originMs)).toBe("undecided");
+    expect(core.renewAlone(7n)).toBe("undecided");
     lease.remainingSeconds = 0;
-    expect(core.renewAtOnce(7n, cluster.nowMs, originMs)).toBe(60);
+    expect(core.renewAlone(7n)).toBe(60);
     cluster.leader.paused = true;
     core.step({ type: "tick", nowMs: cluster.nowMs + 61_000 });
     core.step({ type: "tick", nowMs: cluster.nowMs + 122_000 });
-    expect(core.renewAtOnce(7n, cluster.nowMs, originMs)).toBe("undecided");
+    expect(core.renewAlone(7n)).toBe("undecided");
   });
 });
 

@@ -184,10 +184,14 @@ export class MemberCore {
    * "undecided": nothing happened; send the event "renewLease". Afterwards there may be a turn to take (`hasWork`).
    */
   renewAtOnce(lease: LeaseId, nowMs: number, originMs: number): KeptSeconds | "gone" | "undecided" {
-    const mayAnswer =
-      this.decidesAlone ||
-      (this.applied === this.raft.state.log.committed && this.leases.isSure(nowMs, originMs));
+    const mayAnswer = this.applied === this.raft.state.log.committed && this.leases.isSure(nowMs, originMs);
     return mayAnswer ? this.leases.renewAtOnce(lease) : "undecided";
+  }
+
+  /** The same for a member that `decidesAlone`. It needs no clock. */
+  renewAlone(lease: LeaseId): KeptSeconds | "gone" | "undecided" {
+    assert(this.decidesAlone, "no other member can have ended the lease");
+    return this.leases.renewAtOnce(lease);
   }
 
   /** Takes an event. Its effects come with the next `turn`. */
