@@ -146,7 +146,9 @@ export class LeaseRouter implements Leases {
   private renewAtOnce(id: LeaseId, sleep: Promise<void> | undefined): KeptSeconds | "gone" | "undecided" {
     if (this.stopped || sleep !== undefined) return "undecided";
     const { core, driver, clock } = this.deps;
-    const outcome = core.decidesAlone ? core.renewAlone(id) : core.renewAtOnce(id, clock.monotonicMs(), this.wallTime.originMs());
+    const outcome = core.decidesAlone
+      ? core.renewAlone(id)
+      : core.renewAtOnce(id, clock.monotonicMs(), this.wallTime.originMs());
     if (core.hasWork) driver.schedule();
     return outcome;
   }
