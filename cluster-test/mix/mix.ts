@@ -107,8 +107,9 @@ async function runWith(
   const run = new MixRun(field, second && new StandbyPlace(standby, second, victims), options);
   try {
     return await run.run();
-  } finally {
-    await run.stop();
+  } catch (error) {
+    await run.stopAfterFailure();
+    throw error;
   }
 }
 
@@ -184,7 +185,7 @@ class MixRun {
       revision = await verifyCluster(this.victims, this.writers, 0);
     } catch (error) {
       failure = error;
-      await this.stop();
+      await this.stopAfterFailure();
     }
     const endedMs = performance.now();
     // After a failure, the cluster may answer nothing more.
@@ -206,7 +207,12 @@ class MixRun {
     };
   }
 
-  async stop(): Promise<void> {
+  /** An error of a client must not hide the failure that has caused it. */
+  async stopAfterFailure(): Promise<void> {
+    await this.stop().catch((error: unknown) => this.options.log(`a client has failed: ${error}`));
+  }
+
+  private async stop(): Promise<void> {
     await Promise.all([this.writers.stop(), this.workloads?.stop()]);
   }
 
