@@ -1,7 +1,7 @@
 /** Disks that are slow or full, fail, or lose what was not synced. */
 import { Dice } from "../../../test/sim/dice.js";
 import type { Failure } from "../faulty-disks.js";
-import { allMembers, anyMember, type FaultKind, freeMember, type OfMember } from "./kind.js";
+import { allMembers, anyMember, type FaultKind, freeMember, type OfMember, whileDown } from "./kind.js";
 
 interface SlowDisk extends OfMember {
   /** Each write to the Raft log takes this much longer. */
@@ -37,16 +37,16 @@ export const failedWrites: FaultKind<OfMember & Lost & { readonly failure: Failu
     return hit && { ...hit, ...drawLost(dice), failure: dice.pick(["writes", "syncs", "both"] as const) };
   },
   describe: ({ failure }) => failure,
-  async begin({ member, failure, lost }, { victims, ground, keptDown }) {
+  async begin({ member, failure, lost }, field) {
+    const { victims, ground } = field;
     if (ground.faultyDisks === undefined) return undefined;
     const plan = victims.member(member);
     await ground.faultyDisks.fail(plan, failure);
     return async () => {
-      keptDown.add(member);
-      await victims.kill(member);
-      await ground.losePower(plan, new Dice(lost));
-      await ground.faultyDisks?.fail(plan, "nothing");
-      keptDown.delete(member);
+      await whileDown(field, [member], async () => {
+        await ground.losePower(plan, new Dice(lost));
+        await ground.faultyDisks?.fail(plan, "nothing");
+      });
       victims.restart(member);
     };
   },
@@ -67,9 +67,9 @@ export const powerLoss: FaultKind<OfMember & Lost> = {
     const hit = freeMember(dice, field);
     return hit && { ...hit, ...drawLost(dice) };
   },
-  async begin({ member, lost }, { victims, ground }) {
-    await victims.kill(member);
-    await ground.losePower(victims.member(member), new Dice(lost));
+  async begin({ member, lost }, field) {
+    const { victims, ground } = field;
+    await whileDown(field, [member], () => ground.losePower(victims.member(member), new Dice(lost)));
     return () => victims.restart(member);
   },
 };
@@ -78,11 +78,9 @@ export const powerLoss: FaultKind<OfMember & Lost> = {
 export const emptyDisk: FaultKind<OfMember> = {
   name: "empty-disk",
   draw: freeMember,
-  async begin({ member }, { victims, ground, keptDown }) {
-    keptDown.add(member);
-    await victims.kill(member);
-    await ground.loseData(victims.member(member));
-    keptDown.delete(member);
+  async begin({ member }, field) {
+    const { victims, ground } = field;
+    await whileDown(field, [member], () => ground.loseData(victims.member(member)));
     return () => victims.restart(member);
   },
 };
@@ -90,10 +88,12 @@ export const emptyDisk: FaultKind<OfMember> = {
 export const powerLossAll: FaultKind<Lost> = {
   name: "power-loss-all",
   draw: (dice, field) => allMembers(dice, field) && drawLost(dice),
-  async begin({ lost }, { victims, ground }) {
-    await victims.killAll();
+  async begin({ lost }, field) {
+    const { victims, ground } = field;
     const all = Array.from({ length: victims.count }, (_, at) => at);
-    await Promise.all(all.map((at) => ground.losePower(victims.member(at), Dice.of(lost, `${at}`))));
+    await whileDown(field, all, () =>
+      Promise.all(all.map((at) => ground.losePower(victims.member(at), Dice.of(lost, `${at}`)))),
+    );
     return () => {
       for (const at of all) victims.restart(at);
     };

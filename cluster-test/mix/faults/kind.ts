@@ -76,7 +76,7 @@ export interface Field {
   readonly binary: ServerBinary;
   readonly restores: Restores;
   readonly compactions: Compactions;
-  /** Members whose files a fault is changing. Nobody else may start them. */
+  /** Members whose files a fault is changing (`whileDown`). Nobody else may start them. */
   readonly keptDown: Set<number>;
 }
 
@@ -101,6 +101,18 @@ export function allMembers(_: Dice, { members, free }: DrawingField): object | u
   if (free.length < members) return undefined;
   free.length = 0;
   return {};
+}
+
+/** Kills the members, and lets nobody else start them until `change` has ended. On a busy machine that can be long after the bout. */
+export async function whileDown(
+  { victims, keptDown }: Field,
+  members: readonly number[],
+  change: () => Promise<unknown>,
+): Promise<void> {
+  for (const at of members) keptDown.add(at);
+  await Promise.all(members.map((at) => victims.kill(at)));
+  await change();
+  for (const at of members) keptDown.delete(at);
 }
 
 /** Undefined if no member leads, because of the other faults, or if a busy machine answers too late. */
