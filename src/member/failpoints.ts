@@ -57,9 +57,10 @@ export function withFailpoints(ports: OutputPorts & Ground<"core" | "driver">): 
       },
     },
     images: {
-      install: (index) => {
-        const installing = after(sleepAt("raftBeforeApplySnap"), () => images.install(index))!;
-        return installing.then(() => sleepAt("raftAfterApplySnap")).then(() => sleepAt("raftBeforeSaveSnap"));
+      install: async (index) => {
+        await after(sleepAt("raftBeforeApplySnap"), () => images.install(index));
+        await sleepAt("raftAfterApplySnap");
+        await sleepAt("raftBeforeSaveSnap");
       },
     },
   };
