@@ -1,12 +1,13 @@
 /** A watch of Go's client, which resumes by itself after a fault. At random times it is closed and created again. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { Dice } from "../../test/sim/dice.js";
-import type { Access } from "../access.js";
+import { type Access, credentialsOf } from "../access.js";
 import type { WatchPlan, WatchRecord, WatchRecorder } from "../watch-recorder.js";
 import { patienceMs, within } from "../within.js";
 import type { GoClients } from "./go-client.js";
 
 const reopenMs = 100;
+const authorityCheckMs = 500;
 
 export class GoWatch {
   private readonly closing = new AbortController();
@@ -57,6 +58,11 @@ export class GoWatch {
     const { access, next, plan, deps } = this;
     const request = { key: plan.key, rangeEnd: plan.rangeEnd, startRevision: next };
     const leaving = new AbortController();
+    // Go's client keeps the certificates with which it was made. After a new authority, it would call the members in vain for ever.
+    const { caPem } = credentialsOf(access);
+    const timer = setInterval(() => {
+      if (credentialsOf(access).caPem !== caPem) leaving.abort();
+    }, authorityCheckMs);
     try {
       for await (const answer of this.go.watch(access, request, AbortSignal.any([signal, leaving.signal]))) {
         deps.recorder.note(this.record, answer);
@@ -66,8 +72,9 @@ export class GoWatch {
         if (this.finish === undefined && deps.dice.chance(0.002)) return;
       }
     } catch (error) {
-      if (!signal.aborted) throw error;
+      if (!signal.aborted && !leaving.signal.aborted) throw error;
     } finally {
+      clearInterval(timer);
       leaving.abort();
     }
   }

@@ -264,6 +264,26 @@ test("a member joins although another one has found half a certificate at its st
   expect(report.faults).toBe(8);
 });
 
+test("the watch of Go's client goes on when its connection ends after the authority was replaced", async () => {
+  await using directory = await temporary();
+  const report = await runMix(requireOurBinary(), {
+    plan: {
+      setting: { tls: true },
+      // With one member, the watch shares its client with other workloads, and those renew it.
+      clockRates: [1, 1, 1],
+      boutMs: 1_500,
+      bouts: [
+        [{ fault: { kind: "replace-authority", stepMs: 0 }, startMs: 1_000, lastsMs: 0 }],
+        [{ fault: { kind: "kill-all" }, startMs: 0, lastsMs: 0 }],
+      ],
+    },
+    title: "a new authority",
+    reportPath: join(directory.path, "report.html"),
+    log: () => {},
+  });
+  expect(report.faults).toBe(2);
+});
+
 async function temporary(): Promise<AsyncDisposable & { readonly path: string }> {
   const { path, remove } = await makeTempDir("mix");
   return { path, [Symbol.asyncDispose]: remove };
