@@ -18,3 +18,6 @@ export function corruptionCheckFlags(release: EtcdRelease): readonly string[] {
   }
   return ["--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true", "--corrupt-check-time=2s"];
 }
+
+/** Another member is elected first. */
+export const lateElectionFlags = ["--election-timeout=8000", "--initial-election-tick-advance=false"];

@@ -4,11 +4,10 @@ import { advertisedPeerUrl, type MemberPlan } from "../support/cluster.js";
 import { leaveOut } from "../support/leave-out.js";
 import { requireOurBinary } from "../support/server-binary.js";
 import { etcdOf } from "../tools/go-tools.js";
+import { lateElectionFlags } from "./etcd-flags.js";
 import { eventually, MixedCluster, peerHash } from "./mixed-cluster.js";
 
 const [older, etcd] = [await etcdOf("3.5"), await etcdOf("3.7")];
-/** Another member is elected first. */
-const late = ["--election-timeout=8000", "--initial-election-tick-advance=false"];
 let cluster: MixedCluster;
 const titles = {
   founded: "a new cluster of our members and etcd members works, with equal data",
@@ -28,8 +27,8 @@ else {
   }
 
   test.each([
-    ["ours", late, []],
-    ["the etcd member", [], late],
+    ["ours", lateElectionFlags, []],
+    ["the etcd member", [], lateElectionFlags],
   ])(`${titles.founded}, if %s leads first`, async (_title, theirFlags, ourFlags) => {
     cluster = await MixedCluster.plan(2);
     const { members } = cluster;

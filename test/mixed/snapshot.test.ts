@@ -3,12 +3,13 @@ import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
-import { advertisedPeerUrl } from "../support/cluster.js";
+import type { QuorateClient } from "../../src/client/index.js";
+import { advertisedPeerUrl, type MemberPlan } from "../support/cluster.js";
 import { leaveOut } from "../support/leave-out.js";
 import { run } from "../support/made-once.js";
 import { findProgram, requireOurBinary, type ServerBinary } from "../support/server-binary.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../tools/go-tools.js";
-import { shortLogFlags } from "./etcd-flags.js";
+import { lateElectionFlags, shortLogFlags } from "./etcd-flags.js";
 import { eventually, lead, MixedCluster, peerHash } from "./mixed-cluster.js";
 
 const titleOf = (release: string): string =>
@@ -73,6 +74,52 @@ const forgottenAfterMs = 3_000;
 const outTitleOf = (release: string): string =>
   `an etcd ${release} that was away gets a snapshot from our leader, and starts and changes users with it`;
 
+const firstLeaders = ["etcd", "ours"] as const;
+const lateTitleOf = (release: string, first: string): string =>
+  `an etcd ${release} that comes late to a new cluster starts again with our snapshot, if ${first} led first`;
+
+async function writeUntilCut(client: QuorateClient): Promise<void> {
+  for (const untilMs = Date.now() + forgottenAfterMs; Date.now() < untilMs; ) {
+    for (let at = 0; at < 150; at++) await client.kv.put(`key ${at}`, `${untilMs}`);
+    await pause(200);
+  }
+}
+
+/** Until all members were heard, the cluster has version 3.0 if an etcd led first, and otherwise none. */
+async function expectLateStart(
+  release: EtcdRelease,
+  first: (typeof firstLeaders)[number],
+  cluster: MixedCluster,
+): Promise<void> {
+  const { members } = cluster;
+  const [theirs, ours, late] = members as [MemberPlan, MemberPlan, MemberPlan];
+  const [etcd, flags] = [await binaryOf(release), shortLogFlags(release)];
+  const waits = (who: typeof first) => (who === first ? [] : lateElectionFlags);
+  const founders = [
+    cluster.start(etcd, theirs, members, [...flags, ...waits("etcd")]),
+    cluster.start(requireOurBinary(), ours, members, [...shortLogFlags("3.7"), ...waits("ours")]),
+  ];
+  await Promise.all(founders.map((member) => member.healthy()));
+  if (first === "etcd")
+    await eventually("a version", async () =>
+      expect((await founders[1]!.get("/version")).body).not.toContain("not_decided"),
+    );
+  const client = cluster.clientOf(ours);
+  await lead(ours, [client, cluster.clientOf(theirs)]);
+  await writeUntilCut(client);
+  const joined = cluster.start(etcd, late, members, flags);
+  await joined.process.stderr.waitFor("a snapshot", (line) => line.includes("applied snapshot"));
+  await joined.healthy();
+  await joined.stop();
+  const again = cluster.start(etcd, late, members, flags);
+  await again.healthy();
+  await eventually("the version of its release", async () =>
+    expect((await again.get("/version")).body).toContain(`"etcdcluster":"${release}.0"`),
+  );
+  const revision = Number((await client.kv.put("a", "")).header!.revision);
+  expect(await peerHash(late, revision)).toEqual(await peerHash(ours, revision));
+}
+
 /** One etcd is away while ours leads and the log is cut. */
 async function expectEqualAfterAbsence(release: EtcdRelease, cluster: MixedCluster): Promise<void> {
   const [old, away, ours] = cluster.members;
@@ -92,10 +139,7 @@ async function expectEqualAfterAbsence(release: EtcdRelease, cluster: MixedClust
   await joined.healthy();
   await lead(ours!, clients);
   await cluster.running.get(away!)!.process.kill();
-  for (const untilMs = Date.now() + forgottenAfterMs; Date.now() < untilMs; ) {
-    for (let at = 0; at < 150; at++) await client.kv.put(`key ${at}`, `${untilMs}`);
-    await pause(200);
-  }
+  await writeUntilCut(client);
   const back = restart();
   await back.process.stderr.waitFor("a snapshot", (line) => line.includes("applied snapshot"));
   await back.healthy();
@@ -111,7 +155,11 @@ async function expectEqualAfterAbsence(release: EtcdRelease, cluster: MixedClust
 
 describe.concurrent("a snapshot from our leader", () => {
   if (findProgram("go") === undefined) {
-    leaveOut(Object.keys(etcdReleases).map(outTitleOf), "go is not in PATH");
+    const titles = Object.keys(etcdReleases).flatMap((release) => [
+      outTitleOf(release),
+      ...firstLeaders.map((first) => lateTitleOf(release, first)),
+    ]);
+    leaveOut(titles, "go is not in PATH");
     return;
   }
   for (const release of Object.keys(etcdReleases) as EtcdRelease[]) {
@@ -119,6 +167,11 @@ describe.concurrent("a snapshot from our leader", () => {
       const cluster = await MixedCluster.found(await binaryOf(release), 2, 3, shortLogFlags(release));
       await expectEqualAfterAbsence(release, cluster).finally(() => cluster.destroy());
     });
+    for (const first of firstLeaders)
+      test(lateTitleOf(release, first), async () => {
+        const cluster = await MixedCluster.plan(3);
+        await expectLateStart(release, first, cluster).finally(() => cluster.destroy());
+      });
   }
 });
 

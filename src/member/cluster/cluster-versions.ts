@@ -4,6 +4,7 @@
  */
 
 import { StoreError, storeError } from "../../base/etcd/errors.js";
+import { oldestClusterVersion } from "../../base/etcd/version.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import {
@@ -24,8 +25,6 @@ const caller = "member/cluster-versions";
 /** As in etcd. */
 export const versionIntervalMs = 4_000;
 const answerMsMax = 1_000;
-/** Below all releases that can be members. */
-const oldestVersion = "3.0.0";
 
 export class ClusterVersions implements Versions {
   private announced: string | undefined;
@@ -65,7 +64,7 @@ export class ClusterVersions implements Versions {
     const { clusterVersion, downgradeTarget } = this.membership;
     const isSettled = clusterVersion === this.options.clusterVersion && downgradeTarget === undefined;
     // The first leader of our own members sets the first version (start/publisher.ts).
-    const current = clusterVersion ?? (this.membership.hasEtcd ? oldestVersion : undefined);
+    const current = clusterVersion ?? (this.membership.hasEtcd ? oldestClusterVersion : undefined);
     if (!isSettled && current !== undefined) await this.lead(() => this.decide(current));
   }
 

@@ -7,7 +7,7 @@
  */
 import type { IncomingHttpHeaders } from "node:http";
 import type { ClusterId } from "../../base/brand.js";
-import { etcdVersion, quorateVersion } from "../../base/etcd/version.js";
+import { etcdVersion, oldestClusterVersion, quorateVersion } from "../../base/etcd/version.js";
 import { ownLevel } from "../../core/apply/own-requests.js";
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
 import { type PeerCaller, Refusal, type RefusalKind } from "../peer/admission.js";
@@ -26,9 +26,6 @@ export const etcdPaths = {
   downgrade: "/downgrade/enabled",
   version: "/version",
 } as const;
-
-/** The oldest cluster version that this member can work at. All members that etcd has today can. */
-const clusterVersionMin = "3.0.0";
 
 const releaseHeader = "X-Quorate-Version";
 const levelHeader = "X-Quorate-Level";
@@ -55,7 +52,7 @@ export function introductionHeaders({ clusterId, from, to, urls }: Introduction)
   return {
     "X-Server-From": from.toString(16),
     "X-Server-Version": etcdVersion,
-    "X-Min-Cluster-Version": clusterVersionMin,
+    "X-Min-Cluster-Version": oldestClusterVersion,
     "X-Etcd-Cluster-ID": clusterId.toString(16),
     "X-PeerURLs": urls.join(),
     "X-Raft-To": to.toString(16),

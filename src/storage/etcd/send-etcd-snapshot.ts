@@ -1,6 +1,6 @@
 /** The snapshot that a leader of ours sends to an etcd member, of any release from 3.5 on: see receive-etcd-snapshot.ts. */
 import { bytesToLatin1, utf8Bytes } from "../../base/bytes.js";
-import { storageVersion } from "../../base/etcd/version.js";
+import { oldestClusterVersion } from "../../base/etcd/version.js";
 import { confStateKey } from "../../core/member/replicated-state.js";
 import { decodeMember, type MemberRecord } from "../../core/membership/member-record.js";
 import { clusterVersionKey, memberPrefix, removedPrefix } from "../../core/membership/membership.js";
@@ -27,7 +27,7 @@ export async function openEtcdSnapshot(message: SnapshotMessage, view: StoreView
   const { confState, ...cluster } = await clusterOf(view);
   const snapshot = { data: utf8Bytes(encodeV2Store(cluster)), metadata: { ...view.applied, confState } };
   const head = encodeSnapshotHead({ ...message, snapshot });
-  const file = await openSnapshot(view);
+  const file = await openSnapshot(view, cluster.clusterVersion);
   return {
     sizeBytes: head.length + file.sizeBytes,
     async *chunks() {
@@ -40,7 +40,8 @@ export async function openEtcdSnapshot(message: SnapshotMessage, view: StoreView
 async function clusterOf(view: StoreView): Promise<ClusterRecords & { readonly confState: ConfState }> {
   const members: MemberRecord[] = [];
   const removed: bigint[] = [];
-  let clusterVersion = storageVersion;
+  // A new cluster has none until all members were heard. The receiver may be the one that was not, and of any release.
+  let clusterVersion = oldestClusterVersion;
   let confState = emptyConfState;
   for await (const slice of view.state()) {
     for (const [key, value] of slice) {

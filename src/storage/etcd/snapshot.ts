@@ -8,6 +8,7 @@ import { bytesToLatin1, compareBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import { nextTurn } from "../../base/next-turn.js";
+import { isVersionAbove } from "../../core/membership/cluster-version.js";
 import type { RevisionSlice } from "../../core/mvcc/contract.js";
 import { sumInHead } from "../../core/mvcc/key-value.js";
 import { revisionKeyBytes, revisionKeyMemory, writeRevisionKey } from "../../core/mvcc/revision-key.js";
@@ -34,20 +35,32 @@ export interface Snapshot {
   chunks(): AsyncIterable<Uint8Array>;
 }
 
-/** Finds the layout. The view must stay open until the last chunk was read. Errors: DamageError. */
-export async function openSnapshot(view: StoreView): Promise<Snapshot> {
-  const counting = fill(new DatabaseWriter(), view, view.heads());
+/** Earlier files name no version, and etcd does not start with a file that names an earlier one. */
+const firstStorageVersion = "3.6.0";
+
+interface Content {
+  readonly view: StoreView;
+  readonly versionIfNone: string;
+}
+
+/**
+ * Finds the layout. The view must stay open until the last chunk was read. `versionIfNone` stands for the version of a cluster that has
+ * none yet. Errors: DamageError.
+ */
+export async function openSnapshot(view: StoreView, versionIfNone = storageVersion): Promise<Snapshot> {
+  const content = { view, versionIfNone };
+  const counting = fill(new DatabaseWriter(), content, view.heads());
   let step = await counting.next();
   while (step.done !== true) step = await counting.next();
   const layout = step.value;
-  const pages = () => pagesOf(view, layout);
+  const pages = () => pagesOf(content, layout);
   return { sizeBytes: layout.pageCount * pageBytes, pages, chunks: () => withHash(pages()) };
 }
 
-async function* pagesOf(view: StoreView, layout: Layout): AsyncGenerator<Uint8Array> {
+async function* pagesOf(content: Content, layout: Layout): AsyncGenerator<Uint8Array> {
   const chunks = new Chunks(limits.backupChunkBytes);
   for (const page of metaPages(layout)) chunks.add(page);
-  const filling = fill(new DatabaseWriter((pages) => chunks.add(pages)), view, view.revisions());
+  const filling = fill(new DatabaseWriter((pages) => chunks.add(pages)), content, content.view.revisions());
   let step = await filling.next();
   for (; step.done !== true; step = await filling.next()) yield* chunks.takeFull();
   assert(step.value.rootPage === layout.rootPage, "both passes over a view find the same content");
@@ -57,7 +70,7 @@ async function* pagesOf(view: StoreView, layout: Layout): AsyncGenerator<Uint8Ar
 /** Fills all buckets, and yields after each slice of the view. Heads are enough for a database that is not written. */
 async function* fill(
   database: DatabaseWriter,
-  view: StoreView,
+  { view, versionIfNone }: Content,
   revisions: AsyncIterable<RevisionSlice>,
 ): AsyncGenerator<void, Layout> {
   for (const name of etcdBuckets) database.bucket(name);
@@ -75,7 +88,7 @@ async function* fill(
     yield;
     await nextTurn();
   }
-  rest.push(...missingPairs(rest));
+  rest.push(...missingPairs(rest, versionIfNone));
   // All but leases are few, and etcd's order is not ours.
   rest.sort((a, b) => compareBytes(a.key, b.key));
   for (const { bucket, key, value } of rest) database.bucket(bucket).add(key, value);
@@ -84,16 +97,17 @@ async function* fill(
 }
 
 /** Records that each file of etcd has, and that our store does not need. */
-function missingPairs(pairs: readonly BucketPair[]): BucketPair[] {
+function missingPairs(pairs: readonly BucketPair[], versionIfNone: string): BucketPair[] {
   const found = (bucket: BucketName, name: string): Uint8Array | undefined =>
     pairs.find((pair) => pair.bucket === bucket && bytesToLatin1(pair.key) === name)?.value;
   const missing: BucketPair[] = [];
   if (found("auth", authKeys.revision) === undefined) {
     missing.push({ bucket: "auth", key: utf8Bytes(authKeys.revision), value: encodeUint64(1) });
   }
-  // A member of an earlier release does not start with the version of a later one. Etcd 3.5 has none.
-  const version = found("cluster", clusterVersionKey) ?? utf8Bytes(storageVersion);
-  if (!bytesToLatin1(version).startsWith("3.5.")) missing.push(metaPair(metaKeys.storageVersion, version));
+  // A member of an earlier release does not start with the version of a later one.
+  const version = found("cluster", clusterVersionKey) ?? utf8Bytes(versionIfNone);
+  if (!isVersionAbove(firstStorageVersion, bytesToLatin1(version)))
+    missing.push(metaPair(metaKeys.storageVersion, version));
   return missing;
 }
 
