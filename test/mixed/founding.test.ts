@@ -1,5 +1,6 @@
 /** A new cluster of both programs. If this fails, its members disagree from the first entry on, or nobody learns why one ended. */
 import { afterEach, expect, test } from "vitest";
+import { get, put } from "../../src/client/index.js";
 import { advertisedPeerUrl, type MemberPlan } from "../support/cluster.js";
 import { leaveOut } from "../support/leave-out.js";
 import { requireOurBinary } from "../support/server-binary.js";
@@ -12,6 +13,7 @@ let cluster: MixedCluster;
 const titles = {
   founded: "a new cluster of our members and etcd members works, with equal data",
   voter: "an etcd member that is added with a vote to a lone member of ours gets all data",
+  refused: "while a founder is missing, our member refuses the same transactions as etcd 3.7",
   tooOld: "an etcd member that comes late to a new cluster and is too old for it is named, with what helps",
 };
 
@@ -53,6 +55,23 @@ else {
     await asked;
     for (const key of ["before", "meanwhile"])
       expect((await cluster.clientOf(theirs).kv.get(key)).kvs[0]!.value.toString()).toBe("value");
+    await expectEqualData(ours, theirs);
+  });
+
+  test(titles.refused, async () => {
+    cluster = await MixedCluster.plan(3);
+    const { members } = cluster;
+    const [ours, theirs] = members as [MemberPlan, MemberPlan];
+    const running = cluster.start(requireOurBinary(), ours, members, lateElectionFlags);
+    await cluster.start(etcd, theirs, members, []).healthy();
+    await eventually("cluster version", async () =>
+      expect((await running.get("/version")).body).toContain('"etcdcluster":"3.0.0"'),
+    );
+    for (const member of [theirs, ours]) {
+      const txn = cluster.clientOf(member).txn();
+      const refused = txn.then(put("never", ""), get("key", { revision: 1_000 })).commit();
+      await expect(refused).rejects.toThrow("future revision");
+    }
     await expectEqualData(ours, theirs);
   });
 

@@ -6,6 +6,7 @@
  * An entry that a member of etcd proposed has no client here, and its ranges are dropped as in the other members. Our own members
  * nest each range in a transaction of its own, which no release drops.
  */
+import { oldestClusterVersion } from "../../base/etcd/version.js";
 import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
 import { isVersionAbove } from "../membership/cluster-version.js";
 import type { Membership } from "../membership/membership.js";
@@ -15,11 +16,19 @@ import type { ResponseOp, TxnResult } from "../mvcc/results.js";
 /** The first version at which all members check the same. */
 const sameChecks = "3.7.0";
 
-export function dropsRanges({
-  hasEtcd,
-  clusterVersion,
-}: Pick<Membership, "hasEtcd" | "clusterVersion">): boolean {
-  return hasEtcd && clusterVersion !== undefined && isVersionAbove(sameChecks, clusterVersion);
+type Cluster = Pick<Membership, "hasEtcd" | "clusterVersion">;
+
+/** True if a member may drop ranges. So it is in a new cluster, whose releases are not known until all members were heard. */
+export function needsNesting({ hasEtcd, clusterVersion = oldestClusterVersion }: Cluster): boolean {
+  return hasEtcd && isVersionAbove(sameChecks, clusterVersion);
+}
+
+/**
+ * While the releases are not known, ranges are checked. With etcd 3.7, all members then agree. With an earlier one and a range that
+ * fails, no choice of ours agrees with all: the member at which the client waits refuses it, and the others do not.
+ */
+export function dropsRanges(cluster: Cluster): boolean {
+  return needsNesting(cluster) && (cluster.clusterVersion ?? oldestClusterVersion) !== oldestClusterVersion;
 }
 
 export function withoutRanges({ compares, success, failure }: TxnRequest): TxnRequest {

@@ -15,7 +15,7 @@ import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.j
 import { subjectOfEntry } from "../../core/apply/request-subject.js";
 import { type Measured, type RequestSubject, requestName } from "../../core/apply/request-times.js";
 import type { ApplyResult, ResultOf } from "../../core/apply/result.js";
-import { dropsRanges, nestRanges, unnested } from "../../core/apply/txn-ranges.js";
+import { needsNesting, nestRanges, unnested } from "../../core/apply/txn-ranges.js";
 import { loggedIdentity } from "../../core/auth/access.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Effects, ProposedRequests } from "../../core/member/events.js";
@@ -93,7 +93,7 @@ export class MemberRequests implements Requests {
       if (core.forwarded.expectsEtcd) throw storeError("NotCapable");
       requireLevel(own.level, core.state.membership, (id) => this.deps.peers.about(id).level, own.subject);
     }
-    const isNested = field === RequestField.Txn && dropsRanges(core.state.membership);
+    const isNested = field === RequestField.Txn && needsNesting(core.state.membership);
     // The applier answers each request with its kind of result.
     const done = isNested ? this.proposeNested(body, caller) : this.proposeAs(field, body, caller);
     return done as Later<ResultOf<Field>>;

@@ -7,7 +7,7 @@ import { newMessage } from "../../../src/base/new-message.js";
 import { ProtoWriter } from "../../../src/base/protowire.js";
 import { GrantEntry } from "../../../src/core/apply/auth-requests.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
-import { nestRanges, unnested } from "../../../src/core/apply/txn-ranges.js";
+import { needsNesting, nestRanges, unnested } from "../../../src/core/apply/txn-ranges.js";
 import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
 import {
@@ -168,6 +168,14 @@ describe("next to a member of etcd", () => {
     meetEtcd("3.7.0");
     refusedWith(state.applyOfEtcd(RequestField.Txn, request), "FutureRev");
     expect(state.store.revision).toBe(2);
+  });
+
+  test("until the releases of a new cluster are known, ranges are checked, and nested in what we propose", () => {
+    meetEtcd("3.0.0");
+    refusedWith(state.applyOfEtcd(RequestField.Txn, txn(put("a"), rangeAt(99))), "FutureRev");
+    const versions = [undefined, "3.0.0", "3.6.0", "3.7.0"];
+    const nests = versions.map((clusterVersion) => needsNesting({ hasEtcd: true, clusterVersion }));
+    expect(nests).toEqual([true, true, true, false]);
   });
 
   test("a transaction that we propose below version 3.7 is checked by all members, and answered as ever", () => {
