@@ -3,10 +3,12 @@ import { rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
+import { within } from "../../cluster-test/within.js";
 import type { QuorateClient } from "../../src/client/index.js";
-import { advertisedPeerUrl, type MemberPlan } from "../support/cluster.js";
+import { advertisedPeerUrl, type MemberPlan, type RunningMember } from "../support/cluster.js";
 import { leaveOut } from "../support/leave-out.js";
 import { run } from "../support/made-once.js";
+import { patienceMs } from "../support/patience.js";
 import { findProgram, requireOurBinary, type ServerBinary } from "../support/server-binary.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../tools/go-tools.js";
 import { lateElectionFlags, shortLogFlags } from "./etcd-flags.js";
@@ -37,7 +39,7 @@ async function expectEqualLearner(cluster: MixedCluster): Promise<void> {
   await client.leases.grant(600, { id: 5n });
   await write(300);
   const running = await cluster.join(requireOurBinary(), learner!, old!);
-  await running.process.stderr.waitFor("a snapshot", (line) => line.includes("applied snapshot"));
+  await appliesSnapshot(running);
   const revision = await write(10);
   await expectEqualHash(revision);
   await client.kv.compact(revision, { physical: true });
@@ -78,11 +80,17 @@ const firstLeaders = ["etcd", "ours"] as const;
 const lateTitleOf = (release: string, first: string): string =>
   `an etcd ${release} that comes late to a new cluster starts again with our snapshot, if ${first} led first`;
 
+/** The writes begin when the leader has forgotten the member. So they cut its log several times, however slow the machine is. */
 async function writeUntilCut(client: QuorateClient): Promise<void> {
-  for (const untilMs = Date.now() + forgottenAfterMs; Date.now() < untilMs; ) {
-    for (let at = 0; at < 150; at++) await client.kv.put(`key ${at}`, `${untilMs}`);
-    await pause(200);
-  }
+  await pause(forgottenAfterMs);
+  for (let at = 0; at < 600; at++) await client.kv.put(`key ${at % 150}`, `${at}`);
+}
+
+async function appliesSnapshot({ process: { stderr } }: RunningMember): Promise<void> {
+  const applied = stderr.waitFor("a snapshot", (line) => line.includes("applied snapshot"));
+  await within(patienceMs, "a snapshot", applied).catch((error: unknown) => {
+    throw new Error(`no snapshot was applied:\n${stderr.tail(40)}`, { cause: error });
+  });
 }
 
 /** Until all members were heard, the cluster has version 3.0 if an etcd led first, and otherwise none. */
@@ -108,7 +116,7 @@ async function expectLateStart(
   await lead(ours, [client, cluster.clientOf(theirs)]);
   await writeUntilCut(client);
   const joined = cluster.start(etcd, late, members, flags);
-  await joined.process.stderr.waitFor("a snapshot", (line) => line.includes("applied snapshot"));
+  await appliesSnapshot(joined);
   await joined.healthy();
   await joined.stop();
   const again = cluster.start(etcd, late, members, flags);
@@ -141,7 +149,7 @@ async function expectEqualAfterAbsence(release: EtcdRelease, cluster: MixedClust
   await cluster.running.get(away!)!.process.kill();
   await writeUntilCut(client);
   const back = restart();
-  await back.process.stderr.waitFor("a snapshot", (line) => line.includes("applied snapshot"));
+  await appliesSnapshot(back);
   await back.healthy();
   await client.auth.userAdd("first", { password: "word" });
   await expectEqualHashes();
