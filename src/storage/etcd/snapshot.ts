@@ -38,29 +38,24 @@ export interface Snapshot {
 /** Earlier files name no version, and etcd does not start with a file that names an earlier one. */
 const firstStorageVersion = "3.6.0";
 
-interface Content {
-  readonly view: StoreView;
-  readonly versionIfNone: string;
-}
-
 /**
  * Finds the layout. The view must stay open until the last chunk was read. `versionIfNone` stands for the version of a cluster that has
  * none yet. Errors: DamageError.
  */
 export async function openSnapshot(view: StoreView, versionIfNone = storageVersion): Promise<Snapshot> {
-  const content = { view, versionIfNone };
-  const counting = fill(new DatabaseWriter(), content, view.heads());
+  const counting = fill(new DatabaseWriter(), view, view.heads(), versionIfNone);
   let step = await counting.next();
   while (step.done !== true) step = await counting.next();
   const layout = step.value;
-  const pages = () => pagesOf(content, layout);
+  const pages = () => pagesOf(view, layout, versionIfNone);
   return { sizeBytes: layout.pageCount * pageBytes, pages, chunks: () => withHash(pages()) };
 }
 
-async function* pagesOf(content: Content, layout: Layout): AsyncGenerator<Uint8Array> {
+async function* pagesOf(view: StoreView, layout: Layout, versionIfNone: string): AsyncGenerator<Uint8Array> {
   const chunks = new Chunks(limits.backupChunkBytes);
   for (const page of metaPages(layout)) chunks.add(page);
-  const filling = fill(new DatabaseWriter((pages) => chunks.add(pages)), content, content.view.revisions());
+  const database = new DatabaseWriter((pages) => chunks.add(pages));
+  const filling = fill(database, view, view.revisions(), versionIfNone);
   let step = await filling.next();
   for (; step.done !== true; step = await filling.next()) yield* chunks.takeFull();
   assert(step.value.rootPage === layout.rootPage, "both passes over a view find the same content");
@@ -70,8 +65,9 @@ async function* pagesOf(content: Content, layout: Layout): AsyncGenerator<Uint8A
 /** Fills all buckets, and yields after each slice of the view. Heads are enough for a database that is not written. */
 async function* fill(
   database: DatabaseWriter,
-  { view, versionIfNone }: Content,
+  view: StoreView,
   revisions: AsyncIterable<RevisionSlice>,
+  versionIfNone: string,
 ): AsyncGenerator<void, Layout> {
   for (const name of etcdBuckets) database.bucket(name);
   const rest: BucketPair[] = [
