@@ -6,8 +6,8 @@ import { type BankRead, checkBank } from "../../cluster-test/mix/bank.js";
 import { otherKinds, stoppingKinds } from "../../cluster-test/mix/faults/all.js";
 import type { Fault } from "../../cluster-test/mix/faults/kind.js";
 import { checkHolds, type Hold } from "../../cluster-test/mix/locks.js";
-import { runMix } from "../../cluster-test/mix/mix.js";
-import { describeCluster, describeFault, drawPlan } from "../../cluster-test/mix/plan.js";
+import { type MixReport, runMix } from "../../cluster-test/mix/mix.js";
+import { describeCluster, describeFault, drawPlan, type MixPlan } from "../../cluster-test/mix/plan.js";
 import { renderReport } from "../../cluster-test/mix/report.js";
 import { checkStandbyReads, type StandbyRead } from "../../cluster-test/mix/standby-reads.js";
 import { Timeline } from "../../cluster-test/mix/timeline.js";
@@ -178,47 +178,31 @@ test("the report shows what failed, with the faults and operations around it", (
 });
 
 test("no promise is broken while faults overlap", async () => {
-  await using directory = await temporary();
-  const reportPath = join(directory.path, "report.html");
-  const report = await runMix(requireOurBinary(), {
-    plan: {
-      setting: { tls: true, users: true },
-      clockRates: [1.02, 1, 0.98],
-      boutMs: 3_000,
-      bouts: [
-        [
-          { fault: { kind: "clock-jump", member: 1, jumpMs: 100_000_000 }, startMs: 0, lastsMs: 2_500 },
-          { fault: { kind: "cut", routes: [[0, 2]] }, startMs: 500, lastsMs: 2_000 },
-          { fault: { kind: "power-loss-all", lost: 1 }, startMs: 1_500, lastsMs: 200 },
-        ],
+  const { report, page } = await runPlan("a short plan", {
+    setting: { tls: true, users: true },
+    clockRates: [1.02, 1, 0.98],
+    boutMs: 3_000,
+    bouts: [
+      [
+        { fault: { kind: "clock-jump", member: 1, jumpMs: 100_000_000 }, startMs: 0, lastsMs: 2_500 },
+        { fault: { kind: "cut", routes: [[0, 2]] }, startMs: 500, lastsMs: 2_000 },
+        { fault: { kind: "power-loss-all", lost: 1 }, startMs: 1_500, lastsMs: 200 },
       ],
-    },
-    title: "a short plan",
-    reportPath,
-    log: () => {},
+    ],
   });
   // A look at a seam needs a second or two without a fault, which this plan may not have.
   const { seams: _seams, ...operations } = report.operations;
   for (const [name, count] of Object.entries(operations)) expect(count, name).toBeGreaterThan(0);
-  expect(await readFile(reportPath, "utf8")).toContain("No promise was broken.");
+  expect(page).toContain("No promise was broken.");
 });
 
 test("a standby that has lost its disk catches up, and takes the place of the cluster", async () => {
-  await using directory = await temporary();
-  const report = await runMix(requireOurBinary(), {
-    plan: {
-      setting: { tls: true, users: true },
-      clockRates: [1],
-      standby: { clockRate: 1, isPlanned: true },
-      boutMs: 3_000,
-      bouts: [
-        [{ fault: { kind: "empty-disk", member: 0, atStandby: true }, startMs: 1_000, lastsMs: 0 }],
-        [],
-      ],
-    },
-    title: "a standby",
-    reportPath: join(directory.path, "report.html"),
-    log: () => {},
+  const { report } = await runPlan("a standby", {
+    setting: { tls: true, users: true },
+    clockRates: [1],
+    standby: { clockRate: 1, isPlanned: true },
+    boutMs: 3_000,
+    bouts: [[{ fault: { kind: "empty-disk", member: 0, atStandby: true }, startMs: 1_000, lastsMs: 0 }], []],
   });
   expect(report.faults).toBe(1);
   expect(report.comparedReads).toBeGreaterThan(0);
@@ -241,50 +225,45 @@ test("a member that runs is not started again", async () => {
 
 /** If this fails, a run of hours ends by a fault of its own: one more member joins only while the others are healthy. */
 test("a member joins although another one has found half a certificate at its start", async () => {
-  await using directory = await temporary();
   const renewal = { fault: { kind: "renew-certificate", member: 2 }, startMs: 0, lastsMs: 0 };
-  const report = await runMix(requireOurBinary(), {
-    plan: {
-      setting: { tls: true },
-      clockRates: [1, 1, 1],
-      boutMs: 1_500,
-      bouts: [
-        [
-          // One after the other, so that the certificate and the key rarely fit while the member starts.
-          ...Array.from({ length: 6 }, () => renewal),
-          { fault: { kind: "kill", member: 2 }, startMs: 0, lastsMs: 1_500 },
-          { fault: { kind: "one-more-member" }, startMs: 0, lastsMs: 0 },
-        ],
+  const { report } = await runPlan("a certificate in pieces", {
+    setting: { tls: true },
+    clockRates: [1, 1, 1],
+    boutMs: 1_500,
+    bouts: [
+      [
+        // One after the other, so that the certificate and the key rarely fit while the member starts.
+        ...Array.from({ length: 6 }, () => renewal),
+        { fault: { kind: "kill", member: 2 }, startMs: 0, lastsMs: 1_500 },
+        { fault: { kind: "one-more-member" }, startMs: 0, lastsMs: 0 },
       ],
-    },
-    title: "a certificate in pieces",
-    reportPath: join(directory.path, "report.html"),
-    log: () => {},
+    ],
   });
   expect(report.faults).toBe(8);
 });
 
 test("the watch of Go's client goes on when its connection ends after the authority was replaced", async () => {
-  await using directory = await temporary();
-  const report = await runMix(requireOurBinary(), {
-    plan: {
-      setting: { tls: true },
-      // With one member, the watch shares its client with other workloads, and those renew it.
-      clockRates: [1, 1, 1],
-      boutMs: 1_500,
-      bouts: [
-        [{ fault: { kind: "replace-authority", stepMs: 0 }, startMs: 1_000, lastsMs: 0 }],
-        [{ fault: { kind: "kill-all" }, startMs: 0, lastsMs: 0 }],
-      ],
-    },
-    title: "a new authority",
-    reportPath: join(directory.path, "report.html"),
-    log: () => {},
+  const { report } = await runPlan("a new authority", {
+    setting: { tls: true },
+    // With one member, the watch shares its client with other workloads, and those renew it.
+    clockRates: [1, 1, 1],
+    boutMs: 1_500,
+    bouts: [
+      [{ fault: { kind: "replace-authority", stepMs: 0 }, startMs: 1_000, lastsMs: 0 }],
+      [{ fault: { kind: "kill-all" }, startMs: 0, lastsMs: 0 }],
+    ],
   });
   expect(report.faults).toBe(2);
 });
 
-async function temporary(): Promise<AsyncDisposable & { readonly path: string }> {
+/** Rejects if a promise was broken. */
+async function runPlan(title: string, plan: MixPlan): Promise<{ report: MixReport; page: string }> {
   const { path, remove } = await makeTempDir("mix");
-  return { path, [Symbol.asyncDispose]: remove };
+  try {
+    const reportPath = join(path, "report.html");
+    const report = await runMix(requireOurBinary(), { plan, title, reportPath, log: () => {} });
+    return { report, page: await readFile(reportPath, "utf8") };
+  } finally {
+    await remove();
+  }
 }
