@@ -25,6 +25,7 @@ import { Hashes } from "./corruption/hash.js";
 import { Driver } from "./driver.js";
 import { ApplyPause, withFailpoints } from "./failpoints.js";
 import type { Ground, MemberPeers } from "./ground.js";
+import { MemberHealth } from "./health/member-health.js";
 import { LeaseRouter } from "./leases/lease-router.js";
 import { LocalAccess } from "./local-access.js";
 import { LocalKeys } from "./local-keys.js";
@@ -90,6 +91,7 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // The members of the cluster.
   const cluster = new ClusterControl(own, { ...ground, leaders });
+  const health = new MemberHealth(own, { requests });
   const decisions = new ChangeDecisions(own, { ...ground, cluster, requests, keeper });
   const changes = new MemberChanges(own, { ...ground, decisions, leaders });
   const plans = new LearnerPlans(own, { ...ground, decisions, requests });
@@ -108,7 +110,7 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   const parts = {
     ...{ core, driver, peers, keeper, images, output, compactor, stores },
-    ...{ leaders, requests, leases, hub, keys, cluster, decisions, changes, versions },
+    ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
     ...{ warnings, hashes, checks, backups, answers },
   };
   observer.assembled(parts);

@@ -15,6 +15,7 @@ import type { UsageLimits } from "../core/apply/usage-limits.js";
 import type { AuthStore } from "../core/auth/auth-store.js";
 import type { Caller } from "../core/auth/caller.js";
 import type { SessionTable } from "../core/auth/sessions.js";
+import type { Degradation } from "../core/health/degradation.js";
 import type { KeptSeconds } from "../core/lease/renewal.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
@@ -168,6 +169,28 @@ export interface Cluster {
   moveLeader(target: MemberId, caller: Caller): Promise<void>;
 }
 
+/** Whether this member is degraded, and who could serve in its place. The properties are plain fields: read them for each call. */
+export interface Health {
+  /** Undefined while this member is healthy. An ordinary election degrades nobody, nor does a slowness that all members share. */
+  readonly degradation: Degradation | undefined;
+  /**
+   * False while calls that need the cluster would fail or be slow here, so that they should go to another member. A member with a slow
+   * or stalled disk serves until it lags. Always true without `mitigates`.
+   */
+  readonly canServe: boolean;
+  /** While this member is degraded: the voters that it reaches and that can serve, the best first. Otherwise empty. */
+  readonly healthyPeers: readonly MemberId[];
+  /** False if degradation is only reported, and no automatic action follows (--degraded-mitigation). */
+  readonly mitigates: boolean;
+  /** Calls `listener` after a property has changed, outside a turn of the core. Call the result to stop that. */
+  onChange(listener: () => void): () => void;
+  /**
+   * Fails the waiting requests of the selected callers that certainly have had no effect, and never will: all `linearize`, and each
+   * `propose` that has not left this member or is known to be lost. Their error is `notBegunError`. Other writes keep waiting.
+   */
+  withdraw(select: (caller: Caller) => boolean): void;
+}
+
 /** Changes of the members. Any member takes them and brings them to the leader. */
 export interface Changes {
   /**
@@ -230,6 +253,7 @@ export interface Member {
   readonly keys: Keys;
   readonly leases: Leases;
   readonly cluster: Cluster;
+  readonly health: Health;
   readonly changes: Changes;
   readonly versions: Versions;
   readonly upkeep: Upkeep;

@@ -21,6 +21,7 @@ import type {
   Changes,
   Cluster,
   HeaderFields,
+  Health,
   Keys,
   Leases,
   Member,
@@ -33,6 +34,7 @@ import type { CorruptionChecks } from "./corruption/corruption-checks.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { Driver } from "./driver.js";
 import type { MemberPeers } from "./ground.js";
+import type { MemberHealth } from "./health/member-health.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { LocalKeys } from "./local-keys.js";
 import type { RaftOutput } from "./raft-output.js";
@@ -59,6 +61,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly requests: MemberRequests;
   readonly leases: LeaseRouter;
   readonly cluster: ClusterControl;
+  readonly health: MemberHealth;
   /** Decides changes of the members while this one leads. */
   readonly decisions: ChangeDecisions;
   readonly changes: MemberChanges;
@@ -89,6 +92,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   readonly keys: Keys;
   readonly leases: Leases;
   readonly cluster: Cluster;
+  readonly health: Health;
   readonly changes: Changes;
   readonly versions: Versions;
   readonly upkeep: Upkeep;
@@ -111,6 +115,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.keys = parts.keys;
     this.leases = parts.leases;
     this.cluster = parts.cluster;
+    this.health = parts.health;
     this.changes = parts.changes;
     this.versions = parts.versions;
     this.upkeep = upkeep;

@@ -29,6 +29,8 @@ export interface AssembleOptions {
   readonly preVote: boolean;
   /** Shortens the wait for the first election once peers are met (--initial-election-tick-advance). */
   readonly advanceFirstElection: boolean;
+  /** False: a degraded member reports it, but keeps its calls and its leadership (--degraded-mitigation). */
+  readonly degradedMitigation: boolean;
   /** Entries applied after which the log is cut (--snapshot-count). */
   readonly snapshotCount: number;
   /** Entries kept in memory behind the cut, for followers that lag (--snapshot-catchup-entries). */

@@ -169,6 +169,7 @@ export class MemberProcess implements Process {
       electionTicks,
       preVote: options.preVote,
       advanceFirstElection: true,
+      degradedMitigation: true,
       snapshotCount: options.snapshotCount,
       catchUpEntries: options.catchUpEntries,
       fsync: true,

@@ -32,7 +32,17 @@ import { Waiter, WaitTable } from "./waiters.js";
 /** The term of a proposal that may or may not be in the log. */
 const unknownTerm = Number.POSITIVE_INFINITY;
 
-class Proposal extends Waiter<ApplyResult> implements Measured {
+class Request<Value> extends Waiter<Value> {
+  constructor(
+    startedMs: number,
+    untilMs: number,
+    readonly caller: Caller,
+  ) {
+    super(startedMs, untilMs);
+  }
+}
+
+class Proposal extends Request<ApplyResult> implements Measured {
   /** The term that the proposal is bound to (ProposedRequests); 0 while it waits to be proposed. */
   term: Term = 0;
   /** False after the request was proposed twice: the first entry may still be on its way to a follower or to the disk. */
@@ -41,12 +51,13 @@ class Proposal extends Waiter<ApplyResult> implements Measured {
   constructor(
     startedMs: number,
     untilMs: number,
+    caller: Caller,
     /** As in AppliedRequest. */
     readonly field: number,
     /** The encoded request, to propose it again; undefined for a change of the configuration. */
     readonly data: Uint8Array | undefined,
   ) {
-    super(startedMs, untilMs);
+    super(startedMs, untilMs, caller);
   }
 
   about(): RequestSubject {
@@ -56,7 +67,7 @@ class Proposal extends Waiter<ApplyResult> implements Measured {
 
 export class MemberRequests implements Requests {
   private readonly proposals = new WaitTable<ApplyResult, Proposal>();
-  private readonly reads = new WaitTable<void>();
+  private readonly reads = new WaitTable<void, Request<void>>();
   private readonly ids: RequestIds;
   private stopped = false;
   /** Bytes of the encoded requests that are kept until their outcome is known. */
@@ -132,7 +143,7 @@ export class MemberRequests implements Requests {
     if (this.stopped) throw notBegunError();
     const { core, driver, clock } = this.deps;
     const nowMs = clock.monotonicMs();
-    const done = new Waiter<void>(nowMs, this.untilMs(nowMs, caller));
+    const done = new Request<void>(nowMs, this.untilMs(nowMs, caller), caller);
     if (core.decidesAlone && !driver.isPaused) {
       done.resolve(undefined);
       return done;
@@ -185,17 +196,24 @@ export class MemberRequests implements Requests {
    */
   refuseNew(): void {
     this.stopped = true;
+    this.withdraw(() => true);
+  }
+
+  /** As `Health.withdraw`. Not to be called within a turn before its step "answers", which notes what was proposed. */
+  withdraw(select: (caller: Caller) => boolean): void {
     const unproposed = [...this.proposals.entries()]
-      .filter(([, { term, data }]) => term === 0 && data !== undefined)
+      .filter(([, { term, data, caller }]) => term === 0 && data !== undefined && select(caller))
       .map(([ticket]) => ticket);
-    // The driver runs on for a while. It must not propose what the client sends to another member.
-    this.deps.driver.push({
-      type: "abandon",
-      ids: unproposed.map((ticket) => this.ids.of(ticket)),
-      reads: [],
-    });
-    for (const ticket of unproposed) this.proposals.reject(ticket, notBegunError());
-    this.reads.rejectAll(notBegunError());
+    const reads = [...this.reads.entries()]
+      .filter(([, { caller }]) => select(caller))
+      .map(([ticket]) => ticket);
+    // The core must not propose what the client sends to another member.
+    this.deps.driver.push({ type: "abandon", ids: unproposed.map((ticket) => this.ids.of(ticket)), reads });
+    for (const ticket of unproposed) {
+      const proposal = this.proposals.reject(ticket, notBegunError());
+      if (proposal !== undefined) this.release(proposal);
+    }
+    for (const ticket of reads) this.reads.reject(ticket, notBegunError());
   }
 
   /** Gives up all requests. What was proposed may still be applied by the other members. */
@@ -237,7 +255,7 @@ export class MemberRequests implements Requests {
   private awaitProposal(field: number, data: Uint8Array | undefined, caller: Caller): Later<ApplyResult> {
     if (this.stopped) throw notBegunError();
     const nowMs = this.deps.clock.monotonicMs();
-    const proposal = new Proposal(nowMs, this.untilMs(nowMs, caller), field, data);
+    const proposal = new Proposal(nowMs, this.untilMs(nowMs, caller), caller, field, data);
     this.proposals.add(proposal);
     return proposal;
   }
