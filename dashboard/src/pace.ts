@@ -87,6 +87,7 @@ function countsOf(load: JsonLoad): LoadCounts {
 
 function callersOf(kind: BusyCaller["kind"], names: readonly JsonBusyName[] = []): readonly BusyCaller[] {
   return names.map(({ name, requests_per_second: requestsPerSecond = 0 }) => {
-    return { kind, name: shownKey(fromBase64(name)), requestsPerSecond };
+    const bytes = fromBase64(name);
+    return { kind, name: shownKey(bytes), bytes, requestsPerSecond };
   });
 }

@@ -32,6 +32,8 @@ export interface CommandSpec {
   readonly reportsLogIn?: boolean;
   /** True: the command waits without a limit. After a while, it says why it reaches no member. */
   readonly hasNoDeadline?: boolean;
+  /** True: the command writes escape sequences itself, so it must escape users' text itself too. */
+  readonly drawsScreen?: boolean;
   /** Undefined for a command that only has subcommands. Errors: CliFailure, CliExit, QuorateClientError. */
   run?(context: CommandContext): Promise<void>;
 }

@@ -9,6 +9,8 @@ export interface CommandPath {
   readonly names: readonly string[];
   readonly entry: CommandEntry | undefined;
   readonly spec: CommandSpec;
+  /** True for a command that neither etcdctl nor etcdutl has, and for its subcommands. */
+  readonly isQuorateOnly: boolean;
   /** Flags that the command inherits from its parents. */
   readonly inheritedFlags: readonly FlagSpec[];
   /** The arguments without the command names. */
@@ -23,6 +25,7 @@ export async function findCommand(root: CommandSpec, argv: readonly string[]): P
     names: [root.use],
     entry: undefined,
     spec: root,
+    isQuorateOnly: false,
     inheritedFlags: [],
     rest: argv,
     nextWord: undefined,
@@ -37,6 +40,7 @@ export async function findCommand(root: CommandSpec, argv: readonly string[]): P
       names: [...path.names, entry.name],
       entry,
       spec,
+      isQuorateOnly: path.isQuorateOnly || entry.programs?.join() === "quorate",
       inheritedFlags: [...path.inheritedFlags, ...(path.spec.sharedFlags ?? [])],
       rest: [...path.rest.slice(0, position), ...path.rest.slice(position + 1)],
       nextWord: undefined,

@@ -1,6 +1,7 @@
 /** What the commands of `reboot` share: the groups in the cluster, and the machine that a command is about. */
 
 import { type FlagSpec, switchFlag } from "../base/go/flags.js";
+import { shell } from "../base/printed-text.js";
 import { compare, del, GrpcCode, isClientError, put, type QuorateClient } from "../client/index.js";
 import { readMachineIds } from "../extras/reboots/machine-ids.js";
 import { ConflictError, changeStore, type RebootStore } from "../extras/reboots/reboot-store.js";
@@ -76,7 +77,7 @@ export async function readIfAllowed(client: QuorateClient, prefix: string): Prom
 export function groupNamed(name: string, pairs: readonly Pair[]): Group {
   const group = readGroup(name || defaultGroup, pairs, undefined);
   if (group !== undefined) return group;
-  const advice = `create it with: quorate reboot group set ${name} --slots 1`;
+  const advice = shell`create it with: quorate reboot group set ${name} --slots 1`;
   throw new CliFailure(ExitCode.Error, `there is no group ${JSON.stringify(name)}; ${advice}`);
 }
 

@@ -8,6 +8,7 @@ import {
   type ParsedArguments,
   parseArguments,
 } from "../base/go/flags.js";
+import { escapeControls } from "../base/printed-text.js";
 import { QuorateClientError } from "../client/errors.js";
 import type { CommandContext } from "./command.js";
 import { rootCommand } from "./commands/index.js";
@@ -46,7 +47,19 @@ export async function runCli(argv: readonly string[], host: CliHost): Promise<Ex
     if (!wantsHelp) host.error((await hintAt(path, argv, host)) || unknownWord(path));
     return ExitCode.Success;
   }
-  return runCommand(path, parsed, host);
+  const escapes = path.isQuorateOnly && path.spec.drawsScreen !== true;
+  return runCommand(path, parsed, escapes ? withEscapedOutput(host) : host);
+}
+
+/** Text that a command prints cannot control the terminal. etcdctl's commands are exempt: scripts expect their raw bytes. */
+function withEscapedOutput(host: CliHost): CliHost {
+  const escaped = (text: string): string => escapeControls(text, "\n\t");
+  const output: Pick<CliHost, "out" | "error"> = {
+    out: (text) => host.out(typeof text === "string" ? escaped(text) : text),
+    error: (text) => host.error(escaped(text)),
+  };
+  // A copy would call the getters of the host, and so open standard input.
+  return Object.setPrototypeOf(output, host);
 }
 
 /** etcd has spread its commands over two programs, and moved some of them. Names the other program if it has the command. */

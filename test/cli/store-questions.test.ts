@@ -99,7 +99,7 @@ test("why says that nothing is wrong, or what is", async () => {
   const found = (changes: Partial<MemberPace>): readonly Problem[] => {
     const view: ClusterView = {
       members: [{ ...member, pace: { ...calm, ...changes } }],
-      callers: [{ kind: "user", name: "batch", requestsPerSecond: 8_000 }],
+      callers: [{ kind: "user", name: "batch", bytes: Buffer.from("batch"), requestsPerSecond: 8_000 }],
       ...{ alarms: [], revision: "9", newestIndex: 9 },
     };
     return problemsOf(view);

@@ -8,6 +8,7 @@ import { text } from "node:stream/consumers";
 import { connect as connectTls } from "node:tls";
 import { concatBytes, utf8Bytes } from "../../base/bytes.js";
 import { type FlagSpec, type FlagValues, switchFlag, textFlag } from "../../base/go/flags.js";
+import { shell } from "../../base/printed-text.js";
 import { pause } from "../../base/timers.js";
 import { parseEndpoint } from "../../client/endpoint.js";
 import type { QuorateClient, TlsOptions } from "../../client/index.js";
@@ -152,7 +153,7 @@ function loadNamed<Load>(name: string, loads: Readonly<Record<string, Load>>): L
 /** Errors: CliFailure if there are keys, because they would be deleted too. */
 async function refuseUsedPrefix(client: QuorateClient, prefix: string): Promise<void> {
   if ((await client.kv.get(prefix, { prefix: true, limit: 1 })).kvs.length === 0) return;
-  const advice = `Delete with 'etcdctl del --prefix ${prefix}' first`;
+  const advice = `Delete with '${shell`etcdctl del --prefix ${prefix}`}' first`;
   throw new CliFailure(ExitCode.InvalidInput, `prefix ${JSON.stringify(prefix)} has keys. ${advice}`);
 }
 

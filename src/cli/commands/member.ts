@@ -72,7 +72,9 @@ function checkPeerUrls(list: string): void {
 
 function settingsText({ member, members }: MemberAddResponse, name: string, peerUrls: string): string {
   const settings = startSettings({ member: member?.ID, members }, name, peerUrls);
-  return `\n${settings.map(([variable, value]) => `${variable}=${quoteText(value)}\n`).join("")}`;
+  // Double quotes, as etcdctl prints them. A shell would expand these two characters there.
+  const quoted = (value: string): string => quoteText(value).replace(/[$`]/g, "\\$&");
+  return `\n${settings.map(([variable, value]) => `${variable}=${quoted(value)}\n`).join("")}`;
 }
 
 const memberRemoveCommand: Subcommand = {

@@ -1,6 +1,7 @@
 /** `reboot`: which machines may reboot, for people and scripts. etcd has no such command. */
 
 import { switchFlag } from "../../base/go/flags.js";
+import { escapeControls } from "../../base/printed-text.js";
 import { pause } from "../../base/timers.js";
 import type { QuorateClient } from "../../client/index.js";
 import { readMachineIds } from "../../extras/reboots/machine-ids.js";
@@ -66,8 +67,8 @@ is 1 and the reason is printed. A machine that has a slot may ask again.`,
         return { refusal: { reason: "no answer", text: failureText(error) } };
       });
       if (refusal === undefined) break;
-      if (interrupted === undefined) throw new CliFailure(ExitCode.Error, refusal.text);
-      if (refusal.reason !== shown) host.error(`${id} waits: ${refusal.text}\n`);
+      if (interrupted === undefined) throw new CliFailure(ExitCode.Error, escapeControls(refusal.text));
+      if (refusal.reason !== shown) host.error(`${id} waits: ${escapeControls(refusal.text)}\n`);
       shown = refusal.reason;
       await pause(askMs, interrupted);
       if (interrupted.aborted) throw new CliFailure(ExitCode.Interrupted, "interrupted");
@@ -120,7 +121,7 @@ of this machine. It is no error if it holds none.`,
     const client = (await session()).client();
     const kind = positional.length === 0 ? "returned" : "freed";
     const freed = (await Promise.all(ids.map((id) => free(client, id, kind)))).flat();
-    for (const group of freed) host.out(`freed the slot in ${group}\n`);
+    for (const group of freed) host.out(`freed the slot in ${escapeControls(group)}\n`);
     if (freed.length === 0) host.out(`${ids[0]} holds no slot\n`);
   },
 };
@@ -181,7 +182,7 @@ time that its group allows; "reboot unlock" frees its slot.`,
       data: { groups: shown },
     });
     const damaged = [...problems, ...locksmith.problems];
-    for (const problem of damaged) host.error(`${problem}\n`);
+    for (const problem of damaged) host.error(`${escapeControls(problem)}\n`);
     if (damaged.length > 0) throw new CliFailure(ExitCode.Error, "some groups cannot be read");
   },
 };

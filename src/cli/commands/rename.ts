@@ -35,6 +35,7 @@ export const renameCommand: CommandSpec = {
 exists under both names, the command names it and ends. Stop the clients that write below the old prefix first, because they can
 end the command too. Then run it again: it goes on where it was.`,
   examples: "  quorate rename app/config/ shop/config/",
+  drawsScreen: true,
   async run({ positional, host, session }) {
     const [from, to] = positional.map(argumentBytes);
     if (from === undefined || to === undefined || positional.length > 2)

@@ -3,6 +3,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { durationFlag, type FlagValues, intFlag, listFlag, textFlag } from "../../base/go/flags.js";
+import { escapeControls } from "../../base/printed-text.js";
 import { pause } from "../../base/timers.js";
 import { GrpcCode, isClientError, TlsError } from "../../client/errors.js";
 import {
@@ -32,7 +33,8 @@ async function withServices(
       domain: flags.string("domain"),
       dnsPrefix: flags.string("dns-prefix"),
       registratorPrefix: flags.string("registrator-prefix"),
-      onUnreadable: (key) => host.error(`left out, because it is no entry of a service: ${key}\n`),
+      onUnreadable: (key) =>
+        host.error(`left out, because it is no entry of a service: ${escapeControls(key)}\n`),
     });
     await act(services);
   } catch (error) {
@@ -171,7 +173,7 @@ is empty while the service has none.`,
       try {
         for await (const instances of services.watch(name, { signal })) {
           if (printer.format === "simple") {
-            context.host.out(`${instances.map(({ address }) => address).join(" ")}\n`);
+            context.host.out(`${instances.map(({ address }) => escapeControls(address)).join(" ")}\n`);
           } else printer.print({ kind: "service", service: { name, instances } });
         }
       } catch (error) {

@@ -2,6 +2,7 @@
 
 import { type FlagValues, listFlag, switchFlag, textFlag } from "../../base/go/flags.js";
 import { humanBytes } from "../../base/go/format.js";
+import { shell } from "../../base/printed-text.js";
 import { pause } from "../../base/timers.js";
 import { readPeerUrls } from "../../core/membership/change.js";
 import type { CommandSpec } from "../command.js";
@@ -192,19 +193,19 @@ class Takeover {
     const late = lateVoter(survey);
     if (late !== undefined)
       return this.say(
-        `Waiting: ${late.name} is ${late.entries} entries behind. Before it follows, writes could have to wait for it if ${learner.name} had a vote.`,
+        `Waiting: ${late.name} is ${late.entries} entries behind. Before it follows, writes could have to wait for it if ${titleOf(learner)} had a vote.`,
       );
     try {
       await session.client(this.endpoints).cluster.memberPromote(learner.ID, session.startClock()());
     } catch (error) {
       if (!isEarly(error)) throw error;
-      if (!(await this.showTransfer(comer, survey))) this.say(`${learner.name} receives the data.`);
+      if (!(await this.showTransfer(comer, survey))) this.say(`${titleOf(learner)} receives the data.`);
       return;
     }
     const voters = survey.members.filter(({ isLearner }) => !isLearner);
     const both =
       voters.length === 1 ? ` Until ${titleOf(voters[0]!)} is removed, the cluster needs both members.` : "";
-    this.say(`${learner.name} has a vote.${both}`);
+    this.say(`${titleOf(learner)} has a vote.${both}`);
   }
 
   private async remove(
@@ -219,7 +220,7 @@ class Takeover {
       const calm = staying.filter((member) => !isEtcdLeader(member));
       const fresh = calm.filter((member) => isNew(member) && !this.compared.has(member.ID));
       const pair = [leaver, ...(fresh.length > 0 ? fresh : [calm.find(isNew) ?? calm[0] ?? staying[0]!])];
-      this.say(`Comparing the data of ${pair.map(titleOf).join(" and ")} before ${leaver.name} leaves.`);
+      this.say(`Comparing the data of ${pair.map(titleOf).join(" and ")} before ${titleOf(leaver)} leaves.`);
       const different = await differingHash(pair, session);
       if (different !== undefined) return this.say(`Waiting: ${different}`);
       for (const { ID } of fresh) this.compared.add(ID);
@@ -228,12 +229,12 @@ class Takeover {
     if (leaver.status!.leads) {
       const next = staying.find(isNew) ?? staying[0]!;
       await session.client(leaver.clientURLs).maintenance.moveLeader(next.ID, session.startClock()());
-      return this.say(`${next.name} leads.`);
+      return this.say(`${titleOf(next)} leads.`);
     }
     this.endpoints = staying.flatMap(({ clientURLs }) => clientURLs);
     await session.client(this.endpoints).cluster.memberRemove(leaver.ID, session.startClock()());
     const follows = comer === undefined ? "" : ` ${comer.name} takes its place on the same machine.`;
-    this.say(`${leaver.name} is removed. Its process ends by itself.${follows}`);
+    this.say(`${titleOf(leaver)} is removed. Its process ends by itself.${follows}`);
   }
 
   private say(text: string): void {
@@ -267,13 +268,13 @@ function startAdvice(
   const cluster = members.flatMap(({ name, peerURLs }) =>
     peerURLs.map((url) => `${name || comer.name}=${url}`),
   );
-  const place = leaver === undefined ? "joins" : `takes the place of ${leaver.name}`;
+  const place = leaver === undefined ? "joins" : `takes the place of ${titleOf(leaver)}`;
   const held = isBack ? undefined : versionToHold(members);
   const lines = [
     `${comer.name} ${place}. Start it on its machine with an empty data directory. Add its listeners, and the timeouts, tokens, TLS and --max-learners of the others:`,
     "",
-    `  ${program} --name ${comer.name} --initial-advertise-peer-urls ${comer.peerUrls.join()} \\`,
-    `    --initial-cluster-state existing --initial-cluster ${cluster.join()}`,
+    `  ${program} ${shell`--name ${comer.name} --initial-advertise-peer-urls ${comer.peerUrls.join()}`} \\`,
+    shell`    --initial-cluster-state existing --initial-cluster ${cluster.join()}`,
     "",
   ];
   if (isBack) return `${lines.join("\n")}${releaseAdvice(survey).trimEnd()}`;

@@ -1,10 +1,11 @@
 /** `top`: shows how the cluster does, as the first screen of the dashboard. */
+
 import { durationFlag, switchFlag } from "../../base/go/flags.js";
+import { escapeControls } from "../../base/printed-text.js";
 import { pause } from "../../base/timers.js";
 import type { CommandContext, CommandSpec } from "../command.js";
 import { badArguments, CliFailure, ExitCode, failureText } from "../failure.js";
 import type { Session } from "../session.js";
-import { safe } from "../top/lines.js";
 import { ClusterReader } from "../top/load-cluster.js";
 import { plainTable, problemText } from "../top/plain-table.js";
 import { problemsOf } from "../top/problems.js";
@@ -25,6 +26,7 @@ Into a file or a pipe, it prints one table.`,
     durationFlag("interval", intervalSeconds, "time between two looks; into a pipe, a new table each time"),
   ],
   reportsLogIn: true,
+  drawsScreen: true,
   async run(context) {
     const { host, flags } = context;
     const intervalMs = flags.durationMs("interval");
@@ -60,8 +62,8 @@ member that is behind or away, a full store. It measures for a second. Works wit
       interrupted.throwIfAborted();
       const view = await reader.read(interrupted);
       const problems = problemsOf(view).map(({ text, advice }) => ({
-        text: safe(text),
-        advice: safe(advice),
+        text: escapeControls(text),
+        advice: escapeControls(advice),
       }));
       const rows = problems.map(({ text, advice }) => [text, advice]);
       if (session.printer.format === "simple") host.out(problemText(view));

@@ -2,6 +2,7 @@
 
 import { hexId, humanBytes } from "../../base/go/format.js";
 import { formatDurationMs } from "../../base/go/values.js";
+import { escapeControls } from "../../base/printed-text.js";
 import type { MemberListResponse } from "../../client/index.js";
 import type { Service } from "../../client/recipes/index.js";
 import type { HashResult } from "../../core/mvcc/compaction-hash.js";
@@ -139,8 +140,14 @@ function statusRow({ endpoint, response }: EndpointStatus): readonly string[] {
   ];
 }
 
+/** A cell may hold users' text, which must not control the terminal or start a row of its own. */
+export function withEscapedCells({ header, rows }: Rows): Rows {
+  return { header, rows: rows.map((cells) => cells.map((cell) => escapeControls(cell))) };
+}
+
 /** Columns of equal width under headings in capitals. */
-export function alignedLines({ header, rows }: Rows): readonly string[] {
+export function alignedLines(table: Rows): readonly string[] {
+  const { header, rows } = withEscapedCells(table);
   const lines = [header.map((title) => title.replaceAll("_", " ").toUpperCase()), ...rows];
   const widths = header.map((_, column) =>
     lines.reduce((widest, cells) => Math.max(widest, cells[column]!.length), 0),

@@ -1,6 +1,8 @@
 /** `-w simple`: for humans and line-based scripts. Keys and values are printed as raw bytes. */
+
 import { emptyBytes, zeroByte } from "../../base/bytes.js";
 import { hexId } from "../../base/go/format.js";
+import { escapeControls } from "../../base/printed-text.js";
 import type { KeyRange } from "../../client/bytes.js";
 import {
   AlarmType,
@@ -87,7 +89,7 @@ function partsOf(item: Printable, hex: boolean): Uint8Array[] {
       return [line(`found ${leases.length} leases`), ...leases.map(({ ID }) => line(leaseId(ID)))];
     }
     case "done":
-      return [line(item.text)];
+      return [line(escapeControls(item.text))];
     case "authStatus": {
       const { enabled, authRevision } = item.response;
       return [line(`Authentication Status: ${enabled}`), line(`AuthRevision: ${authRevision}`)];
@@ -116,10 +118,10 @@ function partsOf(item: Printable, hex: boolean): Uint8Array[] {
       return alignedLines(item).map(line);
     case "serviceList":
       return item.services.flatMap(({ name, instances }) =>
-        instances.map((each) => line(`${name} ${each.address}`)),
+        instances.map((each) => line(escapeControls(`${name} ${each.address}`))),
       );
     case "service":
-      return item.service.instances.map((each) => line(each.address));
+      return item.service.instances.map((each) => line(escapeControls(each.address)));
   }
 }
 

@@ -9,6 +9,7 @@ import {
   shortStatusRows,
   snapshotRows,
   statusTableRows,
+  withEscapedCells,
 } from "./rows.js";
 
 export const renderTable: Render = (item, _hex, columns) => {
@@ -43,7 +44,8 @@ function statusTable(items: readonly EndpointStatus[], columns: number): string 
 }
 
 /** `foldsTitles`: a title that is much wider than the cells below it continues on the next line. */
-export function drawTable({ header, rows }: Rows, { foldsTitles } = { foldsTitles: false }): string {
+export function drawTable(table: Rows, { foldsTitles } = { foldsTitles: false }): string {
+  const { header, rows } = withEscapedCells(table);
   const cellWidths = header.map((_, column) =>
     rows.reduce((widest, row) => Math.max(widest, textWidth(row[column]!)), 0),
   );
@@ -56,15 +58,15 @@ export function drawTable({ header, rows }: Rows, { foldsTitles } = { foldsTitle
     `${left}${widths.map((width) => "─".repeat(width + 2)).join(middle)}${right}\n`;
   const line = (cells: readonly string[], place: (cell: string, width: number) => string): string =>
     `│${cells.map((cell, column) => ` ${place(cell, widths[column]!)} `).join("│")}│\n`;
-  let table = rule("┌", "┬", "┐");
+  let drawn = rule("┌", "┬", "┐");
   const titleLines = Math.max(...titles.map((lines) => lines.length));
   for (let at = 0; at < titleLines; at++) {
     const parts = titles.map((lines) => lines[at] ?? "");
-    table += line(parts, centred);
+    drawn += line(parts, centred);
   }
-  if (rows.length > 0) table += rule("├", "┼", "┤");
-  for (const row of rows) table += line(row, rightAligned);
-  return table + rule("└", "┴", "┘");
+  if (rows.length > 0) drawn += rule("├", "┼", "┤");
+  for (const row of rows) drawn += line(row, rightAligned);
+  return drawn + rule("└", "┴", "┘");
 }
 
 /** Breaks a title between words into lines of at most `width`, or of one word. */

@@ -14,6 +14,7 @@
  *   m1 m2 m3          remove m1
  *   m2 m3             add q1 as a learner, at the URLs of m1 …
  */
+import { escapeControls } from "../../base/printed-text.js";
 import type { Survey, SurveyedMember } from "./survey.js";
 
 /** A member that shall join. */
@@ -120,7 +121,7 @@ export function obstaclesTo(
 }
 
 export function titleOf({ name, ID }: Pick<SurveyedMember, "name" | "ID">): string {
-  return name || ID.toString(16);
+  return escapeControls(name) || ID.toString(16);
 }
 
 function programOf({ isBack }: Plan): "etcd" | "quorate" {

@@ -44,7 +44,10 @@ export interface MemberPace {
 /** A prefix, a user or the address of clients, and what it asks of all members. */
 export interface BusyCaller {
   readonly kind: "prefix" | "user" | "address";
+  /** For display, with escapes. */
   readonly name: string;
+  /** The exact name, for commands. */
+  readonly bytes: Uint8Array;
   readonly requestsPerSecond: number;
 }
 

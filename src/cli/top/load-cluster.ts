@@ -146,7 +146,12 @@ export class ClusterReader {
     const users = busiestOf(loads.map(([, { busyUsers }]) => busyUsers));
     const callerOf =
       (kind: BusyCaller["kind"]) =>
-      ({ name, requestsPerSecond }: BusyName): BusyCaller => ({ kind, name: safe(name), requestsPerSecond });
+      ({ name, requestsPerSecond }: BusyName): BusyCaller => ({
+        kind,
+        name: safe(name),
+        bytes: name,
+        requestsPerSecond,
+      });
     return {
       members: members.toSorted(byName),
       alarms: alarmsIn(members),

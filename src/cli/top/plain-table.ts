@@ -1,4 +1,5 @@
 /** `top` for scripts: the members as one table, and what is wrong. */
+import { escapeControls } from "../../base/printed-text.js";
 import { drawTable } from "../printers/table.js";
 import { type Column, columns, roleOf } from "./columns.js";
 import { safe } from "./lines.js";
@@ -20,7 +21,9 @@ export function plainTable(view: TopView): string {
 
 /** What is wrong and what to do, for people. */
 export function problemText(view: TopView): string {
-  const problems = problemsOf(view).map(({ text, advice }) => `! ${safe(text)}\n  ${safe(advice)}\n`);
+  const problems = problemsOf(view).map(
+    ({ text, advice }) => `! ${escapeControls(text)}\n  ${escapeControls(advice)}\n`,
+  );
   return problems.join("") || "All members answer. Nothing is wrong.\n";
 }
 

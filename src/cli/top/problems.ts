@@ -1,4 +1,5 @@
 /** What is wrong with a cluster, and what to do. Pure: the dashboard runs it in a browser. */
+import { shell } from "../../base/printed-text.js";
 import { clockProblems } from "./clock-problems.js";
 import {
   type Alarm,
@@ -124,7 +125,7 @@ function processorProblems(
     if (processorShare >= busyShare)
       problems.push({
         text: `${shownName(member)} uses its whole processor (${Math.round(100 * processorShare)} %)`,
-        advice: `Requests wait for it. Spread the clients over all members. What it does: go tool pprof ${member.urls[0] ?? "URL"}/debug/pprof/profile (with --enable-pprof)`,
+        advice: `Requests wait for it. Spread the clients over all members. What it does: ${shell`go tool pprof ${member.urls[0] ?? "URL"}/debug/pprof/profile`} (with --enable-pprof)`,
       });
     // Without requests, nobody notices.
     else if (processorWaitShare >= waitShare && requestsPerSecond >= 1)
@@ -138,15 +139,24 @@ function processorProblems(
   const main = callers.filter(({ requestsPerSecond }) => requestsPerSecond >= mainShare * all);
   const about = main.find(({ kind }) => kind === "prefix");
   const from = main.find(({ kind }) => kind !== "prefix");
-  for (const { kind, name, requestsPerSecond } of [about, from].filter((caller) => caller !== undefined))
+  for (const { kind, name, bytes, requestsPerSecond } of [about, from].filter(
+    (caller) => caller !== undefined,
+  ))
     problems.push({
       text: `The ${kind} ${name} makes ${Math.round((100 * requestsPerSecond) / all)} % of all requests: ${Math.round(requestsPerSecond)} a second`,
       advice:
         kind === "address"
           ? "Look at the programs there first"
-          : `Look at this program first, or limit it: quorate limit set ${kind} ${name} --requests N`,
+          : `Look at this program first, or limit it: ${limitCommand(kind, bytes)}`,
     });
   return problems;
+}
+
+function limitCommand(kind: string, name: Uint8Array): string {
+  const looksLikeFlag = name[0] === "-".charCodeAt(0);
+  return looksLikeFlag
+    ? shell`quorate limit set --requests N -- ${kind} ${name}`
+    : shell`quorate limit set ${kind} ${name} --requests N`;
 }
 
 function spaceProblems(members: readonly MemberView[], alarms: readonly Alarm[]): readonly Problem[] {

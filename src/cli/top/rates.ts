@@ -72,7 +72,7 @@ export function busiestOf<
 >(lists: readonly (readonly Name[])[]): readonly Name[] {
   const sums = new Map<string, Name>();
   for (const busy of lists.flat()) {
-    const text = String(busy.name);
+    const text = typeof busy.name === "string" ? busy.name : busy.name.join();
     const requestsPerSecond = (sums.get(text)?.requestsPerSecond ?? 0) + busy.requestsPerSecond;
     sums.set(text, { ...busy, requestsPerSecond });
   }

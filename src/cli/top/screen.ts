@@ -1,4 +1,5 @@
 /** What `top` shows, and what its keys do. Pure, so that tests need no terminal. */
+import { escapeControls } from "../../base/printed-text.js";
 import { busyLines } from "./busy-lines.js";
 import { type Column, columns, msText, rateText, requestsOf, sorted } from "./columns.js";
 import { type Line, safe } from "./lines.js";
@@ -168,8 +169,8 @@ function totalsOf({ members }: TopView): Line {
 
 function problemLines(view: TopView, linesMax: number): readonly Line[] {
   const lines = problemsOf(view).flatMap(({ text, advice }): readonly Line[] => [
-    [[`! ${safe(text)}`, "red", "bold"]],
-    [`  ${safe(advice)}`],
+    [[`! ${escapeControls(text)}`, "red", "bold"]],
+    [`  ${escapeControls(advice)}`],
   ]);
   return lines.length === 0 ? [] : [...lines.slice(0, Math.max(1, linesMax)), []];
 }

@@ -1,4 +1,5 @@
 /** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with a second place. */
+import { shell } from "../../base/printed-text.js";
 import type { Trouble } from "../../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { troublesIn } from "./last-release/sentences.js";
@@ -59,7 +60,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return {
         about: other,
         text: `This cluster and the one at ${other} come from the same data, and both take writes`,
-        advice: `Choose one; the writes of the other are saved in a file. To keep this one: quorate standby follow ${own} --endpoints=${other}. To keep that one: quorate standby follow ${other} --endpoints=${own}`,
+        advice: shell`Choose one; the writes of the other are saved in a file. To keep this one: quorate standby follow ${own} --endpoints=${other}. To keep that one: quorate standby follow ${other} --endpoints=${own}`,
       };
     }
     case "standby": {
@@ -67,7 +68,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return {
         about: other,
         text: `The standby at ${other} is ${kind.value.state}`,
-        advice: `Look at it and at the line between both: quorate standby status --endpoints=${other}`,
+        advice: shell`Look at it and at the line between both: quorate standby status --endpoints=${other}`,
       };
     }
     case "following": {
@@ -83,7 +84,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return {
         about: other,
         text: `This cluster has handed over to ${other} and refuses writes`,
-        advice: `Write there. To make this one its standby: quorate standby follow ${other}. If that cluster was not promoted: quorate standby resume`,
+        advice: shell`Write there. To make this one its standby: quorate standby follow ${other}. If that cluster was not promoted: quorate standby resume`,
       };
     }
     case "saved":

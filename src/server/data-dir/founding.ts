@@ -1,6 +1,7 @@
 /** Compares the data of a member with its flags and its release. */
 
 import type { Logger } from "../../base/logger.js";
+import { shell } from "../../base/printed-text.js";
 import { isVersionAbove, shortVersion } from "../../core/membership/cluster-version.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import { formatId } from "../../member/ids.js";
@@ -32,7 +33,7 @@ export function checkSameMember(
   if (isAnother && isListed && !config.advertisePeerUrls.some(isOwnAddress)) {
     throw new ConfigError(
       `${config.dataDir} is the data directory of member ${own.name} (${formatId(own.id)}), not of ${config.name}; ` +
-        `set --name=${own.name}, or give this member its own --data-dir`,
+        shell`set --name=${own.name}, or give this member its own --data-dir`,
     );
   }
   // The flags of the first start stay right when members come and go, and so do those with which a member joined.

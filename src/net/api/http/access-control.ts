@@ -5,6 +5,7 @@
 
 import type { TLSSocket } from "node:tls";
 import type { Logger } from "../../../base/logger.js";
+import { shell } from "../../../base/printed-text.js";
 import { respondError } from "../../../http2/respond.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
 
@@ -89,6 +90,6 @@ function isEncrypted(request: HttpRequest): boolean {
 function rebindingText(host: string): string {
   return (
     `the Host header ${JSON.stringify(host)} is not one that this member answers to (CVE-2018-5702). ` +
-    `Use TLS, or allow the name with --host-whitelist ${JSON.stringify(host)}`
+    shell`Use TLS, or allow the name with --host-whitelist ${host}`
   );
 }

@@ -1,0 +1,53 @@
+/**
+ * Users' text in what we print: it must not control a terminal, and must not run when a printed command is pasted into a shell.
+ * Uses nothing of Node.js, because the dashboard prints commands too.
+ */
+
+/** Characters that move the cursor, start an escape sequence, break a line or reverse the text around them. */
+const controls = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
+
+/** Replaces control characters with escapes such as `\x1b`. Those in `kept` stay. JSON stays valid: it has none below U+0020. */
+export function escapeControls(text: string, kept = ""): string {
+  return text.replace(controls, (character) => {
+    if (kept.includes(character)) return character;
+    const code = character.charCodeAt(0);
+    return code < 0x20 ? `\\x${hex(code, 2)}` : `\\u${hex(code, 4)}`;
+  });
+}
+
+/**
+ * Builds a command for people to paste. Each value becomes one word, or part of one:
+ * shell`quorate get ${"a b"}` returns `quorate get 'a b'`.
+ */
+export function shell(
+  literals: TemplateStringsArray,
+  ...values: readonly (string | number | Uint8Array)[]
+): string {
+  return values.reduce<string>(
+    (command, value, at) =>
+      command + shellWord(typeof value === "number" ? String(value) : value) + literals[at + 1],
+    literals[0]!,
+  );
+}
+
+const needsNoQuotes = /^[\w@%+:,./-][\w@%+:,./=-]*$/;
+/** Without the backslash, which fish reads as an escape between single quotes too, and U+FFFD, which stands for invalid UTF-8. */
+const fitsSingleQuotes = /^(?:(?![\\\ufffd])[\p{L}\p{M}\p{N}\p{P}\p{S} ])*$/u;
+
+function shellWord(value: string | Uint8Array): string {
+  const text =
+    typeof value === "string" ? value : new TextDecoder("utf-8", { ignoreBOM: true }).decode(value);
+  if (needsNoQuotes.test(text)) return text;
+  if (fitsSingleQuotes.test(text)) return `'${text.replaceAll("'", "'\\''")}'`;
+  // Quotes and backslashes are in hex too, so a shell that does not know $'…' still sees one inert word.
+  const bytes = typeof value === "string" ? new TextEncoder().encode(value) : value;
+  const escaped = Array.from(bytes, (byte) => {
+    const character = String.fromCharCode(byte);
+    return /[ -&(-[\]-~]/.test(character) ? character : `\\x${hex(byte, 2)}`;
+  });
+  return `$'${escaped.join("")}'`;
+}
+
+function hex(code: number, digits: number): string {
+  return code.toString(16).padStart(digits, "0");
+}
