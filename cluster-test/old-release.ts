@@ -12,8 +12,11 @@ import { makeTempDir } from "../test/support/temp-dir.js";
 export const formatOneCommit = "c572e56";
 /** Defines disk format 2, which every later version must read too. */
 export const formatTwoCommit = "f0e1c4a";
-/** Its members and those of this checkout must work in one cluster, so that upgrades roll. */
-export const lastReleaseCommit = "c6811559";
+/**
+ * Its members and those of this checkout must work in one cluster, so that upgrades roll. When this moves, delete the folders named
+ * `last-release` in src/, and what a search for "last release" finds there. Reserve the fields in proto/ that go with them.
+ */
+export const lastReleaseCommit = "c430cf51";
 
 export interface OldRelease {
   readonly binary: ServerBinary;

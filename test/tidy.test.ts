@@ -162,10 +162,7 @@ describe("rooms", () => {
     expect(knowing).toEqual(knowExtras);
   });
 
-  test("what the last release needs stands in folders that only their neighbours know, and the release is the one that upgrades begin with", () => {
-    const named = (file: string): string | undefined =>
-      /(?:servedRelease|lastReleaseCommit) = "(\w+)"/.exec(read(file))?.[1];
-    expect(named("src/net/peer/last-release/described.ts")).toBe(named("cluster-test/old-release.ts"));
+  test("what the last release needs stands in folders that only their neighbours know", () => {
     const strangers = sources.filter((file) =>
       importsOf(file).some((path) => {
         const [place, isInside] = path.split("/last-release/");

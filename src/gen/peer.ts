@@ -144,8 +144,6 @@ export interface MembersResponse {
   backups?:
     | BackupReport
     | undefined;
-  /** Always true. Members of c6811559 ask for it before the first standby comes. */
-  knowsStandbys: boolean;
   /** See Standby.isSettled in src/core/apply/standby.ts. */
   isSettled: boolean;
   /** The last store that has replaced another one there. See Standby.switchedTo. */
@@ -1142,7 +1140,6 @@ function createBaseMembersResponse(): MembersResponse {
     members: [],
     release: "",
     backups: undefined,
-    knowsStandbys: false,
     isSettled: false,
     switchedTo: "",
   };
@@ -1167,9 +1164,6 @@ export const MembersResponse: MessageFns<MembersResponse> = {
     }
     if (message.backups !== undefined) {
       BackupReport.encode(message.backups, writer.uint32(42).fork()).join();
-    }
-    if (message.knowsStandbys !== false) {
-      writer.uint32(56).bool(message.knowsStandbys);
     }
     if (message.isSettled !== false) {
       writer.uint32(64).bool(message.isSettled);
@@ -1231,14 +1225,6 @@ export const MembersResponse: MessageFns<MembersResponse> = {
             }
 
             message.backups = BackupReport.decode(reader, reader.uint32());
-            continue;
-          }
-          case 7: {
-            if (tag !== 56) {
-              break;
-            }
-
-            message.knowsStandbys = reader.bool();
             continue;
           }
           case 8: {

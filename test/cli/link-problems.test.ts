@@ -9,7 +9,7 @@ interface Given {
   readonly isLearner?: boolean;
   readonly isSilent?: boolean;
   readonly isRefusal?: boolean;
-  /** Undefined: a member of the last release. */
+  /** Undefined: a member that does not report its links. */
   readonly brokenLinks?: Readonly<Record<string, string>>;
 }
 

@@ -53,10 +53,7 @@ test("each trouble is known by its kind, whatever its words are, and etcd's clie
   }
 });
 
-test("in an upgrade, the words of an older member are understood, and those of a later one are shown", () => {
-  for (const [{ $case }, sentence, advice] of known)
-    if (!["rival", "saved", "flag"].includes($case))
-      expect(adviceFor({ errors: ["etcdserver: no leader", sentence] })).toContain(advice);
+test("in an upgrade, the words of a later member are shown", () => {
   const later = { errors: ["memberID:1 alarm:X ", "the moon is full"], troubles: [{ kind: undefined }] };
   expect(adviceFor(later)).toContain("m1 says: the moon is full");
 });

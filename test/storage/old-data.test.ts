@@ -1,8 +1,9 @@
 /**
  * Members open the data directories of earlier releases whole. If this fails, an upgrade loses data.
  *
- * old-data/ has those of commits c572e56 (format 1), f0e1c4a (format 2) and c6811559 (the last release): the files by path, compressed with
- * Brotli. Their member was killed after it had cut its log at --snapshot-count=20, so its last writes are in the log alone. It was given what `writes` below says.
+ * old-data/ has those of commits c572e56 (format 1), f0e1c4a (format 2), c6811559 and c430cf51 (format 2 with additions): the files by
+ * path, compressed with Brotli. Their member was killed after it had compacted its log at --snapshot-count=20, so its last writes are in
+ * the log alone. It was given what `writes` below says.
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -34,7 +35,8 @@ test.each([
   // It had no users yet.
   { name: "format-1", users: [] },
   { name: "format-2", users: ["alice"] },
-  { name: "last-release", users: ["alice"] },
+  { name: "c6811559", users: ["alice"] },
+  { name: "c430cf51", users: ["alice"] },
 ])("data of $name are there after an upgrade, and after a restart", async ({ name, users }) => {
   const { members } = plan;
   await unpack(name, members[0]!.dataDir);

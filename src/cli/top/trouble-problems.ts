@@ -2,7 +2,6 @@
 import { shell } from "../../base/printed-text.js";
 import type { Trouble } from "../../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
-import { troublesIn } from "./last-release/sentences.js";
 
 type Kind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown"; readonly value: string };
 
@@ -33,9 +32,8 @@ function kindsIn(status: MemberStatus | undefined): readonly Kind[] {
   if (status === undefined) return [];
   const { errors, troubles } = status;
   const words = errors.slice(errors.length - troubles.length);
-  const said = troubles.length > 0 ? troubles : troublesIn(errors);
   // A later release can have another kind.
-  return said.map(({ kind }, at) => kind ?? { $case: "unknown", value: words[at] ?? "" });
+  return troubles.map(({ kind }, at) => kind ?? { $case: "unknown", value: words[at] ?? "" });
 }
 
 /** `about`: the same for members that mean the same. `own`: the client URLs of this cluster. */

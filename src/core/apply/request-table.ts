@@ -51,7 +51,7 @@ export interface OwnRequest extends RequestRow {
    * is refused until all members have the level. Afterwards the log has the level (`Membership.level`), and members below it are not
    * spoken with: also one that joins later, or starts again with an older release.
    *
-   * 1 is the release of commit ddfe1e73, 2 that of c6811559, 3 the one after it. A request that a published release does not know takes
+   * 1 is the release of commit ddfe1e73, 2 that of c6811559, 3 that of c430cf51. A request that a published release does not know takes
    * the next number.
    */
   readonly level: number;

@@ -2,7 +2,6 @@
 
 import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
-import { ownLevel } from "../../core/apply/own-requests.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
@@ -54,9 +53,7 @@ export class ClusterControl implements Cluster {
     if (core.state.standby.isSettled) return true;
     const own = { memberId: this.options.memberId, members: this.members(), peers };
     const answers = await askOthers("describe", undefined, settledMsMax, own);
-    // Members of the last release do not say it.
-    const isOld = (id: MemberId): boolean => (peers.about(id).level ?? ownLevel) < ownLevel;
-    return answers.some(({ id, answer }) => answer !== "silent" && (answer.isSettled || isOld(id)));
+    return answers.some(({ answer }) => answer !== "silent" && answer.isSettled);
   }
 
   about(id: MemberId): PeerState {

@@ -18,7 +18,6 @@ import type {
 } from "../../http2/generated-codec.js";
 import { type GeneratedMessage, generatedCodec } from "../../http2/generated-codec.js";
 import { type Asker, Refusal } from "./admission.js";
-import { describedForLastRelease } from "./last-release/described.js";
 
 /** How a question and its answer stand in their messages. */
 interface QuestionForm<Request, Answer, RequestMessage, AnswerMessage> {
@@ -149,14 +148,13 @@ const forms: {
       ...same,
       clusterVersion,
       members: members.map(toStoredMember),
-      ...describedForLastRelease,
       backups: backups && {
         ...backups,
         savedMs: BigInt(backups.savedMs),
         archivedIndex: BigInt(backups.archivedIndex),
       },
     }),
-    fromAnswer: ({ clusterVersion, members, backups, knowsStandbys: _, ...same }) => ({
+    fromAnswer: ({ clusterVersion, members, backups, ...same }) => ({
       ...same,
       clusterVersion: clusterVersion === "" ? undefined : clusterVersion,
       members: members.map(fromStoredMember),

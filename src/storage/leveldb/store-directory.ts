@@ -2,7 +2,7 @@
  * The directory of the store, `<data-dir>/member/store/`:
  *
  *   active            names the database in use: "db-1 <crc32c of the name, hex>\n"; replaced by rename
- *   active.part       an unfinished replacement of `active`; the last release calls it active.tmp
+ *   active.part       an unfinished replacement of `active`; earlier releases called it active.tmp
  *   db-<n>/           a LevelDB; one is active, others were replaced or never became active
  *   incoming-<n>/     an image that is being received
  *   next-<id>/        a complete store that may take the place of the one in use (snapshot/next-stores.ts)

@@ -69,7 +69,7 @@ describe("opening a store", () => {
       await writeFile(join(directory, "incoming-7", "000001.log"), "half");
       await mkdir(join(directory, "db-3"));
       await writeFile(join(directory, "active.part"), "db-3 ");
-      // The last release has another name for it.
+      // Earlier releases had another name for it.
       await writeFile(join(directory, "active.tmp"), "db-3 ");
       await (await openIn(directory)).close();
       expect((await readdir(directory)).sort()).toEqual(["active", "db-1"]);
