@@ -242,6 +242,8 @@ export interface StoreHistory {
    * writes that are lost.
    */
   firstRevision: bigint;
+  /** Set by a restore, which gives the same id each time. The restored cluster then draws a random one (StandbyCame). */
+  isProvisional?: boolean | undefined;
 }
 
 export interface StandbyFollowRequest {
@@ -2302,7 +2304,7 @@ export const BusyName: MessageFns<BusyName> = {
 };
 
 function createBaseStoreHistory(): StoreHistory {
-  return { id: "", lastRevision: 0n, endedMs: 0n, firstRevision: 0n };
+  return { id: "", lastRevision: 0n, endedMs: 0n, firstRevision: 0n, isProvisional: undefined };
 }
 
 export const StoreHistory: MessageFns<StoreHistory> = {
@@ -2327,6 +2329,9 @@ export const StoreHistory: MessageFns<StoreHistory> = {
         throw new globalThis.Error("value provided for field message.firstRevision of type int64 too large");
       }
       writer.uint32(32).int64(message.firstRevision);
+    }
+    if (message.isProvisional !== undefined) {
+      writer.uint32(40).bool(message.isProvisional);
     }
     return writer;
   },
@@ -2374,6 +2379,14 @@ export const StoreHistory: MessageFns<StoreHistory> = {
             }
 
             message.firstRevision = reader.int64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isProvisional = reader.bool();
             continue;
           }
         }

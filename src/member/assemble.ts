@@ -45,6 +45,7 @@ import { Publisher } from "./start/publisher.js";
 import { restoreState } from "./start/restore-state.js";
 import { StoreKeeper } from "./store-keeper.js";
 import { StoreSwitch, tidyIntervalMs } from "./switch-store.js";
+import { MemberTimelines } from "./timelines.js";
 import { autoCompact } from "./upkeep/auto-compaction.js";
 import { Compactor } from "./upkeep/compactor.js";
 import { LocalUpkeep } from "./upkeep/local-upkeep.js";
@@ -88,6 +89,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const hub = openWatchHub({ ...ground, keeper });
   const keys = new LocalKeys(own, { ...ground, keeper, hub });
   const access = new LocalAccess(core, sessions);
+  const timelines = new MemberTimelines({ ...ground, requests });
 
   // The members of the cluster.
   const cluster = new ClusterControl(own, { ...ground, leaders });
@@ -109,7 +111,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const answers = peerAnswers(own, { ...ground, leases, decisions, hashes, backups, stores });
 
   const parts = {
-    ...{ core, driver, peers, keeper, images, output, compactor, stores },
+    ...{ core, driver, peers, keeper, images, output, compactor, stores, timelines },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
     ...{ warnings, hashes, checks, backups, answers },
   };

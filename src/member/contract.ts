@@ -31,6 +31,7 @@ import type { BackupStatus } from "../core/ports/backups.js";
 import type { LeaseTimes } from "../core/ports/peer-questions.js";
 import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
+import type { History } from "../core/timeline/history.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
 export interface HeaderFields {
@@ -246,6 +247,17 @@ export interface Stores {
   offer(id: string): Promise<void>;
 }
 
+/** The timelines of the store (core/timeline/history.ts). */
+export interface Timelines {
+  /** As this member has applied it. */
+  readonly history: History;
+  /**
+   * Gives the current timeline an id, unless it has one or cannot get one now: the store is empty, or a member is down or runs etcd.
+   * Errors: those of `propose`.
+   */
+  name(caller: Caller): Promise<void>;
+}
+
 export interface Member {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
@@ -259,6 +271,7 @@ export interface Member {
   readonly upkeep: Upkeep;
   readonly access: Access;
   readonly stores: Stores;
+  readonly timelines: Timelines;
   readonly log: AppliedLog;
   /** The header of an answer that is given now; `revision` where the answer has its own. */
   header(revision?: Revision): HeaderFields;

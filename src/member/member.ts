@@ -27,6 +27,7 @@ import type {
   Member,
   Requests,
   Stores,
+  Timelines,
   Upkeep,
   Versions,
 } from "./contract.js";
@@ -42,6 +43,7 @@ import type { MemberRequests } from "./requests/requests.js";
 import type { Publisher } from "./start/publisher.js";
 import type { StoreKeeper } from "./store-keeper.js";
 import type { StoreSwitch } from "./switch-store.js";
+import type { MemberTimelines } from "./timelines.js";
 import type { Compactor } from "./upkeep/compactor.js";
 import type { RaftWarnings } from "./upkeep/raft-warnings.js";
 
@@ -72,6 +74,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly checks: CorruptionChecks;
   readonly backups: MemberBackups;
   readonly stores: StoreSwitch;
+  readonly timelines: MemberTimelines;
 }
 
 export interface RunningMemberDeps<Peers extends MemberPeers> {
@@ -98,6 +101,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   readonly upkeep: Upkeep;
   readonly access: Access;
   readonly stores: Stores;
+  readonly timelines: Timelines;
   readonly log: AppliedLog;
   readonly parts: MemberParts<Peers>;
   /** Most answers of a turn have the same header. */
@@ -121,6 +125,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.upkeep = upkeep;
     this.access = access;
     this.stores = parts.stores;
+    this.timelines = parts.timelines;
     this.log = parts.core;
     this.parts = parts;
   }
@@ -141,6 +146,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     const { publisher, fail } = this.deps;
     await publisher.run(clientUrls).catch(fail);
     publisher.runForVersion().catch(fail);
+    this.parts.timelines.nameIfRestored().catch(fail);
   }
 
   /** Resolves when a leader is known and the first read would be answered. */

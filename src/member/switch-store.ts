@@ -11,7 +11,7 @@ import type { MemberId } from "../base/brand.js";
 import { utf8Bytes } from "../base/bytes.js";
 import { StoreError } from "../base/etcd/errors.js";
 import type { Replacement } from "../core/apply/standby.js";
-import { gapsIn, sharedHistory, standbyKey, writesAfter } from "../core/apply/standby-record.js";
+import { standbyKey } from "../core/apply/standby-record.js";
 import { takenPrefixes } from "../core/apply/taken-store.js";
 import {
   finishedCompactionKey,
@@ -20,6 +20,7 @@ import {
 } from "../core/member/replicated-state.js";
 import type { RevisionStore, StoreImage } from "../core/ports/revision-store.js";
 import type { ReceivedImage } from "../core/ports/snapshot-store.js";
+import { commonPosition, writesAfter } from "../core/timeline/history.js";
 import type { GivenUpWrites } from "../gen/quorate.js";
 import { askOthers } from "./ask-others.js";
 import type { Stores } from "./contract.js";
@@ -175,12 +176,12 @@ export class StoreSwitch implements Stores {
     const { histories } = core.state.standby;
     const { revision: last } = core.state.mvcc;
     const others = replacement === "empty" ? [] : replacement.head.histories;
-    const shared = sharedHistory({ histories, revision: last }, others);
+    const shared = commonPosition({ timelines: histories, revision: last }, others);
     const common = shared?.revision ?? 1;
-    const { first, count } = writesAfter(common, last, gapsIn(histories));
+    const { first, count } = writesAfter(common, { timelines: histories, revision: last });
     if (count <= 0) return undefined;
     const name = `${histories.at(-1)?.id ?? "own"}-${first}-${last}`;
-    const afterMs = Number(others.find(({ id }) => id === shared?.id)?.endedMs ?? 0n);
+    const afterMs = Number(others.find(({ id }) => id === shared?.timeline)?.endedMs ?? 0n);
     const span = { first, last, afterMs, savedMs: clock.nowMs() };
     const file = await saveWrites(name, givenUpLines(keeper.store, span));
     logger.warn(caller, "saved the writes that only this cluster has, because it follows another one", {

@@ -23,7 +23,7 @@ import { parseServerUrls } from "../../server/flags/urls.js";
 import { nodeClock } from "../../server/process/node-clock.js";
 import { makeDirectory, renameDurably } from "../../storage/directory.js";
 import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
-import { bumpRevision, type RestoredMark, restoreStore } from "../../storage/etcd/restore-store.js";
+import { type RestoredMark, restoreStore, startTimeline } from "../../storage/etcd/restore-store.js";
 import { createWal } from "../../storage/wal/open.js";
 import { withClosedStore } from "./closed-store.js";
 
@@ -76,11 +76,10 @@ export async function restoreMember(
       await addLater(opened, begin);
       return { ...begin, revision: decodeNumber(opened.getState(revisionKey), 1) };
     });
-    const { revisionBump } = flags;
-    if (revisionBump > 0)
-      await withClosedStore(store, silentLogger, (opened) => bumpRevision(opened, mark, revisionBump));
     const dataId = newDataId();
     const backupId = backupIdOf(mark, flags);
+    const timeline = { id: `restored-${backupId}`, bump: flags.revisionBump };
+    await withClosedStore(store, silentLogger, (opened) => startTimeline(opened, mark, timeline));
     writeLineage({ memberDir: unfinished }, { dataId, backupId, inLog: true, known: {} });
     keepEtcdOut(unfinished);
     await writeLog(walDir ?? join(unfinished, "wal"), encodeIdentity(founding, dataId), mark);

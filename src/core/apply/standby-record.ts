@@ -3,7 +3,7 @@
  * read it.
  */
 
-import type { EpochMs, Index, Revision, Term } from "../../base/brand.js";
+import type { EpochMs, Index, Term } from "../../base/brand.js";
 import { newMessage } from "../../base/new-message.js";
 import {
   type FollowedCluster,
@@ -11,9 +11,8 @@ import {
   type HandOver,
   StandbyState,
   type StandbyTakeHead,
-  type StoreHistory,
 } from "../../gen/quorate.js";
-import type { Gap } from "../mvcc/gaps.js";
+import type { Timeline } from "../timeline/history.js";
 import { otherHandOver } from "./elsewhere.js";
 
 export const standbyKey = "standby/state";
@@ -57,7 +56,7 @@ export type Role =
 export interface StandbyRecord {
   readonly role: Role;
   /** Of the data in the store, the newest last. */
-  readonly histories: readonly StoreHistory[];
+  readonly histories: readonly Timeline[];
   /** Clients find there the cluster that takes the writes. */
   readonly others: readonly string[];
   /** The last store that replaced another one (StoreSwitched.id). */
@@ -151,70 +150,4 @@ export function handOverIn({
   isProvisional,
 }: Pick<StandbyTakeHead, "isClosed" | "handOverId" | "isProvisional">): HandedOver | undefined {
   return isClosed ? { handOverId, isFinal: !isProvisional } : undefined;
-}
-
-/** The revisions that the histories leave out. */
-export function gapsIn(histories: readonly StoreHistory[]): Gap[] {
-  return histories.flatMap(({ firstRevision }, at) =>
-    firstRevision === 0n
-      ? []
-      : { last: Number(histories[at - 1]?.lastRevision ?? 0n), next: Number(firstRevision) },
-  );
-}
-
-/** Where a store comes from, and how far it is. */
-export interface Descent {
-  readonly histories: readonly Pick<StoreHistory, "id" | "lastRevision">[];
-  readonly revision: Revision;
-}
-
-/**
- * The newest history that two stores share, and their last revision in common, as far as both have got. Undefined: they are strangers.
- */
-export function sharedHistory(
-  own: Descent,
-  histories: Descent["histories"],
-): { readonly id: string; readonly revision: Revision } | undefined {
-  const endOf = ({ lastRevision }: { readonly lastRevision: bigint }): Revision =>
-    lastRevision === 0n ? Number.POSITIVE_INFINITY : Number(lastRevision);
-  for (const history of own.histories.toReversed()) {
-    const other = histories.find(({ id }) => id === history.id);
-    if (other !== undefined)
-      return { id: history.id, revision: Math.min(own.revision, endOf(history), endOf(other)) };
-  }
-  return undefined;
-}
-
-/** The writes after `common` up to `revision`: no write has a revision in a gap. */
-export function writesAfter(
-  common: Revision,
-  revision: Revision,
-  gaps: readonly Gap[],
-): { readonly first: Revision; readonly count: number } {
-  const passed = gaps.filter(({ last }) => last >= common);
-  const count = passed.reduce((sum, { last, next }) => sum - (next - last), revision - common);
-  return { first: (passed.find(({ last }) => last === common)?.next ?? common) + 1, count };
-}
-
-/**
- * The record of a cluster that was restored from a backup with `before`. It begins a history of its own, and its standbys still know where
- * it comes from. Undefined if it never had a standby.
- */
-export function recordWhenRestored(
-  { histories }: StandbyState,
-  revision: Revision,
-  id: string,
-): Uint8Array | undefined {
-  const last = histories.at(-1);
-  if (last === undefined) return undefined;
-  const ended = { ...last, lastRevision: BigInt(revision) };
-  const restored = newMessage(StandbyState, {
-    histories: [...histories.slice(0, -1), ended, newHistory(id)],
-  });
-  return StandbyState.encode(restored).finish();
-}
-
-/** `firstRevision`: 0 if it goes on right after the history before. */
-export function newHistory(id: string, firstRevision: Revision = 0): StoreHistory {
-  return { id, lastRevision: 0n, endedMs: 0n, firstRevision: BigInt(firstRevision) };
 }

@@ -14,6 +14,7 @@
  * **A revision has one meaning for ever.** A promotion after a loss leaves out all revisions that the lost cluster may have given to
  * writes that nobody has any more (mvcc/gaps.ts).
  */
+
 import { assert } from "../../base/assert.js";
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import type { StoreError } from "../../base/etcd/errors.js";
@@ -28,8 +29,8 @@ import type {
   Promotion,
   StandbyEntry,
   StandbyTakeHead,
-  StoreHistory,
 } from "../../gen/quorate.js";
+import { branch, gapsIn, isNamed, named, newTimeline, type Timeline } from "../timeline/history.js";
 import { notDecided, otherHandOver, writesElsewhere } from "./elsewhere.js";
 import { changesStore } from "./request-table.js";
 import type { ApplyResult } from "./result.js";
@@ -38,9 +39,7 @@ import {
   decodeStandbyRecord,
   encodeStandbyRecord,
   type FollowedPlace,
-  gapsIn,
   handOverIn,
-  newHistory,
   placeIn,
   type Role,
   type StandbyRecord,
@@ -107,7 +106,7 @@ export class Standby {
   }
 
   /** Of the data in the store, the newest last. None: no standby was ever there. */
-  get histories(): readonly StoreHistory[] {
+  get histories(): readonly Timeline[] {
     return this.record.histories;
   }
 
@@ -254,7 +253,8 @@ export class Standby {
   }
 
   private welcome({ history, endpoints }: { readonly history: string; readonly endpoints: string[] }): void {
-    if (this.histories.length === 0) this.keep({ histories: [newHistory(history)], role: { kind: "first" } });
+    if (this.histories.length === 0) this.keep({ role: { kind: "first" } });
+    if (!isNamed(this.histories)) this.keep({ histories: named(this.histories, history) });
     if (endpoints.length === 0) return;
     this.arrivals.set(endpoints.join(), this.arrivalsOf(endpoints) + 1);
     this.meet(endpoints);
@@ -373,12 +373,8 @@ export class Standby {
     const { store } = this.deps;
     const lastRevision = store.revision;
     const first = Number(firstRevision) > lastRevision + 1 ? Number(firstRevision) : 0;
-    const ended = this.histories.slice(-1).map((last) => ({
-      ...last,
-      lastRevision: BigInt(lastRevision),
-      endedMs: BigInt(endedMs),
-    }));
-    const histories = [...this.histories.slice(0, -1), ...ended, newHistory(history, first)];
+    const before = { timelines: this.histories, revision: lastRevision };
+    const histories = branch(before, newTimeline(history, first), endedMs);
     if (isPractice) this.keep({ histories: [], role: { kind: "alone" }, others: [], relatives: [] });
     else {
       this.meet(this.others);

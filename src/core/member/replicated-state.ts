@@ -11,7 +11,6 @@ import type { AppliedFlags } from "../apply/applied-flags.js";
 import { Applier } from "../apply/applier.js";
 import { KeyAccess } from "../apply/key-access.js";
 import { Standby } from "../apply/standby.js";
-import { sharedHistory } from "../apply/standby-record.js";
 import { UsageLimits } from "../apply/usage-limits.js";
 import type { AuthStore } from "../auth/auth-store.js";
 import type { LeaseTable } from "../lease/lease-table.js";
@@ -20,6 +19,7 @@ import type { MvccStore } from "../mvcc/store.js";
 import type { AppliedMark } from "../ports/revision-store.js";
 import { decodeConfState, encodeConfState } from "../raft/codec.js";
 import { type ConfState, emptyConfState } from "../raft/types.js";
+import { commonPosition } from "../timeline/history.js";
 
 export const confStateKey = "raft/confState";
 export const revisionKey = "mvcc/revision";
@@ -126,7 +126,7 @@ export class ReplicatedState {
     const { histories } = standby;
     if (histories.length === 0) return;
     const { revision } = mvcc;
-    const common = sharedHistory({ histories, revision }, this.standby.histories)?.revision ?? 1;
+    const common = commonPosition({ timelines: histories, revision }, this.standby.histories)?.revision ?? 1;
     if (common < revision) this.mvcc.agreesUpTo = common;
   }
 

@@ -54,13 +54,6 @@ export async function replayLog(
     if (!apply(entries)) break;
     if (store.pendingBytes > limits.flushBytes) await store.flush();
   }
-  // Another cluster may have taken the place of the old one, but not of this one.
-  if (state.standby.isHandedOver) {
-    state.standby.apply({
-      step: { $case: "handOver", value: { successors: [], id: "", isFinal: true, atMs: 0n, ofHistory: "" } },
-    });
-    state.seal(mark);
-  }
   await store.flush();
 }
 

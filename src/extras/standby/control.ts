@@ -5,9 +5,10 @@ import type { Random } from "../../base/prng.js";
 import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, isClientError, QuorateClientError } from "../../client/errors.js";
 import { writesElsewhere } from "../../core/apply/elsewhere.js";
-import { sharedHistory } from "../../core/apply/standby-record.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
+import type { LastKnown } from "../../core/timeline/first-revision.js";
+import { commonPosition } from "../../core/timeline/history.js";
 import {
   type StandbyBeginRequest,
   type StandbyBeginResponse,
@@ -25,7 +26,7 @@ import type { TroubleKind } from "../../net/api/troubles.js";
 import type { FirstCluster } from "./first-cluster.js";
 import type { Follower } from "./follower.js";
 import { standbyLimits } from "./limits.js";
-import { beginHistoryWithGap, type LastKnown } from "./new-history.js";
+import { beginHistoryWithGap } from "./new-history.js";
 import type { Opening } from "./opening.js";
 import type { StandbyPorts } from "./ports.js";
 import type { Rivals } from "./rivals.js";
@@ -296,8 +297,8 @@ export class StandbyControl {
       const { standby } = member.access;
       const isSame = !standby.isClosed && histories.at(-1)?.id === standby.histories.at(-1)?.id;
       if (isSame && histories.length > 0) throw refused("InvalidArgument", "a cluster cannot follow itself");
-      const own = { histories: standby.histories, revision: member.header().revision as Revision };
-      if (own.revision > 1 && sharedHistory(own, histories) === undefined)
+      const own = { timelines: standby.histories, revision: member.header().revision as Revision };
+      if (own.revision > 1 && commonPosition(own, histories) === undefined)
         throw refused(
           "FailedPrecondition",
           "both clusters have data of their own; a standby of another cluster begins with empty data directories",

@@ -1,7 +1,9 @@
 /** The calls that a cluster answers to its standbys. They read, and nothing here waits for a standby but who asks for it. */
+
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { writesElsewhere } from "../../core/apply/elsewhere.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
+import { locate, positionOf } from "../../core/timeline/history.js";
 import {
   StandbyDefinition,
   type StandbyFollowRequest,
@@ -234,6 +236,15 @@ export class FirstCluster {
 
   private async waitFor(revision: Revision, { untilMs }: Caller): Promise<StandbyWaitResponse> {
     const { member, clock } = this.ground;
+    // The cluster may change its timeline while this call waits.
+    const position = { timeline: positionOf(member.timelines.history).timeline, revision };
+    const checkNotLost = (): void => {
+      const { verdict, commonRevision } = locate(position, member.timelines.history);
+      if (position.timeline === "" || verdict !== "diverged") return;
+      const text = `the write of revision ${revision} was lost in a failover`;
+      throw refused("DataLoss", `${text}; the last one before it that survived is ${commonRevision}`);
+    };
+    checkNotLost();
     this.awaited = Math.max(this.awaited, revision);
     while (this.confirmed < revision) {
       // Another member may have the standby. The client asks there.
@@ -241,6 +252,7 @@ export class FirstCluster {
       if (clock.monotonicMs() > untilMs)
         throw refused("DeadlineExceeded", "the standby has not confirmed yet");
       await pause(clock, lookMs);
+      checkNotLost();
     }
     return { header: generatedHeader(member), revision: BigInt(this.confirmed) };
   }

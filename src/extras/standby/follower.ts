@@ -10,11 +10,11 @@ import type { Random } from "../../base/prng.js";
 import { AuthError, QuorateClientError, TlsError } from "../../client/errors.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { Standby } from "../../core/apply/standby.js";
-import { sharedHistory } from "../../core/apply/standby-record.js";
 import { storeEntryKind } from "../../core/apply/store-entries.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { EntryType } from "../../core/raft/types.js";
+import { commonPosition } from "../../core/timeline/history.js";
 import {
   type FollowedEntry,
   StandbyEntry,
@@ -180,11 +180,11 @@ export class Follower {
   /** Gets what the store lacks. Errors: those of the source, and if the two clusters are strangers. */
   private async take(signal: AbortSignal): Promise<void> {
     const { member, source, logger, random } = this.deps;
-    const own = { histories: this.standby.histories, revision: member.header().revision };
-    const shared = sharedHistory(own, await source.histories(signal));
-    if (shared === undefined && own.revision > 1) throw strangers(own.histories.length === 0);
+    const own = { timelines: this.standby.histories, revision: member.header().revision };
+    const shared = commonPosition(own, await source.histories(signal));
+    if (shared === undefined && own.revision > 1) throw strangers(own.timelines.length === 0);
     logger.info(caller, "taking over what is missing of the store", { of: source.names, ...shared });
-    const { id: history = "", revision = own.revision } = shared ?? {};
+    const { timeline: history = "", revision = own.revision } = shared ?? {};
     const { endpoints } = this;
     const lacking = await headOf(source.take({ history, revision, endpoints }, signal));
     // Both have compacted since their history parted. What this one has dropped, it needs as long as the first cluster has it.
@@ -193,7 +193,7 @@ export class Follower {
     const { head, rest } = isUsable
       ? lacking
       : await headOf(source.take({ history: "", revision: 0, endpoints }, signal));
-    if (shared === undefined && own.histories.length > 0) throw strangers(false);
+    if (shared === undefined && own.timelines.length > 0) throw strangers(false);
     if (Number(head.fromRevision) === own.revision)
       await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
     else await this.switchTo(head, rest, signal);

@@ -11,13 +11,6 @@ export const standbyLimits = {
   /** A standby that is further behind would keep the first cluster from writing for too long in a planned change. */
   nearMsMax: 3_000,
   nearRevisionsMax: 50_000,
-  /** No cluster writes faster: each revision is an entry of a log on disk. */
-  revisionsASecondMax: 1_000_000,
-  /** Revisions stay exact in JavaScript (2^53), also after many promotions of a standby whose clock was wrong by years. */
-  gapMax: 1e14,
-  /** No promotion was before 2026. After 126 years, half of the exact numbers are left. */
-  countedFromMs: Date.UTC(2026, 0, 1),
-  countedMax: 4e15,
   /**
    * A standby leaves a member of the first cluster that is silent for 5 s, and the next one may need a moment. If it then still hears
    * nothing, ms, it has lost the first cluster.

@@ -7,9 +7,9 @@
  */
 import type { Logger } from "../../base/logger.js";
 import type { Standby } from "../../core/apply/standby.js";
-import { sharedHistory } from "../../core/apply/standby-record.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { commonPosition } from "../../core/timeline/history.js";
 import type { Member } from "../../member/contract.js";
 import { pause } from "../../member/pause.js";
 import type { Rivals } from "./rivals.js";
@@ -102,8 +102,8 @@ export class Opening {
     for (; !signal.aborted && !this.standby.isClosed; await pause(clock, compareMs)) {
       try {
         const theirs = await source.histories(signal);
-        const own = { histories: this.standby.histories, revision: member.header().revision };
-        if (sharedHistory(own, theirs) !== undefined) return;
+        const own = { timelines: this.standby.histories, revision: member.header().revision };
+        if (commonPosition(own, theirs) !== undefined) return;
         const text = `--standby-of ${urls.join(",")} has no effect, because this cluster has data of its own`;
         this.problem = `${text}; a standby begins with empty data directories`;
         logger.warn(caller, this.problem);

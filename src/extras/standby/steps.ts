@@ -1,11 +1,10 @@
 /** Entries of the log about a standby and its first cluster. */
 import { StoreError } from "../../base/etcd/errors.js";
 import type { GrpcCode } from "../../base/grpc-code.js";
-import type { Random } from "../../base/prng.js";
 import { RequestField } from "../../core/apply/raft-request.js";
-import { sharedHistory } from "../../core/apply/standby-record.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { commonPosition } from "../../core/timeline/history.js";
 import { PlaceEntry, StandbyEntry, type StoreHistory } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 
@@ -31,9 +30,9 @@ export async function beginToFollow(
   { endpoints, theirs }: { readonly endpoints: readonly string[]; readonly theirs?: readonly StoreHistory[] },
   caller: Caller,
 ): Promise<void> {
-  const own = { histories: member.access.standby.histories, revision: member.header().revision };
-  const common = theirs && sharedHistory(own, theirs);
-  const ends = [...own.histories, ...(theirs ?? [])].filter(({ id }) => id === common?.id);
+  const own = { timelines: member.access.standby.histories, revision: member.header().revision };
+  const common = theirs && commonPosition(own, theirs);
+  const ends = [...own.timelines, ...(theirs ?? [])].filter(({ id }) => id === common?.timeline);
   // It has nothing that was written there since the two parted. The age of its data begins with that.
   const partedMs = Math.min(clock.nowMs(), ...ends.flatMap(({ endedMs }) => Number(endedMs) || []));
   const value = { endpoints: [...endpoints], atMs: BigInt(partedMs), isNew: theirs === undefined };
@@ -49,12 +48,4 @@ export function refused(status: keyof typeof GrpcCode, reason: string): StoreErr
   return new StoreError({ code: "Other", status, text: `etcdserver: ${reason}` });
 }
 
-/** 64 random bits, for a history, a store or a hand-over. */
-export function newId(random: Random): string {
-  const half = (): string =>
-    random
-      .below(2 ** 32)
-      .toString(16)
-      .padStart(8, "0");
-  return half() + half();
-}
+export { randomId as newId } from "../../member/timelines.js";

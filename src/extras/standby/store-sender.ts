@@ -1,9 +1,10 @@
 /** Sends a standby what it lacks of the store, at one place in the log. */
 import type { EpochMs } from "../../base/brand.js";
-import { decodeStandbyRecord, sharedHistory, standbyKey } from "../../core/apply/standby-record.js";
+import { decodeStandbyRecord, standbyKey } from "../../core/apply/standby-record.js";
 import { takenPrefixes } from "../../core/apply/taken-store.js";
 import { decodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
+import { commonPosition, newTimeline } from "../../core/timeline/history.js";
 import type {
   StandbyTakeRequest,
   StandbyTakeResponse,
@@ -24,10 +25,10 @@ export async function* lackingIn(
 ): AsyncGenerator<StandbyTakeResponse> {
   const { records, others } = await readRecords(view);
   const { histories, role } = decodeStandbyRecord(others.get(standbyKey));
-  const own = { histories: [{ id: history, lastRevision: 0n }], revision: Number(revision) };
+  const own = { timelines: [newTimeline(history)], revision: Number(revision) };
   const compactRevision = decodeNumber(others.get(scheduledCompactionKey), -1);
   // Without this revision, a compaction may have dropped the delete of a key that the standby has.
-  const isShared = sharedHistory(own, histories)?.revision === own.revision;
+  const isShared = commonPosition(own, histories)?.revision === own.revision;
   const hasCommon = isShared && own.revision >= compactRevision;
   const from = hasCommon ? own.revision : 0;
   yield {

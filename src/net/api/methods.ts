@@ -1,4 +1,5 @@
 /** All calls of a member without extras: those of etcd, and quorate's own for changes of members. */
+
 import { etcdVersion } from "../../base/etcd/version.js";
 import type { Member } from "../../member/contract.js";
 import { type AuthDeps, authMethods } from "./auth/service.js";
@@ -10,6 +11,7 @@ import { type LeaseOptions, leaseMethods } from "./lease.js";
 import { lockMethods } from "./lock.js";
 import { maintenanceMethods } from "./maintenance.js";
 import type { ServiceMethod } from "./service.js";
+import { timelineMethods } from "./timelines.js";
 import { type WatchDeps, type WatchOptions, watchMethods } from "./watch.js";
 
 export interface ApiOptions extends KvOptions, WatchOptions, LeaseOptions {
@@ -30,6 +32,7 @@ export function apiMethods(
     ...lockMethods(member, options),
     ...electionMethods(member, options),
     ...clusterMethods(member),
+    ...timelineMethods(member),
     ...maintenanceMethods(member, {
       serverVersion: etcdVersion,
       whileDefragmenting: (work) => (options.stopsOnDefrag ? serving.stopDuring(work) : work()),

@@ -2,8 +2,9 @@
  * Fills the store of a new member from a snapshot. Its members are those of the new cluster, and its log begins where the
  * entries of a founder would end (member/start/bootstrap.ts), so that members restored from the same file agree.
  */
+
 import { newMessage } from "../../base/new-message.js";
-import { recordWhenRestored, standbyKey } from "../../core/apply/standby-record.js";
+import { decodeStandbyRecord, standbyKey } from "../../core/apply/standby-record.js";
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";
 import {
   confStateKey,
@@ -18,6 +19,7 @@ import type { LogMark } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";
 import { emptyConfState } from "../../core/raft/types.js";
+import { branch, newTimeline } from "../../core/timeline/history.js";
 import { StandbyState, UsageLimits } from "../../gen/quorate.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { fillStore, flushStore } from "./fill-store.js";
@@ -30,7 +32,7 @@ export interface RestoredMark extends LogMark {
 }
 
 /**
- * `store` is new, and `members` are all of the new cluster. Returns the mark with which the log begins. Errors: SnapshotError,
+ * `store` is new, and `members` are all of the new cluster. Returns the mark with which the log begins. Call `startTimeline` when the store has its last write. Errors: SnapshotError,
  * and those of the store.
  */
 export async function restoreStore(
@@ -40,15 +42,13 @@ export async function restoreStore(
 ): Promise<RestoredMark> {
   const voters = members.map(({ id }) => id).sort((a, b) => (a < b ? -1 : 1));
   const mark = { index: members.length, term: 1, confState: { ...emptyConfState, voters } };
-  let before = newMessage(StandbyState);
   const importOther: ImportChoices["importOther"] = (bucket, pair, target) => {
-    if (bucket === "quorateStandby") before = StandbyState.decode(pair.value);
+    if (bucket === "quorateStandby")
+      target.setState(standbyKey, StandbyState.encode(StandbyState.decode(pair.value)).finish());
     else importLimits(bucket, pair, target);
   };
   const choices = { keepsEmptyRecords: false, importOther };
   const { revision, contentHash } = await fillStore(file, store, mark, choices);
-  const standby = recordWhenRestored(before, revision, `restored ${revision} ${contentHash}`);
-  if (standby !== undefined) store.setState(standbyKey, standby);
   for (const member of members) store.setState(idKey(memberPrefix, member.id), encodeMember(member));
   store.setState(confStateKey, encodeConfState(mark.confState));
   await flushStore(store, mark);
@@ -62,12 +62,28 @@ export const importLimits: ImportChoices["importOther"] = (bucket, { value }, ta
 };
 
 /**
- * Adds `bump` to the revision. All before it then counts as compacted, so that watches and caches of the old cluster notice
+ * Makes a restored store a primary on a timeline of its own. Its former standbys still find the position that they share with it. `id`
+ * is the same for all members that are restored together, and stands until their cluster has drawn a random one.
+ *
+ * `bump` is added to the revision. Everything before it then counts as compacted, so that watches and caches of the old cluster notice
  * that they may have missed something.
  */
-export async function bumpRevision(store: RevisionStore, mark: LogMark, bump: number): Promise<void> {
-  const revision = encodeNumber(decodeNumber(store.getState(revisionKey), 1) + bump);
-  store.setState(revisionKey, revision);
-  store.setState(scheduledCompactionKey, revision);
+export async function startTimeline(
+  store: RevisionStore,
+  mark: LogMark,
+  { id, bump }: { readonly id: string; readonly bump: number },
+): Promise<void> {
+  const revision = decodeNumber(store.getState(revisionKey), 1);
+  const { histories: timelines } = decodeStandbyRecord(store.getState(standbyKey));
+  // A store without a write or a timeline may still become a standby.
+  if (revision + bump > 1 || timelines.length > 0) {
+    const next = { ...newTimeline(id, bump > 1 ? revision + bump : 0), isProvisional: true };
+    const histories = branch({ timelines, revision }, next, 0);
+    store.setState(standbyKey, StandbyState.encode(newMessage(StandbyState, { histories })).finish());
+  } else store.setState(standbyKey, undefined);
+  if (bump > 0) {
+    store.setState(revisionKey, encodeNumber(revision + bump));
+    store.setState(scheduledCompactionKey, encodeNumber(revision + bump));
+  }
   await flushStore(store, mark);
 }

@@ -5,11 +5,11 @@ import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
-import { newHistory } from "../../../src/core/apply/standby-record.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
 import { encodeLease, Lease } from "../../../src/core/lease/lease.js";
 import { leaseRecordKey } from "../../../src/core/lease/lease-table.js";
 import { encodeKeyValue, encodeTombstone } from "../../../src/core/mvcc/key-value.js";
+import { newTimeline } from "../../../src/core/timeline/history.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { FollowedEntry, StandbyEntry, StandbyTakeHead } from "../../../src/gen/quorate.js";
 import { State } from "./state.js";
@@ -20,7 +20,7 @@ function apply(state: State, step: Step): void {
   state.apply(RequestField.Standby, StandbyEntry.encode({ step }).finish());
 }
 
-const history = newHistory("of the first");
+const history = newTimeline("of the first");
 
 function headOf(fields: Partial<StandbyTakeHead>): StandbyTakeHead {
   return newMessage(StandbyTakeHead, {

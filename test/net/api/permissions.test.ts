@@ -142,6 +142,7 @@ const rows: Readonly<Record<string, readonly [needs: string, request?: Uint8Arra
   "/quorate.v1.Cluster/MemberReplace": ["admin"],
   "/quorate.v1.Cluster/MemberRepair": ["admin"],
   "/quorate.v1.Keys/KeyList": ["read", bytesOf(KeyListRequest, { prefix: key })],
+  "/quorate.v1.Timelines/TimelineCheck": ["name"],
   "/quorate.v1.Limits/LimitSet": ["admin"],
   "/quorate.v1.Limits/LimitList": ["admin"],
   "/quorate.v1.Records/AuditSearch": ["admin"],

@@ -1,4 +1,5 @@
 /** What a member serves to clients, with the extra "standby" around it, as in a server (server/compose.ts). */
+
 import { concatBytes } from "../../../src/base/bytes.js";
 import { Histogram, MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
@@ -16,6 +17,7 @@ import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
 import { leaseMethods } from "../../../src/net/api/lease.js";
 import { maintenanceMethods } from "../../../src/net/api/maintenance.js";
 import { served } from "../../../src/net/api/service.js";
+import { timelineMethods } from "../../../src/net/api/timelines.js";
 import { watchMethods } from "../../../src/net/api/watch.js";
 import type { MemberGround } from "../../../src/server/extra.js";
 import { Dice } from "../dice.js";
@@ -75,6 +77,7 @@ export class MemberServer {
       ...watchMethods(seen, watchOptions, { clock, registry, random: () => random.fraction() }),
       ...leaseMethods(seen, { ttlSecondsMin: 1 }),
       ...clusterMethods(seen),
+      ...timelineMethods(seen),
       ...maintenanceMethods(seen, { serverVersion: "3.7.0", whileDefragmenting: (work) => work() }),
       ...guest.methods!(joined),
     ];

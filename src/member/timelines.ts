@@ -1,0 +1,70 @@
+/**
+ * Draws the id of a timeline that no failover has started: a cluster's first one, and the one after a restore. The id goes through the
+ * log, so all members agree on it, and two restores of one file differ. Of concurrent proposals, the first one applied wins.
+ *
+ * A first timeline is named on demand, so a cluster that only serves etcd's API has only etcd's entries in its log.
+ */
+import { StoreError } from "../base/etcd/errors.js";
+import type { Random } from "../base/prng.js";
+import { RequestField } from "../core/apply/raft-request.js";
+import { type Caller, ownServer } from "../core/auth/caller.js";
+import { type History, isNamed } from "../core/timeline/history.js";
+import { StandbyEntry } from "../gen/quorate.js";
+import type { Requests, Timelines } from "./contract.js";
+import type { Ground } from "./ground.js";
+
+export class MemberTimelines implements Timelines {
+  /** The proposal under way. A hundred clients that ask at once cause one entry. */
+  private naming: Promise<unknown> | undefined;
+
+  constructor(private readonly deps: Ground<"core" | "random"> & { readonly requests: Requests }) {}
+
+  get history(): History {
+    const { standby, mvcc } = this.deps.core.state;
+    return { timelines: standby.histories, revision: mvcc.revision };
+  }
+
+  /** Call it once after a start. Where it fails, the last member to start names the timeline, or the first call that needs it. */
+  async nameIfRestored(): Promise<void> {
+    if (this.history.timelines.at(-1)?.isProvisional !== true) return;
+    await this.name(ownServer).catch((error: unknown) => {
+      if (!(error instanceof StoreError)) throw error;
+    });
+  }
+
+  async name(caller: Caller): Promise<void> {
+    if (isNamed(this.history.timelines) || !this.canName) return;
+    this.naming ??= this.propose(caller).finally(() => {
+      this.naming = undefined;
+    });
+    await this.naming;
+  }
+
+  /** A standby gets its timelines from the primary, and an empty store may still become one. etcd does not know the entry. */
+  private get canName(): boolean {
+    const { standby, membership } = this.deps.core.state;
+    const { timelines, revision } = this.history;
+    return !standby.isClosed && !membership.hasEtcd && (revision > 1 || timelines.length > 0);
+  }
+
+  private async propose(caller: Caller): Promise<void> {
+    const value = { history: randomId(this.deps.random), endpoints: [] };
+    const body = StandbyEntry.encode({ step: { $case: "came", value } }).finish();
+    try {
+      await this.deps.requests.propose(RequestField.Standby, body, caller);
+    } catch (error) {
+      // A member that is down may not know the entry.
+      if (!(error instanceof StoreError) || error.shown[0] !== "FailedPrecondition") throw error;
+    }
+  }
+}
+
+/** 64 random bits in hexadecimal. */
+export function randomId(random: Random): string {
+  const half = (): string =>
+    random
+      .below(2 ** 32)
+      .toString(16)
+      .padStart(8, "0");
+  return half() + half();
+}
