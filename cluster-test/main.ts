@@ -6,9 +6,12 @@
  * `npm run cluster-test -- mix --etcd 1` has one member of etcd, and only faults that such a cluster can have.
  * `npm run cluster-test -- mix --standby` has a standby that follows the cluster, and takes its place in the end.
  * `npm run cluster-test -- mix --faults kill,cut` chooses from these kinds of faults alone.
+ * `npm run cluster-test -- mix --link-delay-ms <n>` delays all data between members by so much, in each direction.
  * `npm run cluster-test -- mix --plan <file>` runs a saved plan again.
  * `npm run cluster-test -- history <file>` shows what a run of mix has recorded, and with `--edn` as Jepsen prints it. With
  * `--into <directory>`, each register, set and workload has a file there.
+ * `npm run cluster-test -- degraded [--faults slow-disk,cut-off-leader] [--seconds <n>] [--programs quorate,etcd,<commit>]` prints what
+ * clients feel while a member is degraded. Variants: `--secure` (TLS and users), `--members 5`, `--one-endpoint`, `--client go|json|quorate`.
  * With `--plant <bug>`, the members have a bug (planted/bugs.ts), which the scenario should find.
  * `npm run cluster-test -- planted-bugs [--bugs <name>,<name>]` shows that mix finds such bugs.
  * `npm run cluster-test -- list` lists the scenarios.
@@ -33,6 +36,12 @@ const { positionals, values } = parseArgs({
     standby: { type: "boolean", default: false },
     seed: { type: "string" },
     faults: { type: "string" },
+    "link-delay-ms": { type: "string" },
+    seconds: { type: "string" },
+    programs: { type: "string" },
+    client: { type: "string" },
+    secure: { type: "boolean", default: false },
+    "one-endpoint": { type: "boolean", default: false },
     bugs: { type: "string" },
     plan: { type: "string" },
     "shrink-minutes": { type: "string" },
@@ -64,6 +73,12 @@ if (wanted === "list") {
     standby: values.standby,
     seed: positive("--seed", values.seed),
     faults: replacement ?? values.faults?.split(","),
+    linkDelayMs: positive("--link-delay-ms", values["link-delay-ms"]),
+    seconds: positive("--seconds", values.seconds),
+    programs: values.programs?.split(","),
+    client: values.client,
+    secure: values.secure,
+    oneEndpoint: values["one-endpoint"],
     bugs: values.bugs?.split(","),
     plan: values.plan,
     shrinkMinutes:

@@ -1,4 +1,5 @@
 /** All scenarios in their long form. Short forms of most run in `npm run test:all` (test/cluster). */
+
 import { failpointNames } from "../src/base/etcd/failpoint.js";
 import { findProgram } from "../test/support/server-binary.js";
 import { mountRefusal } from "../test/support/small-disks.js";
@@ -8,6 +9,7 @@ import { runBackups } from "./backup.js";
 import { runCrowdedStream } from "./crowded-stream.js";
 import { runDamages } from "./damage.js";
 import { runDeadFollower } from "./dead-follower.js";
+import { degraded } from "./degraded/scenario.js";
 import { effects } from "./effects/scenario.js";
 import { runFailpointLoop } from "./failpoint-loop.js";
 import { runFullDisk } from "./full-disk.js";
@@ -329,6 +331,7 @@ export const scenarios: readonly Scenario[] = [
   renewal,
   damages,
   deadFollower,
+  degraded,
   fullDisk,
   replaceMany,
   repair,

@@ -1,5 +1,7 @@
 /** Go's clientv3, through the program test/compat/go/kv. */
 import { spawnSync } from "node:child_process";
+import { Agent } from "node:http";
+import { text } from "node:stream/consumers";
 import { goProgram } from "../../test/compat/prepare.js";
 import { TestProcess } from "../../test/support/child-process.js";
 import { jsonLines, openPost, postJson } from "../../test/support/http-post.js";
@@ -22,6 +24,8 @@ const stopGraceMs = 1_000;
 const answerMs = 1_000;
 
 export class GoClients {
+  private readonly agent = new Agent({ keepAlive: true });
+
   private constructor(
     private readonly program: TestProcess,
     private readonly address: string,
@@ -58,7 +62,21 @@ export class GoClients {
     else for await (const line of jsonLines(response)) yield answerOf(line as GoWatchAnswer);
   }
 
+  /** Grants a lease and renews it, with a client of its own. Rejects if it is not granted. */
+  async holdLease(
+    access: Access,
+    ttlSeconds: number,
+  ): Promise<AsyncDisposable & { readonly lost: AbortSignal }> {
+    const body = JSON.stringify({ ...reach(access), kind: "lease", ttlSeconds, timeoutMs: callMs });
+    const response = await openPost(`http://${this.address}/`, body);
+    if (response.statusCode !== 200) throw new Error(`no lease was granted: ${await text(response)}`);
+    const lost = new AbortController();
+    response.once("close", () => lost.abort()).resume();
+    return { lost: lost.signal, [Symbol.asyncDispose]: async () => void response.destroy() };
+  }
+
   async stop(): Promise<void> {
+    this.agent.destroy();
     await this.program.stop(stopGraceMs);
   }
 
@@ -66,7 +84,7 @@ export class GoClients {
     const signal = AbortSignal.timeout(timeoutMs + answerMs);
     const whole = { ...request, ...reach(access), timeoutMs };
     try {
-      const { body } = await postJson(`http://${this.address}/`, whole, { signal });
+      const { body } = await postJson(`http://${this.address}/`, whole, { signal, agent: this.agent });
       return { kind: "done", answer: body as KvAnswer };
     } catch (error) {
       // A call that failed has an answer that is not JSON.

@@ -9,11 +9,9 @@ import { fillDisk, mountRefusal, SmallDisks } from "../../test/support/small-dis
 import { Turns } from "../turns.js";
 import type { Ground } from "../victims.js";
 import { FaultyDisks } from "./faulty-disks.js";
-import { Links } from "./links.js";
+import { Links, memberRelaysOption } from "./links.js";
 
-const [skewedClock, memberRelays] = ["skewed-clock.mjs", "member-relays.mjs"].map(
-  (name) => `--import=${fileURLToPath(new URL(name, import.meta.url))}`,
-);
+const skewedClock = `--import=${fileURLToPath(new URL("skewed-clock.mjs", import.meta.url))}`;
 
 const diskMib = 256;
 
@@ -66,11 +64,11 @@ export class MixGround implements Ground {
     if (at < 0) {
       // Only the relays of the members lead to them, but a guest calls them directly.
       const direct = this.members.map((one) => `${one.advertisedPeerPort}:${one.peerPort}`).join();
-      return ["env", `NODE_OPTIONS=${memberRelays}`, `QUORATE_RELAYS=${direct}`, path, ...args];
+      return ["env", `NODE_OPTIONS=${memberRelaysOption}`, `QUORATE_RELAYS=${direct}`, path, ...args];
     }
     const environment = [
       `GOFAIL_HTTP=127.0.0.1:${this.failpointPorts[at]}`,
-      `NODE_OPTIONS=${skewedClock} ${memberRelays}`,
+      `NODE_OPTIONS=${skewedClock} ${memberRelaysOption}`,
       `QUORATE_RELAYS=${this.links.relaysOf(at)}`,
       `QUORATE_CLOCK_RATE=${this.clockRates[at]}`,
       `QUORATE_CLOCK_FILE=${clockFile(member)}`,

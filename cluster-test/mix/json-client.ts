@@ -1,4 +1,6 @@
 /** The JSON API, as scripts use it. */
+import { Agent } from "node:http";
+import { Agent as SecureAgent } from "node:https";
 import { postJson } from "../../test/support/http-post.js";
 import { type Access, credentialsOf } from "../access.js";
 import type { KvAnswer, KvClient, KvRequest } from "./kv-client.js";
@@ -14,11 +16,19 @@ interface JsonAnswer extends JsonRange {
   readonly responses?: readonly { readonly response_range?: JsonRange }[];
 }
 
-/** Speaks the JSON API of one member, with a new connection for each request. */
+/** Speaks the JSON API of one member. */
 export class JsonKvClient implements KvClient {
   private token: string | undefined;
 
-  constructor(private readonly access: Access) {}
+  private readonly agent: Agent | undefined;
+
+  /** `connections`: a new one for each request, as curl makes them, or kept ones, as a library has them. */
+  constructor(
+    private readonly access: Access,
+    connections: "new" | "kept" = "new",
+  ) {
+    if (connections === "kept") this.agent = new (access.tls ? SecureAgent : Agent)({ keepAlive: true });
+  }
 
   async ask(request: KvRequest, timeoutMs = callMs): Promise<Outcome<KvAnswer>> {
     const signal = AbortSignal.timeout(timeoutMs);
@@ -35,7 +45,9 @@ export class JsonKvClient implements KvClient {
     return { kind: "unknown" };
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {}
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.agent?.destroy();
+  }
 
   private async logIn(signal: AbortSignal): Promise<string | undefined> {
     const { user, password } = credentialsOf(this.access);
@@ -52,7 +64,7 @@ export class JsonKvClient implements KvClient {
     const pem = caPem === "" ? undefined : { ca: caPem, cert: certPem, key: keyPem };
     const headers = this.token === undefined ? {} : { authorization: this.token };
     const url = `${pem === undefined ? "http" : "https"}://${this.access.endpoints[0]}/v3/${path}`;
-    return postJson(url, body, { pem, headers, signal });
+    return postJson(url, body, { pem, headers, signal, agent: this.agent });
   }
 }
 

@@ -7,8 +7,12 @@
  * late, and so does all that follows it.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { fileURLToPath } from "node:url";
 import type { MemberPlan } from "../../test/support/cluster.js";
 import { SocketOwners } from "./socket-owner.js";
+
+/** The option of Node.js that makes a member use the relays in QUORATE_RELAYS. */
+export const memberRelaysOption = `--import=${fileURLToPath(new URL("member-relays.mjs", import.meta.url))}`;
 
 /** A direction between two members. */
 export type Route = readonly [from: number, to: number];

@@ -1,4 +1,4 @@
-import { type IncomingMessage, request as plain } from "node:http";
+import { type Agent, type IncomingMessage, request as plain } from "node:http";
 import { request as secure } from "node:https";
 import { connect as connectPlain } from "node:net";
 import { text } from "node:stream/consumers";
@@ -12,17 +12,19 @@ export interface PostOptions {
   readonly tls?: TlsFiles | undefined;
   /** The same, as text. */
   readonly pem?: { readonly ca: string; readonly cert: string; readonly key: string } | undefined;
+  /** Keeps connections for later requests. Default: a new connection. */
+  readonly agent?: Agent | undefined;
   /** Closes the connection when aborted. */
   readonly signal?: AbortSignal;
 }
 
-/** Sends an HTTP/1.1 POST on a new connection. Resolves with the response's head; the caller must read the body. */
+/** Sends an HTTP/1.1 POST. Resolves with the response's head; the caller must read the body. */
 export function openPost(url: string, body: string, options: PostOptions = {}): Promise<IncomingMessage> {
-  const { headers, tls, signal, pem = tls && readClient(tls) } = options;
+  const { headers, tls, signal, agent = false, pem = tls && readClient(tls) } = options;
   return new Promise((resolve, reject) => {
     const request = (pem === undefined ? plain : secure)(
       url,
-      { agent: false, method: "POST", headers, signal, ...pem },
+      { agent, method: "POST", headers, signal, ...pem },
       resolve,
     );
     request.once("error", reject);

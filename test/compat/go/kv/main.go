@@ -29,7 +29,7 @@ type request struct {
 	Credentials credentials `json:"credentials"`
 	// For all but watch.
 	TimeoutMs int64 `json:"timeoutMs"`
-	// range, put, txn or watch.
+	// range, put, txn, watch or lease.
 	Kind         string `json:"kind"`
 	Key          string `json:"key"`
 	Value        string `json:"value"`
@@ -42,6 +42,8 @@ type request struct {
 	// For watch.
 	RangeEnd      string `json:"rangeEnd"`
 	StartRevision int64  `json:"startRevision"`
+	// For lease.
+	TTLSeconds int64 `json:"ttlSeconds"`
 }
 
 // credentials are empty for a cluster without TLS or users.
@@ -174,6 +176,12 @@ func (c *clients) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	if req.Kind == "lease" {
+		if err := req.holdLease(r.Context(), w); err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		}
+		return
+	}
 	client, err := c.of(req.Endpoints, req.Credentials)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -252,6 +260,35 @@ func pairs(kvs []*mvccpb.KeyValue) []pair {
 		found = append(found, pair{string(kv.Key), string(kv.Value), kv.ModRevision})
 	}
 	return found
+}
+
+// holdLease sends the head of the response when the lease is granted, and ends the response when the lease is lost.
+// It has its own client, because all leases of one client share a stream.
+func (r *request) holdLease(ctx context.Context, w http.ResponseWriter) error {
+	config, err := r.Credentials.config()
+	if err != nil {
+		return err
+	}
+	config.Endpoints = r.Endpoints
+	client, err := clientv3.New(config)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	granting, cancel := context.WithTimeout(ctx, time.Duration(r.TimeoutMs)*time.Millisecond)
+	defer cancel()
+	lease, err := client.Grant(granting, r.TTLSeconds)
+	if err != nil {
+		return err
+	}
+	renewals, err := client.KeepAlive(ctx, lease.ID)
+	if err != nil {
+		return err
+	}
+	w.(http.Flusher).Flush()
+	for range renewals {
+	}
+	return nil
 }
 
 // watch ends when the caller is gone, or when the server cancels it.

@@ -1,0 +1,96 @@
+/** `npm run cluster-test -- degraded`: what clients feel while a minority of the members is degraded, beside etcd. */
+import { alignedLines } from "../../src/cli/printers/rows.js";
+import type { Missing, ServerBinary } from "../../test/support/server-binary.js";
+import { etcdOf } from "../../test/tools/go-tools.js";
+import { straceRefusal } from "../degradations.js";
+import { GoClients } from "../mix/go-client.js";
+import { buildRelease, findCommit, type OldRelease } from "../old-release.js";
+import type { Scenario, ScenarioContext } from "../scenario.js";
+import { type ClientKind, clientKinds, goLibrary, jsonLibrary, ownLibrary } from "./clients.js";
+import { describeFigures, feltMs, missesOf } from "./figures.js";
+import { measure, type Variant } from "./measure.js";
+import { type Row, rowsNamed, type Target } from "./rows.js";
+
+/** The program under test. Only its figures are judged. */
+const ours = "quorate";
+
+export const degraded: Scenario = {
+  name: "degraded",
+  about:
+    "a member has a slow or stalled disk, is starved, cut off, frozen or killed: clients hardly notice, and keep their leases",
+  run: async (context) => {
+    const {
+      members = 3,
+      seconds = 15,
+      secure,
+      oneEndpoint,
+      faults = [""],
+      programs = [ours, "etcd"],
+    } = context;
+    if (members !== 3 && members !== 5) throw new Error(`--members must be 3 or 5, not ${members}`);
+    const client = clientKinds.find((kind) => kind === (context.client ?? "go"));
+    if (client === undefined) throw new Error(`--client must be one of ${clientKinds.join(", ")}`);
+    const all = rowsNamed(faults).map((row) => ({ client, ...row }));
+    // A row that names its client replaces the same row without a target.
+    const rows = [...new Map(all.map((row) => [`${row.name} ${row.client}`, row])).values()];
+    const refusal = rows.some(({ needs }) => needs === "strace") ? straceRefusal() : undefined;
+    if (refusal !== undefined) return refusal;
+    const servers = new Map<string, OldRelease>();
+    const go = await GoClients.start();
+    try {
+      if (go === undefined && client === "go") return "go is not in PATH";
+      for (const program of programs) {
+        const server = await serverOf(program, context.binary);
+        if ("missing" in server) return server.missing;
+        servers.set(program, server);
+      }
+      return await measureAll(rows, servers, { members, seconds, secure, oneEndpoint }, { ...context, go });
+    } finally {
+      await Promise.all([go?.stop(), ...[...servers.values()].map(({ remove }) => remove())]);
+    }
+  },
+};
+
+/** `program` is "quorate", "etcd", or a commit of this repository. */
+async function serverOf(program: string, own: ServerBinary): Promise<OldRelease | Missing> {
+  const found = program === ours ? own : program === "etcd" ? await etcdOf("3.7") : findCommit(program);
+  if ("missing" in found) return found;
+  return "hash" in found ? buildRelease(found.hash) : { binary: found, remove: async () => {} };
+}
+
+type ClientRow = Row & { readonly client: ClientKind };
+
+/** Prints the table. Throws if quorate misses a target. */
+async function measureAll(
+  rows: readonly ClientRow[],
+  servers: ReadonlyMap<string, OldRelease>,
+  variant: Variant,
+  { log, go }: Pick<ScenarioContext, "log"> & { readonly go: GoClients | undefined },
+): Promise<object> {
+  const libraries = { go: go && goLibrary(go), json: jsonLibrary, quorate: ownLibrary };
+  const table: string[][] = [];
+  const misses: string[] = [];
+  for (const row of rows) {
+    const target = targetOf(row, variant);
+    const cells: string[] = [];
+    for (const [program, { binary }] of servers) {
+      const figures = await measure(binary, row, libraries[row.client]!, variant);
+      cells.push(describeFigures(figures));
+      log(`${row.name}, client ${row.client}, ${program}: ${cells.at(-1)}`);
+      if (program === ours && target !== undefined)
+        misses.push(...missesOf(figures, target).map((miss) => `${row.name}: ${miss}`));
+    }
+    table.push([row.name, row.client, ...cells, target === undefined ? "none" : describeFigures(target)]);
+  }
+  log(`requests felt (failed, or slower than ${feltMs} ms) / failed, and the longest time without a write:`);
+  const header = ["fault", "client", ...servers.keys(), "target"];
+  for (const line of alignedLines({ header, rows: table })) log(line);
+  if (misses.length > 0) throw new Error(`targets were missed:\n${misses.join("\n")}`);
+  return { rows: rows.length, ...variant };
+}
+
+/** A client cannot be redirected if it knows one endpoint, or speaks plain HTTP. Only forwarding helps it, or a refused connection. */
+function targetOf({ target, canForward, client }: ClientRow, { oneEndpoint }: Variant): Target | undefined {
+  if (canForward) return target;
+  return oneEndpoint || (client === "json" && target?.writeGapMs === undefined) ? undefined : target;
+}
