@@ -102,6 +102,8 @@ export interface Message {
   /** Not in etcd. Members of quorate send these to each other (src/core/raft/message-codec.ts). */
   decided?: bigint | undefined;
   isNotice?: boolean | undefined;
+  announced?: bigint | undefined;
+  commitsEarly?: boolean | undefined;
 }
 
 export interface HardState {
@@ -370,6 +372,8 @@ function createBaseMessage(): Message {
     responses: [],
     decided: 0n,
     isNotice: false,
+    announced: 0n,
+    commitsEarly: false,
   };
 }
 
@@ -449,6 +453,15 @@ export const Message: MessageFns<Message> = {
     }
     if (message.isNotice !== undefined && message.isNotice !== false) {
       writer.uint32(808).bool(message.isNotice);
+    }
+    if (message.announced !== undefined && message.announced !== 0n) {
+      if (BigInt.asUintN(64, message.announced) !== message.announced) {
+        throw new globalThis.Error("value provided for field message.announced of type uint64 too large");
+      }
+      writer.uint32(880).uint64(message.announced);
+    }
+    if (message.commitsEarly !== undefined && message.commitsEarly !== false) {
+      writer.uint32(888).bool(message.commitsEarly);
     }
     return writer;
   },
@@ -592,6 +605,22 @@ export const Message: MessageFns<Message> = {
             }
 
             message.isNotice = reader.bool();
+            continue;
+          }
+          case 110: {
+            if (tag !== 880) {
+              break;
+            }
+
+            message.announced = reader.uint64() as bigint;
+            continue;
+          }
+          case 111: {
+            if (tag !== 888) {
+              break;
+            }
+
+            message.commitsEarly = reader.bool();
             continue;
           }
         }

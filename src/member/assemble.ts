@@ -107,7 +107,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const checks = new CorruptionChecks(own, { ...ground, hashes, requests });
   const backups = openBackups(identity, ports, { ...ground, keeper, requests, cluster });
   new LogCutter({ ...ground, keeper, output, archive: backups });
-  const upkeep = new LocalUpkeep(own, { ...ground, keeper, cluster, compactor, hashes, backups });
+  const upkeep = new LocalUpkeep(own, { ...ground, keeper, cluster, compactor, hashes, requests, backups });
   const answers = peerAnswers(own, { ...ground, leases, decisions, hashes, backups, stores });
 
   const parts = {

@@ -14,9 +14,9 @@ describe("linearizable reads", () => {
     const question = reads.begin();
     reads.add(3);
     expect(reads.canBegin).toBe(false);
-    reads.confirm(question, 10);
+    reads.confirm(question, 10, 2);
     const ready: number[] = [];
-    reads.release(10, ready);
+    reads.release({ index: 10, term: 2 }, ready);
     expect(ready).toEqual([1, 2]);
     expect(reads.canBegin).toBe(true);
   });
@@ -24,13 +24,13 @@ describe("linearizable reads", () => {
   test("a confirmed read waits until this member has applied everything that was committed at that time", () => {
     const reads = table();
     reads.add(1);
-    reads.confirm(reads.begin(), 10);
+    reads.confirm(reads.begin(), 10, 2);
     const ready: number[] = [];
-    reads.release(9, ready);
+    reads.release({ index: 9, term: 2 }, ready);
     expect(ready).toEqual([]);
-    reads.release(10, ready);
+    reads.release({ index: 10, term: 2 }, ready);
     expect(ready).toEqual([1]);
-    reads.release(11, ready);
+    reads.release({ index: 11, term: 2 }, ready);
     expect(ready).toEqual([1]);
   });
 
@@ -46,12 +46,12 @@ describe("linearizable reads", () => {
     const second = reads.begin();
     expect(second).not.toEqual(first);
     // A leader that was deposed since may still answer the first attempt.
-    reads.confirm(first, 5);
+    reads.confirm(first, 5, 2);
     const ready: number[] = [];
-    reads.release(100, ready);
+    reads.release({ index: 100, term: 2 }, ready);
     expect(ready).toEqual([]);
-    reads.confirm(second, 6);
-    reads.release(100, ready);
+    reads.confirm(second, 6, 2);
+    reads.release({ index: 100, term: 2 }, ready);
     expect(ready).toEqual([1]);
   });
 
@@ -70,15 +70,15 @@ describe("linearizable reads", () => {
   test("reads whose callers gave up are forgotten, wherever they wait", () => {
     const reads = table();
     for (const ticket of [1, 2]) reads.add(ticket);
-    reads.confirm(reads.begin(), 10);
+    reads.confirm(reads.begin(), 10, 2);
     for (const ticket of [3, 4]) reads.add(ticket);
     const question = reads.begin();
     for (const ticket of [5, 6]) reads.add(ticket);
     reads.abandon([1, 3, 5]);
-    reads.confirm(question, 10);
-    reads.confirm(reads.begin(), 10);
+    reads.confirm(question, 10, 2);
+    reads.confirm(reads.begin(), 10, 2);
     const ready: number[] = [];
-    reads.release(10, ready);
+    reads.release({ index: 10, term: 2 }, ready);
     expect(ready).toEqual([2, 4, 6]);
   });
 
@@ -88,9 +88,20 @@ describe("linearizable reads", () => {
     reads.begin();
     reads.add(2);
     reads.forgetQuestion();
-    reads.confirm(reads.begin(), 4);
+    reads.confirm(reads.begin(), 4, 2);
     const ready: number[] = [];
-    reads.release(4, ready);
+    reads.release({ index: 4, term: 2 }, ready);
     expect(ready).toEqual([1, 2]);
   });
+});
+
+test("a read does not wait for an announced index that was lost with its leader", () => {
+  const reads = table();
+  reads.add(1);
+  reads.confirm(reads.begin(), 15, 2);
+  const ready: number[] = [];
+  reads.release({ index: 12, term: 2 }, ready);
+  expect(ready).toEqual([]);
+  reads.release({ index: 13, term: 3 }, ready);
+  expect(ready).toEqual([1]);
 });

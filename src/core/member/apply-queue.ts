@@ -48,7 +48,7 @@ export class ApplyQueue {
   /** Index of the last entry that reads can see. */
   appliedIndex: Index;
   /** Term of the last page. */
-  private appliedTerm: Term;
+  appliedTerm: Term;
 
   constructor(
     applied: AppliedMark,

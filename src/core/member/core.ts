@@ -184,7 +184,7 @@ export class MemberCore {
    * "undecided": nothing happened; send the event "renewLease". Afterwards there may be a turn to take (`hasWork`).
    */
   renewAtOnce(lease: LeaseId, nowMs: number, originMs: number): KeptSeconds | "gone" | "undecided" {
-    const mayAnswer = this.applied === this.raft.state.log.committed && this.leases.isSure(nowMs, originMs);
+    const mayAnswer = this.applied === this.raft.state.commitBound && this.leases.isSure(nowMs, originMs);
     return mayAnswer ? this.leases.renewAtOnce(lease) : "undecided";
   }
 
@@ -338,7 +338,7 @@ export class MemberCore {
 
   private releaseReads(): void {
     const released: ReadTicket[] = [];
-    this.reads.release(this.applied, released);
+    this.reads.release({ index: this.applied, term: this.committed.appliedTerm }, released);
     for (const ticket of released) {
       if (ticket > 0) this.effects.reads.push(ticket);
       else this.leases.confirmed(ticket);
@@ -352,7 +352,7 @@ export class MemberCore {
       this.reads.forgetQuestion();
       this.askForReads();
     }
-    for (const read of ready.readStates) this.reads.confirm(read.context, read.index);
+    for (const read of ready.readStates) this.reads.confirm(read.context, read.index, this.raft.state.term);
     for (const message of ready.messages) this.route(message, ready.mustSync);
     assert(this.voteRequests.length === 0, "a candidate's new term comes with what it asks of others");
     this.askForReads();

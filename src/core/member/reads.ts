@@ -8,9 +8,10 @@
  * one. A repeated question has a new context, because an answer to the first attempt may come from a leader that was
  * deposed since (etcd-io/etcd #20418).
  */
-import type { Index, MemberId } from "../../base/brand.js";
+import type { Index, MemberId, Term } from "../../base/brand.js";
 import { equalBytes } from "../../base/bytes.js";
 import { ProtoWriter } from "../../base/protowire.js";
+import type { AppliedMark } from "../ports/revision-store.js";
 import type { ReadTicket } from "./events.js";
 
 interface Question {
@@ -22,7 +23,11 @@ interface Question {
 export class ReadTable {
   private waiting: ReadTicket[] = [];
   private asking: Question | undefined;
-  private confirmed: { readonly index: Index; readonly tickets: readonly ReadTicket[] }[] = [];
+  private confirmed: {
+    readonly index: Index;
+    readonly term: Term;
+    readonly tickets: readonly ReadTicket[];
+  }[] = [];
   private attempt = 0;
   /** Questions that were asked again, because no answer came. */
   repeated = 0;
@@ -78,18 +83,23 @@ export class ReadTable {
     this.forgetQuestion();
   }
 
-  confirm(context: Uint8Array, index: Index): void {
+  /** The leader of `term` has answered the question. */
+  confirm(context: Uint8Array, index: Index, term: Term): void {
     if (this.asking === undefined || !equalBytes(this.asking.context, context)) return;
-    this.confirmed.push({ index, tickets: this.asking.tickets });
+    this.confirmed.push({ index, term, tickets: this.asking.tickets });
     this.asking = undefined;
   }
 
-  /** Moves reads whose index is applied to `ready`. */
-  release(applied: Index, ready: ReadTicket[]): void {
+  /**
+   * Moves reads whose index is applied to `ready`. An announced index (raft/early-commit.ts) can be lost with its leader, and the log may
+   * never get so long again. So an entry of a later term releases a read too: all that the old leader committed stands before it.
+   */
+  release(applied: AppliedMark, ready: ReadTicket[]): void {
     if (this.confirmed.length === 0) return;
     const still: typeof this.confirmed = [];
     for (const group of this.confirmed) {
-      if (group.index <= applied) for (const ticket of group.tickets) ready.push(ticket);
+      if (group.index <= applied.index || group.term < applied.term)
+        for (const ticket of group.tickets) ready.push(ticket);
       else still.push(group);
     }
     this.confirmed = still;

@@ -51,6 +51,8 @@ export interface RaftConfig {
    * answers to each write.
    */
   readonly quietNotices: boolean;
+  /** Among three voters, a follower commits what it and the leader have on disk (early-commit.ts). etcd-raft has no such rule. */
+  readonly earlyCommit: boolean;
   /** Append membership changes without a check. Only for an owner that checks and serialises them itself. */
   readonly disableConfChangeValidation: boolean;
   /**

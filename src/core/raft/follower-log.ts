@@ -1,6 +1,7 @@
 /** Handlers for the leader's entries, heartbeats and snapshots. Raft thesis, sections 3.5 and 5. */
 import { assert } from "../../base/assert.js";
 import { restoreConfiguration } from "./changes/put-in-force.js";
+import { noteAnnounced } from "./early-commit.js";
 import type { AppendMessage, HeartbeatMessage, SnapshotMessage } from "./message.js";
 import { acknowledge } from "./replication.js";
 import type { RaftState } from "./state.js";
@@ -17,6 +18,7 @@ export function handleAppend(state: RaftState, message: AppendMessage): void {
   if (last !== undefined) {
     log.decideTo(Math.min(message.decided ?? 0, last));
     if (message.isNotice !== true) acknowledge(state, to, last);
+    if (message.announced !== undefined) noteAnnounced(state, message.announced, last);
     return;
   }
   // The leader's entries up to `index` have terms of at most `logTerm`, so local entries with a later term cannot

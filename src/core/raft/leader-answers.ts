@@ -1,5 +1,6 @@
 /** Leader's handlers for messages about one other member. */
 
+import { announceDurable } from "./early-commit.js";
 import { answerConfirmedReads, releasePostponedReads } from "./leader-reads.js";
 import { type AppendResponse, type HeartbeatResponse, noMember, type PlainMessage } from "./message.js";
 import { broadcastAppend, sendAppend, tryCommit, trySendAppend } from "./replication.js";
@@ -30,13 +31,17 @@ function handleRejection(state: RaftState, progress: Progress, message: AppendRe
 
 function handleAcknowledgement(state: RaftState, progress: Progress, message: AppendResponse): void {
   const { index, from } = message;
+  progress.commitsEarly = message.commitsEarly === true;
   const isNews = progress.acknowledge(index);
   // The response to a probe ends the probing, even if it acknowledges nothing new.
   if (!isNews && !(progress.match === index && progress.state === "probe")) return;
   adjustFlow(state, progress, index);
   if (!commitDecided(state) && from !== state.id && progress.canAdvanceCommit(state.log.committed))
     trySendAppend(state, from, { ifEmpty: "notify" });
-  if (from === state.id) return;
+  if (from === state.id) {
+    announceDurable(state, index);
+    return;
+  }
   // The window may now have room for several messages.
   while (trySendAppend(state, from, { ifEmpty: "skip" }));
   if (from === state.leadership.transferee && progress.match === state.log.lastIndex()) {

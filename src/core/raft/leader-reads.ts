@@ -13,7 +13,7 @@ import type { RaftState } from "./state.js";
  */
 export function handleRead(state: RaftState, message: ReadIndexMessage): void {
   if (!committedInTerm(state)) state.reads.postpone(message);
-  else if (state.tracker.isSingleton) answerRead(state, message, state.log.committed);
+  else if (state.tracker.isSingleton) answerRead(state, message, state.commitBound);
   else confirmRead(state, message);
 }
 
@@ -28,7 +28,7 @@ function committedInTerm(state: RaftState): boolean {
  *
  * Proof: when the follower sent the message, it followed this leader, so it had not voted in a later term. This leader
  * has not voted in a later term either. Every quorum that could elect another leader contains one of the two. So there
- * was no newer leader when the message was sent, and this leader knows everything that was committed until then.
+ * was no newer leader when the message was sent, and this leader has committed or announced everything that was committed until then.
  *
  * The message confirms only this read. Other reads may have arrived after it was sent.
  */
@@ -48,15 +48,15 @@ function confirmRead(state: RaftState, message: ReadIndexMessage): void {
   switch (readOnlyOption) {
     case "safe":
       if (formsQuorumWithLeader(state, message.from)) {
-        answerRead(state, message, state.log.committed);
+        answerRead(state, message, state.commitBound);
         return;
       }
-      if (!state.reads.add(message, state.log.committed)) return;
+      if (!state.reads.add(message, state.commitBound)) return;
       state.reads.acknowledge(state.id, state.reads.heartbeatContext());
       broadcastHeartbeat(state);
       return;
     case "leaseBased":
-      answerRead(state, message, state.log.committed);
+      answerRead(state, message, state.commitBound);
       return;
     default:
       unreachable(readOnlyOption, "read option");

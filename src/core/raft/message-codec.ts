@@ -17,6 +17,8 @@ const typesByNumber = new Map(
 /** These are not in etcd, whose numbers are far below. */
 const decidedField = 100;
 const noticeField = 101;
+const announcedField = 110;
+const commitsEarlyField = 111;
 /** The context of a vote request that a leadership transfer caused. */
 const transferContext = latin1ToBytes("CampaignTransfer");
 
@@ -42,6 +44,8 @@ export function encodeParts(message: Message): MessageParts {
   small.boolField(10, fields.reject ?? false).int64Field(11, fields.rejectHint ?? 0);
   small.bytesField(12, context).int64Field(decidedField, fields.decided ?? 0);
   small.boolField(noticeField, fields.isNotice ?? false);
+  small.int64Field(announcedField, fields.announced ?? 0);
+  small.boolField(commitsEarlyField, fields.commitsEarly ?? false);
   return parts.finish();
 }
 
@@ -92,6 +96,8 @@ interface Fields {
   readonly commit: Index;
   readonly decided: Index;
   readonly isNotice: boolean;
+  readonly announced: Index;
+  readonly commitsEarly: boolean;
   readonly snapshot: Snapshot | undefined;
   readonly reject: boolean;
   readonly rejectHint: Index;
@@ -119,6 +125,8 @@ const readFields = messageReader<Fields>({
   context: field.bytes(12),
   decided: count(decidedField),
   isNotice: field.bool(noticeField),
+  announced: count(announcedField),
+  commitsEarly: field.bool(commitsEarlyField),
 });
 
 /**
@@ -135,6 +143,8 @@ function toMessage(fields: Fields): Message {
   const { to, from, term, index, logTerm, commit, reject, rejectHint, context, entries } = fields;
   const decided = fields.decided || undefined;
   const isNotice = fields.isNotice || undefined;
+  const announced = fields.announced || undefined;
+  const commitsEarly = fields.commitsEarly || undefined;
   switch (type) {
     case "MsgTransferLeader":
     case "MsgTimeoutNow":
@@ -144,9 +154,9 @@ function toMessage(fields: Fields): Message {
       return { type, to, from, term, entries };
     case "MsgApp":
       checkConsecutive(fields);
-      return { type, to, from, term, index, logTerm, entries, commit, decided, isNotice };
+      return { type, to, from, term, index, logTerm, entries, commit, decided, announced, isNotice };
     case "MsgAppResp":
-      return { type, to, from, term, index, reject, rejectHint, logTerm };
+      return { type, to, from, term, index, reject, rejectHint, logTerm, commitsEarly };
     case "MsgVote":
     case "MsgPreVote":
       return { type, to, from, term, index, logTerm, forced: equalBytes(context, transferContext) };

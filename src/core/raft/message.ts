@@ -48,8 +48,10 @@ export interface AppendMessage extends Addressed {
   readonly commit: Index;
   /** Of the leader's log, if it is above `commit`. Members of etcd pass over it. */
   readonly decided?: Index | undefined;
+  /** The leader has the entries up to here on disk, and a voter that has them too may commit them (early-commit.ts). */
+  readonly announced?: Index | undefined;
   /**
-   * Only the commit index is new. It needs no answer, because each message with entries gets one, and the leader finds lost ones with
+   * Only the commit index or `announced` is new. It needs no answer, because each message with entries gets one, and the leader finds lost ones with
    * heartbeats. Members of etcd answer.
    */
   readonly isNotice?: true | undefined;
@@ -66,6 +68,8 @@ export interface AppendResponse extends Addressed {
    */
   readonly rejectHint: Index;
   readonly logTerm: Term;
+  /** In an acknowledgement: the sender understands `AppendMessage.announced`. */
+  readonly commitsEarly?: true | undefined;
 }
 
 /** RequestVote, for a real election or a pre-election (Raft thesis, section 9.6). */

@@ -138,6 +138,12 @@ export class RaftLog {
     this.committed = index;
   }
 
+  /** Commits at a follower what the leader may not know to be committed yet (early-commit.ts). */
+  commitEarly(index: Index): void {
+    assert(index <= this.memory.durableIndex, "a follower counts its own copy only when it is durable");
+    this.commitTo(index);
+  }
+
   /** Notes that a quorum has the entries up to `index`, as far as they are in this log. */
   decideTo(index: Index): void {
     this.decided = Math.max(this.decided, Math.min(index, this.lastIndex()));

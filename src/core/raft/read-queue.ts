@@ -1,7 +1,7 @@
 /**
  * Linearizable reads that wait for confirmation on the leader. Raft thesis, section 6.4.
  *
- * Each read stores the commit index at its arrival. It may be answered once a quorum has confirmed, after the arrival,
+ * Each read stores `RaftState.commitBound` at its arrival. It may be answered once a quorum has confirmed, after the arrival,
  * that this member is still the leader. Each heartbeat carries the position of the last waiting read as its context.
  * Positions are never reused within a term, and responses from other terms are ignored. So the response to an older
  * heartbeat cannot confirm a newer read.

@@ -36,6 +36,9 @@ export function trySendAppend(
   if (isEmpty && ifEmpty === "skip") return false;
   const needsAnswer = !isEmpty || ifEmpty === "ask" || windowFull || progress.state === "probe";
   const commit = log.committed;
+  const announced = announcedTo(state, progress);
+  const hasNews = (announced ?? 0) > progress.sentAnnounced || !commitsByItself(state, progress);
+  if (!needsAnswer && !hasNews) return false;
   const { id: from, term, config } = state;
   const isNotice = (config.quietNotices && !needsAnswer) || undefined;
   state.send({
@@ -48,11 +51,26 @@ export function trySendAppend(
     entries,
     commit,
     decided: decidedBy(state),
+    announced,
     isNotice,
   });
+  if (announced !== undefined) progress.sentAnnounced = Math.min(announced, index + entries.length);
   progress.sentEntries(entries.length, dataBytes(entries));
   progress.sentCommitIndex(commit);
   return true;
+}
+
+/** The index to announce to a member (early-commit.ts), unless the commit index says as much. A learner's copy counts for nothing. */
+function announcedTo({ early, log }: RaftState, progress: Progress): Index | undefined {
+  return early.announced > log.committed && !progress.isLearner ? early.announced : undefined;
+}
+
+/**
+ * True if the member needs no notice of the commit index: it was announced, and the member has it on disk. One whose acknowledgement has
+ * not come yet does get a notice, so that its clients do not wait for its disk.
+ */
+function commitsByItself({ log }: RaftState, { commitsEarly, sentAnnounced, match }: Progress): boolean {
+  return commitsEarly && Math.min(sentAnnounced, match) >= Math.max(log.committed, log.decided);
 }
 
 function offerSnapshot(state: RaftState, to: MemberId, progress: Progress): boolean {
@@ -116,12 +134,23 @@ export function appendProposals(state: RaftState, proposals: readonly Proposal[]
 
 /** Confirms to the leader `to` that this log matches the leader's log up to `index`. */
 export function acknowledge(state: RaftState, to: MemberId, index: Index): void {
-  const { id: from, term } = state;
-  state.send({ type: "MsgAppResp", to, from, term, index, reject: false, rejectHint: 0, logTerm: 0 });
+  const { id: from, term, config } = state;
+  const commitsEarly = config.earlyCommit || undefined;
+  state.send({
+    type: "MsgAppResp",
+    to,
+    from,
+    term,
+    index,
+    reject: false,
+    rejectHint: 0,
+    logTerm: 0,
+    commitsEarly,
+  });
 }
 
 /** Commits up to the last index that a quorum holds, if its entry is of this term. Raft thesis, section 3.6.2. */
 export function tryCommit(state: RaftState): boolean {
   const id = { term: state.term, index: state.tracker.committed() };
-  return state.log.tryCommit(id, state.config.mayCommit);
+  return state.log.tryCommit(id, state.mayCommit);
 }

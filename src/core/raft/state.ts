@@ -4,6 +4,7 @@
  * - follower.ts, candidate.ts, leader*.ts: message handlers of each role
  * - election.ts, transitions.ts: elections and role changes
  * - replication.ts: messages from the leader to the other members
+ * - early-commit.ts: commits at a follower, without a second round trip
  * - changes/put-in-force.ts: membership changes
  */
 import { assert } from "../../base/assert.js";
@@ -13,7 +14,7 @@ import { type Message, noMember } from "./message.js";
 import { RaftLog } from "./raft-log.js";
 import { ReadQueue } from "./read-queue.js";
 import { ProgressTracker } from "./tracker/tracker.js";
-import type { HardState } from "./types.js";
+import type { Entry, HardState } from "./types.js";
 
 export type Role = "follower" | "candidate" | "leader" | "preCandidate";
 
@@ -78,6 +79,20 @@ export interface Leadership {
   uncommittedBytes: number;
 }
 
+/** The state of early-commit.ts; cleared at each change of role or term. */
+export interface EarlyCommit {
+  /**
+   * The leader has the entries up to here on disk, and lets followers commit them. At a follower: as far as its log is known to match the
+   * leader's.
+   */
+  announced: Index;
+  /**
+   * True once a write of this term was confirmed. A durable entry of the term does not prove that the term is durable: a crash can tear a
+   * write between the two.
+   */
+  isTermDurable: boolean;
+}
+
 export class RaftState {
   term: Term = 0;
   vote: MemberId = noMember;
@@ -94,6 +109,7 @@ export class RaftState {
     pendingConfIndex: 0,
     uncommittedBytes: 0,
   };
+  readonly early: EarlyCommit = { announced: 0, isTermDurable: false };
 
   constructor(readonly config: RaftConfig) {
     this.log = new RaftLog(config.log, config.committedBytesMax);
@@ -110,6 +126,15 @@ export class RaftState {
   get hardState(): HardState {
     return { term: this.term, vote: this.vote, commit: this.log.committed };
   }
+
+  /** At a leader that has committed an entry of its term: no member has committed an entry above this index in this term or before. */
+  get commitBound(): Index {
+    return Math.max(this.log.committed, this.early.announced);
+  }
+
+  /** As `RaftConfig.mayCommit`. An announced entry is never held back, because a follower may have committed it. */
+  readonly mayCommit = (entry: Entry): boolean =>
+    entry.index <= this.early.announced || (this.config.mayCommit?.(entry) ?? true);
 
   get softState(): SoftState {
     return { leader: this.leader, role: this.role };

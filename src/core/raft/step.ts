@@ -4,6 +4,7 @@
  */
 import { unreachable } from "../../base/assert.js";
 import { stepCandidate } from "./candidate.js";
+import { noteSynced } from "./early-commit.js";
 import { answerVote, isPromotable, leaderHoldsLease, refuseVote, startElection } from "./election.js";
 import { dataBytes, entriesSizeBytes } from "./entry-page.js";
 import { stepFollower } from "./follower.js";
@@ -27,6 +28,7 @@ export function step(state: RaftState, message: Message): ProposeOutcome {
     case "MsgStorageAppendResp":
       if (message.snapshot !== undefined) noteInstalled(state, message.snapshot);
       if (message.index !== 0) state.log.memory.noteDurable(message.index, message.logTerm);
+      noteSynced(state);
       return accepted;
     case "MsgStorageApplyResp":
       noteAppliedEntries(state, message);

@@ -78,7 +78,8 @@ export class LeaseRouter implements Leases {
     );
   }
 
-  list(): Promise<readonly LeaseId[]> {
+  async list(): Promise<readonly LeaseId[]> {
+    await this.deps.requests.applyAnnounced();
     return inSteps(listLeases(this.deps.core.state.leases, this.deps.clock.monotonicMs()));
   }
 

@@ -17,7 +17,7 @@ import { type Measured, type RequestSubject, requestName } from "../../core/appl
 import type { ApplyResult, ResultOf } from "../../core/apply/result.js";
 import { needsNesting, nestRanges, unnested } from "../../core/apply/txn-ranges.js";
 import { loggedIdentity } from "../../core/auth/access.js";
-import type { Caller } from "../../core/auth/caller.js";
+import { type Caller, ownServer } from "../../core/auth/caller.js";
 import type { Effects, ProposedRequests } from "../../core/member/events.js";
 import { requireLevel, requireOwnProgram } from "../../core/membership/own-program.js";
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
@@ -41,6 +41,9 @@ class Request<Value> extends Waiter<Value> {
     super(startedMs, untilMs);
   }
 }
+
+/** See `applyAnnounced`. Acknowledgements take a round trip and a sync; after so long, a default election timeout, the quorum is gone. */
+const announcedWaitMsMax = 1_000;
 
 class Proposal extends Request<ApplyResult> implements Measured {
   /** The term that the proposal is bound to (ProposedRequests); 0 while it waits to be proposed. */
@@ -152,6 +155,22 @@ export class MemberRequests implements Requests {
     this.reads.add(done);
     driver.push({ type: "read", ticket });
     return done;
+  }
+
+  /**
+   * For answers from local state, such as hashes and snapshots: a leader first applies what it has announced, because a follower may have
+   * answered those writes (core/raft/early-commit.ts). Without a quorum it gives up, so that a backup still works.
+   */
+  async applyAnnounced(): Promise<void> {
+    const { core, clock } = this.deps;
+    const { role, early } = core.raft.state;
+    if (role !== "leader" || core.applied >= early.announced) return;
+    const untilMs = clock.monotonicMs() + announcedWaitMsMax;
+    try {
+      await this.linearize({ ...ownServer, untilMs });
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error;
+    }
   }
 
   /** Puts a change of the Raft configuration through the log; `change` makes it for the id that it will have. */

@@ -32,6 +32,7 @@ export function makeCore(
     inflightBytesMax: limits.inflightBytesMax,
     bindForwardedProposals: true,
     quietNotices: true,
+    earlyCommit: true,
     disableConfChangeValidation: false,
     random,
     trace: (text) => logger.info("raft", text),

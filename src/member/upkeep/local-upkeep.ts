@@ -8,6 +8,7 @@ import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { Asker, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
 import type { Hashes } from "../corruption/hash.js";
 import type { Ground, Hashed } from "../ground.js";
+import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
 import type { StoreKeeper } from "../store-keeper.js";
 import type { Compactor } from "./compactor.js";
@@ -22,6 +23,7 @@ export class LocalUpkeep implements Upkeep {
       readonly cluster: ClusterControl;
       readonly compactor: Compactor;
       readonly hashes: Hashes;
+      readonly requests: MemberRequests;
       readonly backups: MemberBackups;
     },
   ) {}
@@ -89,7 +91,8 @@ export class LocalUpkeep implements Upkeep {
   }
 
   private async timed<Result>(what: Hashed, hash: () => Promise<Result>): Promise<Result> {
-    const { clock, hashed, keeper } = this.deps;
+    const { clock, hashed, keeper, requests } = this.deps;
+    await requests.applyAnnounced();
     await keeper.installed();
     const startedMs = clock.monotonicMs();
     const result = await hash();
@@ -97,7 +100,8 @@ export class LocalUpkeep implements Upkeep {
     return result;
   }
 
-  openStore(): Promise<StoreView> {
+  async openStore(): Promise<StoreView> {
+    await this.deps.requests.applyAnnounced();
     return this.deps.keeper.openView();
   }
 }

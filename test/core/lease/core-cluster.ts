@@ -109,6 +109,7 @@ export class TestMember {
       inflightBytesMax: 1 << 26,
       bindForwardedProposals: true,
       quietNotices: true,
+      earlyCommit: true,
       disableConfChangeValidation: false,
       random: seededRandom(id),
       trace: undefined,

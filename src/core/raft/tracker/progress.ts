@@ -29,6 +29,10 @@ export class Progress {
   readonly inflights: Inflights;
   /** The highest commit index that was sent. It is lowered when the message may have been lost. */
   private sentCommit: Index = 0;
+  /** The highest index that was announced to this member (early-commit.ts). */
+  sentAnnounced: Index = 0;
+  /** False if the member's last acknowledgement shows that it does not understand announcements. */
+  commitsEarly = true;
 
   constructor(
     public next: Index,
@@ -87,6 +91,7 @@ export class Progress {
   private enter(state: ProgressState): void {
     this.appendPaused = false;
     this.pendingSnapshot = 0;
+    this.sentAnnounced = 0;
     this.state = state;
     this.inflights.reset();
   }

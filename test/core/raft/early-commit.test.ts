@@ -1,0 +1,138 @@
+/** A follower commits what it and the leader have on disk. If these fail, writes at a follower are slow, or reads miss answered writes. */
+import { expect, test } from "vitest";
+import { utf8Bytes } from "../../../src/base/bytes.js";
+import type { Message } from "../../../src/core/raft/message.js";
+import { decodeMessage, encodeMessage } from "../../../src/core/raft/message-codec.js";
+import { RaftNode } from "../../../src/core/raft/node.js";
+import {
+  confState,
+  entry,
+  leaveJointChange,
+  logOf,
+  Network,
+  network,
+  type Options,
+  Peer,
+  plainConfig,
+  text,
+} from "./network.js";
+
+const early: Options = { earlyCommit: true };
+
+/** Elects member 1, and from then on loses each acknowledgement. So only an announcement can commit. */
+function withoutAcknowledgements(net: Network): Network {
+  net.elect(1);
+  net.passes = ({ type }) => type !== "MsgAppResp";
+  return net;
+}
+
+const ahead = (net: Network, id: number): number =>
+  net.node(id).state.log.committed - net.node(1).state.log.committed;
+
+test("a write at a follower is applied there before the leader has heard of any copy", () => {
+  const net = withoutAcknowledgements(network(3, early));
+  net.propose(2, "a");
+  expect([1, 2, 3].map((id) => net.peer(id).appliedTexts)).toEqual([[], ["a"], ["a"]]);
+});
+
+test.each([1, 2, 3])("a read at member %i covers a write that only followers know to be committed", (id) => {
+  const net = withoutAcknowledgements(network(3, early));
+  net.propose(2, "a");
+  net.node(id).readIndex(utf8Bytes("read"));
+  net.run();
+  expect(net.peer(id).readStates.map(({ index }) => index)).toEqual([net.node(2).state.log.committed]);
+});
+
+test.each([2, 4, 5])("with %i voters, only the leader commits", (count) => {
+  const net = withoutAcknowledgements(network(count, early));
+  net.propose(2, "a");
+  expect(ahead(net, 2)).toBe(0);
+});
+
+test("a learner's copy commits nothing", () => {
+  const members = confState([1n, 2n, 3n], { learners: [4n] });
+  const net = withoutAcknowledgements(
+    new Network([1n, 2n, 3n, 4n].map((id) => new Peer(id, logOf(members), early))),
+  );
+  net.propose(1, "a");
+  expect([ahead(net, 2), ahead(net, 4)]).toEqual([1, 0]);
+});
+
+test("nothing is announced beside a member that does not understand it", () => {
+  const members = confState([1n, 2n, 3n]);
+  const peers = members.voters.map((id) => new Peer(id, logOf(members), { earlyCommit: id !== 3n }));
+  const net = withoutAcknowledgements(new Network(peers));
+  net.propose(2, "a");
+  expect(ahead(net, 2)).toBe(0);
+});
+
+test("a membership change and the entries after it take the ordinary path", () => {
+  const net = withoutAcknowledgements(network(3, early));
+  net.node(1).proposeConfChange({ ...leaveJointChange, changes: [{ type: 0, nodeId: 4n }] });
+  net.propose(1, "a");
+  expect(ahead(net, 2)).toBe(0);
+});
+
+test("an announcement stops before an entry that the leader holds back", () => {
+  const net = withoutAcknowledgements(
+    network(3, { ...early, mayCommit: ({ data }) => text(data) !== "long" }),
+  );
+  net.propose(1, "a", "long", "b");
+  expect(net.peer(2).appliedTexts).toEqual(["a"]);
+});
+
+test("the next leader keeps what only a follower has committed", () => {
+  const net = network(3, early);
+  net.elect(1);
+  net.passes = ({ type, to }) => type !== "MsgAppResp" && to !== 3n;
+  net.propose(2, "a");
+  expect(net.peer(2).appliedTexts).toEqual(["a"]);
+  net.isolate(1);
+  net.elect(3);
+  expect(net.node(3).state.role).not.toBe("leader");
+  net.elect(2);
+  expect(net.peer(3).appliedTexts).toEqual(["a"]);
+});
+
+test("an announcement replaces the notice of the commit for a follower that has acknowledged", () => {
+  const net = network(3, early);
+  net.elect(1);
+  const notices: Message[] = [];
+  net.passes = (message) => {
+    if (message.type === "MsgApp" && message.isNotice === true) notices.push(message);
+    return true;
+  };
+  net.propose(1, "a");
+  expect(notices.filter(({ to }) => to === 2n)).toMatchObject([{ announced: 2, commit: 1 }]);
+  for (const notice of notices) expect(decodeMessage(encodeMessage(notice))).toEqual(notice);
+});
+
+/** A follower in term 1 whose disk has entries of these terms, and an append message of the leader of term 2 to it. */
+function follower(terms: readonly number[], more: Partial<Message>): RaftNode {
+  const log = logOf(confState([1n, 2n, 3n]), terms, { term: 1, vote: 0n, commit: 0 });
+  const node = new RaftNode({ ...plainConfig, ...early, id: 2n, log });
+  const last = { index: terms.length, logTerm: terms.at(-1)! };
+  node.step({
+    type: "MsgApp",
+    from: 1n,
+    to: 2n,
+    term: 2,
+    entries: [],
+    commit: 0,
+    ...last,
+    ...more,
+  } as Message);
+  return node;
+}
+
+test("a follower waits for its own disk", () => {
+  const node = follower([1], { entries: [entry(2, 2, "a")], announced: 2 });
+  const writes = node.ready().messages.filter((message) => message.type === "MsgStorageAppend");
+  expect(node.state.log.committed).toBe(0);
+  for (const response of writes[0]!.responses) if (response.to === 2n) node.step(response);
+  expect(node.state.log.committed).toBe(2);
+});
+
+test("an entry that a torn write left without its term is not committed early", () => {
+  expect(follower([1, 2], { announced: 2 }).state.log.committed).toBe(0);
+});
