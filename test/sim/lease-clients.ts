@@ -131,6 +131,9 @@ export class LeaseClient {
       const arrived = (): void => {
         lease.granted = true;
         deps.leases.promised(id, granted.ttlSeconds, sentUs);
+        // Go's client sends the first keep-alive at once, and may reach a member that has not applied the grant.
+        const next = this.someProcess();
+        if (next !== undefined && lease.renewalsLeft > 0 && !this.stopped) this.renew(next, id);
       };
       return { result: granted, arrived };
     });

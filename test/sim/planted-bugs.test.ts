@@ -134,7 +134,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "value-changed-on-one-disk": { seeds: 3, foundBy: ["equal keys"], overrides: { members: 3 } },
   "memory-used-again-too-early": {
     seeds: 3,
-    foundBy: ["stored revisions", "watch true", "reads"],
+    foundBy: ["stored revisions", "watch true", "watch previous", "reads"],
     overrides: { members: 3 },
   },
   "permission-not-checked-when-applied": {
@@ -142,6 +142,13 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     foundBy: ["permissions"],
     overrides: { members: 3, durationMs: 10_000, faults: new Set(["users"]) },
   },
+  "read-ignores-announced": { seeds: 20, foundBy: ["read index"], overrides: manyReads },
+  "keep-alive-ignores-announced": {
+    seeds: 30,
+    foundBy: ["lease vanished", "lease kept alive"],
+    overrides: { ...manyLeases, faults: new Set(["delay"]) },
+  },
+  "announced-before-sync": { seeds: 5, foundBy: ["committed is durable"], overrides: { members: 3 } },
   "full-time-granted-again": { seeds: 10, foundBy: ["remaining time"] },
   "lease-ended-by-old-leader": { seeds: 5, foundBy: ["deposed leader"], overrides: manyLeases },
   "keep-alive-by-old-leader": {
@@ -161,7 +168,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     overrides: { ...manyLeases, faults: new Set(["suspend"]) },
   },
   "keep-alive-before-checkpoint-is-back": { seeds: 10, foundBy: ["remaining time"], overrides: manyLeases },
-  "lease-kept-by-followers": { seeds: 5, foundBy: ["leases"] },
+  "lease-kept-by-followers": { seeds: 5, foundBy: ["leases", "state machine safety"] },
 };
 
 describe("a planted bug is found", () => {

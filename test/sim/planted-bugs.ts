@@ -17,6 +17,7 @@ import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import type { BlockAppend } from "../../src/storage/leveldb/block-disk.js";
 import type { PendingUnits } from "../../src/storage/leveldb/pending-units.js";
 import type { ValueMemory } from "../../src/storage/leveldb/revision-columns.js";
+import { commitSabotages, plantedCommitBugs } from "./planted-commit-bugs.js";
 import { leaseSabotages, plantedLeaseBugs } from "./planted-lease-bugs.js";
 import type { Sabotage } from "./sabotage.js";
 
@@ -49,6 +50,7 @@ export const plantedBugs = [
   "memory-used-again-too-early",
   "permission-not-checked-when-applied",
   ...plantedLeaseBugs,
+  ...plantedCommitBugs,
 ] as const;
 
 export type PlantedBug = (typeof plantedBugs)[number];
@@ -397,6 +399,7 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   },
 
   ...leaseSabotages,
+  ...commitSabotages,
 };
 
 /** The members of the catch-up part of the hub that planted bugs use. */

@@ -6,6 +6,7 @@
  * - Ready has `write`: true if a part of it must be written before its votes and acknowledgements are sent
  * - Persisted: the oldest `count` of these writes are durable
  * - Answered: the oldest `count` of these writes hold only a newer commit index, so their messages leave before the write
+ * - CommitEarly: a follower commits what the leader has announced (src/core/raft/early-commit.ts)
  * - DuplicateMessage: the network will deliver this message twice
  */
 import type { MemberId } from "../../src/base/brand.js";
@@ -210,6 +211,12 @@ class MemberTrace {
       const isNews = tryCommit(id, mayCommit);
       if (id.index > before) this.add("Commit", { prop: { held: log.decided > log.committed } });
       return isNews;
+    };
+    const commitEarly = log.commitEarly.bind(log);
+    log.commitEarly = (index) => {
+      this.settle();
+      commitEarly(index);
+      this.add("CommitEarly");
     };
     const adopt = tracker.adopt.bind(tracker);
     tracker.adopt = (tracked) => {

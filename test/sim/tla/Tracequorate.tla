@@ -7,6 +7,7 @@
 \*  - LearnTerm: a term comes with a message that the specification does not have (pre-votes, forwarded proposals).
 \*  - RefuseVote: a member that knows the leader of the term gives its vote to nobody else.
 \*  - Commit may stop below what a quorum has (`held`).
+\*  - CommitEarly: a follower commits an entry of its term that is on its own disk and on that of another member.
 \*  - SendImage, InstallImage instead of SendSnapshot, which etcdraft.tla has only for members with an empty log.
 \*  - ApplyAt: changes of the members are applied one by one, in the order of the log.
 EXTENDS etcdraft, Json, IOUtils
@@ -172,6 +173,17 @@ CommitHeld(i, index) ==
         /\ commitIndex' = [commitIndex EXCEPT ![i] = index]
         /\ UNCHANGED <<messageVars, serverVars, candidateVars, leaderVars, log, configVars, durableState>>
 
+\* EarlyCommit.tla shows why this is safe.
+CommitEarly(i, index) ==
+    LET HasIt(j) == Len(disk[j].log) >= index /\ disk[j].log[index].term = currentTerm[i] /\ disk[j].currentTerm >= currentTerm[i]
+    IN  /\ state[i] = Follower
+        /\ index \in (commitIndex[i] + 1)..Len(log[i])
+        /\ log[i][index].term = currentTerm[i]
+        /\ HasIt(i)
+        /\ \E j \in Server \ {i} : HasIt(j)
+        /\ commitIndex' = [commitIndex EXCEPT ![i] = index]
+        /\ UNCHANGED <<messageVars, serverVars, candidateVars, leaderVars, log, configVars, durableState>>
+
 ApplyAt(i, k) ==
     /\ k <= commitIndex[i]
     /\ log[i][k].type = ConfigEntry
@@ -262,6 +274,7 @@ TraceNext ==
        \/ Is("ApplyConfChange") /\ ApplyAt(nid, event.prop.index) /\ Usual
        \/ Is("Commit") /\ ~event.prop.held /\ AdvanceCommitIndex(nid) /\ Usual
        \/ Is("Commit") /\ event.prop.held /\ CommitHeld(nid, event.state.commit) /\ Usual
+       \/ Is("CommitEarly") /\ CommitEarly(nid, event.state.commit) /\ Usual
        \/ /\ Is("SendAppendEntriesRequest")
           /\ LET x == event.msg IN
                 IF x.type = "MsgHeartbeat" THEN Heartbeat(nid, x.to)
