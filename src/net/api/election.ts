@@ -3,6 +3,7 @@
 import type { LeaseId, Revision } from "../../base/brand.js";
 import { emptyBytes, equalBytes } from "../../base/bytes.js";
 import { oneKey } from "../../base/key-interval.js";
+import { clampedNumber } from "../../base/protowire.js";
 import type { Caller } from "../../core/auth/caller.js";
 import {
   ElectionDefinition,
@@ -118,7 +119,11 @@ function proclaimMethod(member: Member, options: LeaseOptions): ServiceMethod {
     handle: async ({ leader, value }, caller) => {
       const { key, rev, lease: given } = requireLeaderKey(leader);
       const lease = await leaseFor(member, given, options, caller);
-      const revision = await proclaim(member, { key, createRevision: Number(rev), lease, value }, caller);
+      const revision = await proclaim(
+        member,
+        { key, createRevision: clampedNumber(rev), lease, value },
+        caller,
+      );
       return { header: generatedHeader(member, revision) };
     },
   });
@@ -132,7 +137,7 @@ function resignMethod(member: Member): ServiceMethod {
     handle: async ({ leader }, caller) => {
       const { key, rev } = requireLeaderKey(leader);
       // It is no error if the key is already gone.
-      const { revision } = await ifCreatedAt(member, key, Number(rev), { met: deleteOp(key) }, caller);
+      const { revision } = await ifCreatedAt(member, key, clampedNumber(rev), { met: deleteOp(key) }, caller);
       return { header: generatedHeader(member, revision) };
     },
   });

@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import type { LeaseId } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { inParts } from "../../base/next-turn.js";
-import { ProtoWriter } from "../../base/protowire.js";
+import { clampedNumber, ProtoWriter } from "../../base/protowire.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../core/apply/lease-requests.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { checkIdentified } from "../../core/auth/access.js";
@@ -73,7 +73,7 @@ function grantMethod(member: Member, options: LeaseOptions): ServiceMethod {
     needs: { voter: true, caller: "name" },
     logged: "each",
     handle: async ({ ID, TTL }, caller) => {
-      const wanted = { id: ID, ttlSeconds: Number(TTL) };
+      const wanted = { id: ID, ttlSeconds: clampedNumber(TTL) };
       const lease = await grantLease(member, wanted, options, caller);
       return { header: generatedHeader(member), ID: lease.id, TTL: BigInt(lease.ttlSeconds), error: "" };
     },

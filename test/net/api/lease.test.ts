@@ -35,10 +35,13 @@ describe.skipIf(missing !== undefined)(title("one member"), () => {
     expect(granted.TTL).toBe(2n);
     expect(granted.ID).toBeGreaterThan(0n);
     expect((await client.grant(0n, -7)).TTL).toBe(2n);
-    await expect(client.grant(0n, 9_000_000_001)).rejects.toMatchObject({
-      code: 11,
-      message: "etcdserver: too large lease TTL",
-    });
+    expect((await client.grant(0n, -(2n ** 63n))).TTL).toBe(2n);
+    for (const ttl of [9_000_000_001n, 2n ** 53n, 2n ** 63n - 1n]) {
+      await expect(client.grant(0n, ttl)).rejects.toMatchObject({
+        code: 11,
+        message: "etcdserver: too large lease TTL",
+      });
+    }
     await expect(client.grant(granted.ID, 5)).rejects.toMatchObject({
       code: 9,
       message: "etcdserver: lease already exists",

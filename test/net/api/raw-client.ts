@@ -31,7 +31,7 @@ export class RawClient {
     return response.decode(await this.channel.unary(path, bytes, { timeoutMs, metadata: {} }));
   }
 
-  grant(ID: bigint, ttlSeconds: number): Promise<pb.LeaseGrantResponse> {
+  grant(ID: bigint, ttlSeconds: number | bigint): Promise<pb.LeaseGrantResponse> {
     const request = { ID, TTL: BigInt(ttlSeconds) };
     return this.call("/etcdserverpb.Lease/LeaseGrant", pb.LeaseGrantRequest, pb.LeaseGrantResponse, request);
   }
