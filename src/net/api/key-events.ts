@@ -4,6 +4,7 @@ import { concatBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
+import { finish } from "../../base/steps.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
 import type { Watch } from "../../core/mvcc/watch/watch.js";
 import type { WatchOutlet, WatchStream } from "../../core/mvcc/watch/watch-stream.js";
@@ -71,7 +72,7 @@ export class KeyEventReader implements WatchOutlet, Disposable {
   }
 
   [Symbol.dispose](): void {
-    this.stream.close();
+    finish(this.stream.close());
   }
 
   private fail(reason: Error): void {

@@ -39,7 +39,7 @@ class StrictMember {
     });
     const watch = () => {
       waiting();
-      return { create: () => ({}), close: () => {} };
+      return { create: () => ({}), *close() {} };
     };
     const parts = {
       upkeep: { shortage: () => undefined },

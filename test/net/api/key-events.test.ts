@@ -1,0 +1,16 @@
+/** If this fails, each client that ever waited for a lock leaves its watches in the member's memory. */
+import { expect, test } from "vitest";
+import type { Member } from "../../../src/member/contract.js";
+import { KeyEventReader } from "../../../src/net/api/key-events.js";
+import { range } from "../../core/mvcc/fakes.js";
+import { WatchBench } from "../../core/mvcc/watch/fixture.js";
+import { patientCall } from "../../support/callers.js";
+
+test("a reader of events ends its watches when it is disposed", () => {
+  const { hub } = new WatchBench();
+  const member = { keys: { watch: hub.open.bind(hub) } } as Pick<Member, "keys">;
+  const reader = new KeyEventReader(member, [range("a"), range("b")], 2, patientCall);
+  expect(hub.watchCount).toBe(2);
+  reader[Symbol.dispose]();
+  expect([hub.watchCount, hub.streamCount]).toEqual([0, 0]);
+});
