@@ -245,6 +245,9 @@ export const limits = {
   /** Time for the JSON of one call in one turn of the event loop, ms. */
   jsonTurnMs: 2,
 
+  /** A configuration file. One with every setting and its comment has 20 KB; a larger one is another file, given by mistake. */
+  configFileBytesMax: 4 * mib,
+
   /** Log lines that wait for a slow reader: about 40,000 lines, more than are needed to explain a crash. */
   logBacklogBytesMax: 8 * mib,
   /** The slowest requests of one minute that a member remembers, and the minutes. With their keys they take 100 KB. */

@@ -1,5 +1,7 @@
 /** Turns the command line and the environment into a result: a member to run, a text to print, or an error. */
-import { readFile } from "node:fs/promises";
+import { createReadStream } from "node:fs";
+import { buffer } from "node:stream/consumers";
+import { limits } from "../../base/limits.js";
 import type { Extra } from "../extra.js";
 import { programs } from "../programs.js";
 import { buildServerConfig } from "./build-config.js";
@@ -67,10 +69,15 @@ export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
 async function applyConfigFile(path: string, values: FlagValues): Promise<readonly Notice[]> {
   let bytes: Buffer;
   try {
-    bytes = await readFile(path);
+    // Reads one byte more than the limit. The file may be a pipe, whose size is unknown.
+    bytes = await buffer(createReadStream(path, { end: limits.configFileBytesMax }));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     throw new ConfigError(`open ${path}: ${code === "ENOENT" ? "no such file or directory" : code}`);
+  }
+  if (bytes.length > limits.configFileBytesMax) {
+    const mib = limits.configFileBytesMax / 2 ** 20;
+    throw new ConfigError(`${path}: the file is larger than ${mib} MiB, so it is not a configuration file`);
   }
   const loaded: Notice = {
     level: "info",

@@ -22,7 +22,11 @@ export function raisePriority(): void {
   }
 }
 
-/** The ids of the threads of this process. Elsewhere than on Linux, 0: the whole process. */
+/** The ids of the threads of this process. Without /proc, 0: this thread on Linux, and the whole process elsewhere. */
 function threads(): readonly number[] {
-  return process.platform === "linux" ? readdirSync("/proc/self/task").map(Number) : [0];
+  try {
+    return readdirSync("/proc/self/task").map(Number);
+  } catch {
+    return [0];
+  }
 }

@@ -1,4 +1,4 @@
-import { writeFile } from "node:fs/promises";
+import { truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { urlTexts } from "../../../src/server/flags/urls.js";
@@ -24,6 +24,14 @@ describe("a configuration file", () => {
     expect(config.name).toBe("file");
     const viaEnvironment = await configOf([], { ETCD_CONFIG_FILE: argument.slice("--config-file=".length) });
     expect(viaEnvironment.name).toBe("file");
+  });
+
+  test("is refused with one line if it is another, large file", async () => {
+    const argument = await file("");
+    await truncate(argument.slice("--config-file=".length), 600 * 2 ** 20);
+    expect(await mistakeOf([argument])).toMatch(
+      /: the file is larger than 4 MiB, so it is not a configuration file$/,
+    );
   });
 
   test("has the keys of etcd's sample file", async () => {
