@@ -7,17 +7,21 @@
  * reaches. A watch that joins behind the sweep waits for the next one. So every watch is served within two
  * sweeps, and a sweep reads the history once, however many watches wait.
  *
+ * A step sends a bounded number of answers. The other watches of its slices are postponed: they keep their events, and the next
+ * steps serve them before any new slice is read. So the cost of one write grows linearly with the watches that get it.
+ *
  * A watch becomes live without a gap, because slices end at revision borders. A watch gets all events of a
  * slice or none. When it has got them, its `next` is the revision after the slice. If that is above the
  * store's revision, nothing was committed in the meantime, and the watch is live.
  */
 
+import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
 import type { MvccStore } from "../store.js";
 import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
-import type { Watch, WatchGroup } from "./watch.js";
+import type { Watch } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask } from "./watch-options.js";
 
@@ -32,9 +36,16 @@ export interface CatchUpHost {
   endCompacted(watch: Watch, compactRevision: Revision): void;
 }
 
+/** The events of a slice for one group. With them, its watches have everything up to `to`. */
+interface Delivery {
+  readonly batch: EventBatch;
+  readonly to: Revision;
+}
+
 export class CatchUp {
   private readonly index = new WatchIndex();
   private readonly watches = new Set<Watch>();
+  private readonly postponed = new Map<Watch, Delivery>();
   private sweep: Revision = 0;
 
   constructor(private readonly host: CatchUpHost) {}
@@ -51,14 +62,32 @@ export class CatchUp {
   remove(watch: Watch): void {
     this.index.remove(watch);
     this.watches.delete(watch);
+    this.postponed.delete(watch);
+  }
+
+  /** The store was replaced. Events that were read from the old one may not be in its history. */
+  forgetEvents(): void {
+    this.postponed.clear();
   }
 
   /** Serves one slice near the present and one slice of the sweep. */
   step(source: WatchSource): void {
+    if (!this.sendPostponed(source.store)) return;
     this.endCompacted(source.store);
     const { near, far } = this.positions(source.store.revision - limits.watchNearRevisions);
     if (near !== undefined) this.slice(source, near);
     if (far !== undefined) this.sweep = this.slice(source, far) + 1;
+  }
+
+  /** Returns false if some are left for the next step. */
+  private sendPostponed(store: MvccStore): boolean {
+    for (const [watch, delivery] of this.postponed) {
+      if (!this.host.maySend()) return false;
+      this.postponed.delete(watch);
+      if (store.watchableFrom(watch.next) === watch.next && this.send(watch, delivery))
+        this.advance(watch, delivery.to, store);
+    }
+    return true;
   }
 
   private endCompacted(store: MvccStore): void {
@@ -92,30 +121,36 @@ export class CatchUp {
    */
   private slice(source: WatchSource, from: Revision): Revision {
     const { batches, to } = readSlice(source, this.index, from);
-    const postponed = new Set<Watch>();
-    for (const [group, batch] of batches) this.send(group, batch, { from, to }, postponed);
-    for (const watch of this.watches) {
-      if (watch.next < from || watch.next > to || postponed.has(watch)) continue;
-      watch.next = to + 1;
-      if (to === source.store.revision) this.host.promote(watch);
+    const isInSlice = (watch: Watch): boolean =>
+      watch.next >= from && watch.next <= to && !this.postponed.has(watch);
+    for (const [{ watches }, batch] of batches) {
+      const delivery = { batch, to };
+      for (let at = watches.length - 1; at >= 0; at--) {
+        const watch = watches[at]!;
+        if (!isInSlice(watch) || watch.next > batch.lastRevision) continue;
+        if (watch.stream.behind || this.host.maySend()) this.send(watch, delivery);
+        else this.postponed.set(watch, delivery);
+      }
     }
+    for (const watch of this.watches) if (isInSlice(watch)) this.advance(watch, to, source.store);
     return to;
   }
 
-  private send(
-    group: WatchGroup,
-    batch: EventBatch,
-    { from, to }: { readonly from: Revision; readonly to: Revision },
-    postponed: Set<Watch>,
-  ): void {
-    for (let at = group.watches.length - 1; at >= 0; at--) {
-      const watch = group.watches[at]!;
-      if (watch.next < from || watch.next > batch.lastRevision) continue;
-      const events = batch.eventsFor(watch.next, watch.options & eventOptionsMask);
-      if (events === undefined) continue;
-      if (watch.stream.behind) this.host.park(watch);
-      else if (this.host.maySend()) watch.stream.sendEvents(watch, events, to);
-      else postponed.add(watch);
+  /** Returns false if the watch was parked instead. */
+  private send(watch: Watch, { batch, to }: Delivery): boolean {
+    if (watch.stream.behind) {
+      this.host.park(watch);
+      return false;
     }
+    const events = batch.eventsFor(watch.next, watch.options & eventOptionsMask);
+    if (events !== undefined) watch.stream.sendEvents(watch, events, to);
+    return true;
+  }
+
+  /** The watch has received everything up to `to`. */
+  private advance(watch: Watch, to: Revision, store: MvccStore): void {
+    assert(watch.next <= to && to <= store.revision, "a watch moves forward, and not beyond the store");
+    watch.next = to + 1;
+    if (to === store.revision) this.host.promote(watch);
   }
 }

@@ -18,6 +18,7 @@
  * entries, before anything else touches the store, and calls `catchUp` soon after the hub called `wake`.
  */
 
+import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
 import type { MvccStore } from "../store.js";
@@ -45,6 +46,8 @@ export class WatchHub implements StreamHub {
   private readonly streams = new Set<WatchStream>();
   /** Streams with a progress request that is not answered yet. */
   private readonly awaitingProgress = new Set<WatchStream>();
+  /** Streams that have room again, and still have parked watches. */
+  private readonly resumed = new Set<WatchStream>();
   private delivered: Revision = 0;
   private store: MvccStore | undefined;
   /** Answers that the current step may still send. */
@@ -101,17 +104,18 @@ export class WatchHub implements StreamHub {
   deliver(): void {
     this.current();
     this.answerProgress();
-    if (this.behind.size > 0) this.deps.wake();
+    if (this.hasWork) this.deps.wake();
   }
 
   /** Runs one bounded step for the watches that lag. Calls `wake` again if there is more to do. */
   catchUp(): void {
     const source = this.current();
-    if (!source.readable || this.behind.size === 0) return;
+    if (!source.readable || !this.hasWork) return;
+    for (const stream of this.resumed) this.unparkSome(stream);
     this.sendsLeft = limits.watchSendsPerStep;
     this.behind.step(source);
     this.answerProgress();
-    if (this.behind.size > 0) this.deps.wake();
+    if (this.hasWork) this.deps.wake();
   }
 
   // The methods from here on are for the streams: `StreamHub` describes them.
@@ -129,7 +133,7 @@ export class WatchHub implements StreamHub {
   }
 
   unpark(stream: WatchStream): void {
-    for (const watch of stream.parked) this.move(watch, "catchUp");
+    this.unparkSome(stream);
     this.answerProgress();
   }
 
@@ -140,6 +144,22 @@ export class WatchHub implements StreamHub {
   forget(stream: WatchStream): void {
     this.streams.delete(stream);
     this.awaitingProgress.delete(stream);
+    this.resumed.delete(stream);
+  }
+
+  private get hasWork(): boolean {
+    return this.behind.size > 0 || this.resumed.size > 0;
+  }
+
+  /** Not all at once: the stream has room for some answers only, and then the others would be parked again. */
+  private unparkSome(stream: WatchStream): void {
+    let left = stream.behind ? 0 : limits.watchSendsPerStep;
+    for (const watch of stream.parked) {
+      if (left-- === 0) break;
+      this.move(watch, "catchUp");
+    }
+    if (stream.behind || stream.parked.size === 0) this.resumed.delete(stream);
+    else this.resumed.add(stream);
   }
 
   /**
@@ -161,6 +181,7 @@ export class WatchHub implements StreamHub {
    */
   private adopt(store: MvccStore): void {
     this.store = store;
+    this.behind.forgetEvents();
     for (const stream of this.streams) {
       for (const watch of stream.watches.values()) {
         const next = watch.place === "live" ? Math.max(watch.next, this.delivered + 1) : watch.next;
@@ -236,6 +257,7 @@ export class WatchHub implements StreamHub {
       this.deps.wake();
     }
     if (to === "catchUp" || to === "parked") stream.lagging++;
+    assert(stream.lagging >= stream.parked.size, "every parked watch counts as lagging");
   }
 
   private answerProgress(): void {

@@ -1,10 +1,11 @@
 /** Scenarios for the watch hub. Most of them are bugs that watches of other stores have had. */
 
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { checkWatches } from "../../../../cluster-test/watch-checker.js";
 import { limits } from "../../../../src/base/limits.js";
 import { finish } from "../../../../src/base/steps.js";
 import { noWatchId } from "../../../../src/core/mvcc/watch/watch.js";
+import { WatchIndex } from "../../../../src/core/mvcc/watch/watch-index.js";
 import { WatchOption } from "../../../../src/core/mvcc/watch/watch-options.js";
 import { del, put, txn } from "../fakes.js";
 import { eventText, recordedWatch, WatchBench, watchCreate } from "./fixture.js";
@@ -355,5 +356,39 @@ describe("a stream", () => {
     expect([bench.hub.watchCount, bench.hub.laggingCount, bench.hub.streamCount]).toEqual([0, 0, 0]);
     putAll(bench, "a");
     bench.settle();
+  });
+});
+
+describe("one write for many watches with overlapping ranges", () => {
+  const count = 10 * limits.watchSendsPerStep;
+
+  function crowded() {
+    const bench = new WatchBench();
+    const client = bench.client();
+    for (let number = 0; number < count; number++) client.create(`a${number}`, { rangeEnd: "z" });
+    client.received.length = 0;
+    return { bench, client };
+  }
+
+  test("is looked up twice, and not in each step", () => {
+    const { bench, client } = crowded();
+    const walk = vi.spyOn(bench.log, "walk");
+    putAll(bench, "x");
+    bench.settle();
+    expect(client.received.length).toBe(count);
+    expect(walk).toHaveBeenCalledTimes(2);
+  });
+
+  test("moves each watch a few times, however often its client pauses", () => {
+    const { bench, client } = crowded();
+    const add = vi.spyOn(WatchIndex.prototype, "add");
+    putAll(bench, "x");
+    while (client.received.length < count) {
+      client.read();
+      client.stopReading(limits.watchSendsPerStep / 2);
+      bench.settle();
+    }
+    expect(add.mock.calls.length).toBeLessThan(5 * count);
+    add.mockRestore();
   });
 });
