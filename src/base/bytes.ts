@@ -126,3 +126,8 @@ export function copyBytes(bytes: Uint8Array): Uint8Array {
   copy.set(bytes);
   return copy;
 }
+
+/** Copies bytes that would keep a much larger block of other bytes in memory. */
+export function withoutBlock(bytes: Uint8Array): Uint8Array {
+  return bytes.length * 2 < bytes.buffer.byteLength ? copyBytes(bytes) : bytes;
+}

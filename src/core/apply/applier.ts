@@ -35,7 +35,7 @@ import {
   decodePutRequest,
   decodeTxnRequest,
 } from "../mvcc/codec.js";
-import type { DeleteRangeRequest, TxnRequest } from "../mvcc/requests.js";
+import { type DeleteRangeRequest, type TxnRequest, withoutPrevKv } from "../mvcc/requests.js";
 import type { MvccStore } from "../mvcc/store.js";
 import type { AlarmKind, AlarmRecord, Alarms } from "./alarms.js";
 import type { AppliedFlags } from "./applied-flags.js";
@@ -78,6 +78,11 @@ export interface ApplierDeps {
   readonly standby: Standby;
 }
 
+/** True if a client waits at this member for the answer to the request. Otherwise no pairs are read for it, as in etcd. */
+export type Awaited = (id: RequestId) => boolean;
+
+const always: Awaited = () => true;
+
 /** What the request of an entry leads to. */
 type Outcome = ApplyResult | Steps<ApplyResult>;
 
@@ -118,8 +123,8 @@ export class Applier {
   ) {}
 
   /** Applies the data of a normal entry. Empty data, a new leader's first entry, changes nothing. */
-  apply(data: Uint8Array, index: Index): AppliedRequest | undefined {
-    const begun = this.begin(data, index);
+  apply(data: Uint8Array, index: Index, awaited = always): AppliedRequest | undefined {
+    const begun = this.begin(data, index, awaited);
     if (!(begun instanceof LongEntry)) return begun;
     for (;;) {
       const applied = begun.step();
@@ -128,7 +133,7 @@ export class Applier {
   }
 
   /** As `apply`, but returns an entry that is not complete after its first step. */
-  begin(data: Uint8Array, index: Index): AppliedRequest | LongEntry | undefined {
+  begin(data: Uint8Array, index: Index, awaited = always): AppliedRequest | LongEntry | undefined {
     if (data.length === 0) return undefined;
     let request: RaftRequest;
     try {
@@ -142,7 +147,7 @@ export class Applier {
     this.deps.membership.raiseLevel(ownRequest(field)?.level ?? 0);
     const outcome = outcomeOf(() => {
       this.deps.standby.checkOpen(field, request.body);
-      return this.dispatch(request, index);
+      return this.dispatch(request, index, awaited);
     });
     if (outcome instanceof StoreError || "kind" in outcome) return { id, field, outcome };
     const long = new LongEntry({ id, field }, outcome);
@@ -153,17 +158,17 @@ export class Applier {
    * Returns an entry that is not committed yet, so that its steps can run. Its effects may be seen only when it is committed.
    * Undefined for requests that never take long.
    */
-  prepare(data: Uint8Array, index: Index): LongEntry | undefined {
+  prepare(data: Uint8Array, index: Index, awaited = always): LongEntry | undefined {
     // A cluster that has handed over refuses it.
     if (!mayTakeLong(data) || this.deps.standby.isClosed) return undefined;
     const request = decodeRaftRequest(data);
-    const outcome = outcomeOf(() => this.dispatch(request, index));
+    const outcome = outcomeOf(() => this.dispatch(request, index, awaited));
     if (outcome instanceof StoreError) return undefined;
     assert(!("kind" in outcome), "nothing is changed before the first step");
     return new LongEntry({ id: request.id, field: request.field }, outcome);
   }
 
-  private dispatch(entry: RaftRequest, index: Index): Outcome {
+  private dispatch(entry: RaftRequest, index: Index, awaited: Awaited): Outcome {
     const { body, identity, isFromEtcd } = entry;
     // The compiler then knows which request has no case here. One of a later release is refused at the end.
     const field = entry.field as RequestField;
@@ -179,14 +184,14 @@ export class Applier {
         const request = decodeDeleteRangeRequest(body);
         this.refuseWhileAlarmed(false);
         this.deps.access.checkDeleteRange(identity, request);
-        return this.deleteRange(request);
+        return this.deleteRange(awaited(entry.id) ? request : withoutPrevKv(request));
       }
       case RequestField.Txn: {
         const logged = decodeTxnRequest(body);
         const request = dropsRanges(this.deps.membership) ? withoutRanges(logged) : logged;
         this.refuseWhileAlarmed(isTxnAdding(request));
         this.deps.access.checkTxn(identity, request);
-        return this.txn(identity, request);
+        return this.txn(identity, request, awaited(entry.id));
       }
       case RequestField.Compaction: {
         this.refuseWhileAlarmed(false);
@@ -234,7 +239,7 @@ export class Applier {
         if (!("data" in entry)) return entry;
         const followed = decodeRaftRequest(entry.data);
         if (this.deps.standby.wasRefused(followed.field, followed.body)) return { kind: "done" };
-        if (followed.field !== RequestField.Standby) return this.dispatch(followed, entry.index);
+        if (followed.field !== RequestField.Standby) return this.dispatch(followed, entry.index, awaited);
         this.deps.standby.followHandOver(StandbyEntry.decode(followed.body));
         return { kind: "done" };
       }
@@ -263,9 +268,12 @@ export class Applier {
     return { kind: "deleteRange", deleteRange: yield* this.deps.store.deleteRangeInSteps(request) };
   }
 
-  private *txn(identity: Identity, request: TxnRequest): Steps<ApplyResult> {
+  private *txn(identity: Identity, request: TxnRequest, isAwaited: boolean): Steps<ApplyResult> {
     const { store, usage } = this.deps;
-    return { kind: "txn", txn: yield* store.txnInSteps(request, (plan) => usage.checkTxn(identity, plan)) };
+    return {
+      kind: "txn",
+      txn: yield* store.txnInSteps(request, (plan) => usage.checkTxn(identity, plan), isAwaited),
+    };
   }
 
   private grantLease(body: Uint8Array): ApplyResult {

@@ -31,8 +31,8 @@ const responseField = { range: 1, put: 2, deleteRange: 3, txn: 4 } as const;
 
 const headerField = 1;
 
-/** Numbers of the lists of pairs in the answers to a range and to a delete. */
-export const pairFields = { range: 2, deleteRange: 3 } as const;
+/** Numbers of the lists of pairs in the answers to a range, a put and a delete. */
+export const pairFields = { range: 2, put: 2, deleteRange: 3 } as const;
 
 type AnswerWriter = PartWriter<UnreadPairs>;
 
@@ -130,7 +130,8 @@ function writeRange(parts: AnswerWriter, result: RangeResult | LateRange | Measu
 }
 
 function writePut(parts: AnswerWriter, result: PutResult): void {
-  if (result.prevKv !== undefined) parts.bytesField(2, result.prevKv);
+  if (result.prevKv !== undefined) parts.bytesField(pairFields.put, result.prevKv);
+  else if (result.unread !== undefined) parts.insert(result.unread);
 }
 
 function writeDeleteRange(parts: AnswerWriter, result: DeleteRangeResult): void {

@@ -127,9 +127,9 @@ export class KeyIndex {
     tree.changeBytes(sizeBytes - sizeBefore);
   }
 
-  /** Returns the bytes of a key and its newest value; 0 if the key does not exist. */
-  sizeOf(key: string): number {
-    return this.tree.seek(key) ? this.tree.leaf.sizeAt(this.tree.slot) : 0;
+  /** Returns the bytes of a key and its value, by default the newest one; 0 if the key does not exist. */
+  sizeOf(key: string, atMain: Revision = Number.POSITIVE_INFINITY): number {
+    return this.tree.seek(key) ? this.tree.leaf.sizeAtRevision(this.tree.slot, atMain) : 0;
   }
 
   /** Returns the bytes of the keys of the interval and their newest values. */
@@ -144,13 +144,15 @@ export class KeyIndex {
 
   /**
    * Visits the keys of the interval that exist at `atMain`, in order, and looks at no more than `examinedMax`
-   * keys. Returns the key to continue at; undefined if the interval is done.
+   * keys. Returns the key to continue at; undefined if the interval is done. With `subEnd`, the
+   * writes of `atMain` from that sub-revision on are not seen.
    */
   visit(
     { start, end }: KeyInterval,
     atMain: Revision,
     examinedMax: number,
     visitor: KeyVisitor,
+    subEnd?: number,
   ): string | undefined {
     this.tree.seek(start);
     let { leaf, slot } = this.tree;
@@ -163,7 +165,8 @@ export class KeyIndex {
       const stop = Math.min(inRange, slot + left);
       left -= Math.max(stop - slot, 0);
       for (; slot < stop; slot++) {
-        const revision = leaf.revisionAt(slot, atMain);
+        const revision =
+          subEnd === undefined ? leaf.revisionAt(slot, atMain) : leaf.revisionBefore(slot, atMain, subEnd);
         if (revision === undefined || revision.version === 0) continue;
         const key = leaf.keys[slot]!;
         if (!visitor(key, revision)) return `${key}\0`;

@@ -161,6 +161,22 @@ export class KeyLeaf {
     return count === 0 ? undefined : revisionIn(list, (count - 1) * cellSize);
   }
 
+  /** The same among the revisions before `main`.`sub`. */
+  revisionBefore(slot: number, main: Revision, sub: number): KeyRevision | undefined {
+    const list = this.older?.[slot] ?? [];
+    let found = this.revisionAt(slot, main);
+    for (let count = olderUpTo(list, main); found?.main === main && found.sub >= sub; count--)
+      found = count === 0 ? undefined : revisionIn(list, (count - 1) * cellSize);
+    return found;
+  }
+
+  /** Returns the size of the key and its value at `atMain`; 0 if the key does not exist there. */
+  sizeAtRevision(slot: number, atMain: Revision): number {
+    if (this.cells[slot * cellSize]! <= atMain) return this.sizeAt(slot);
+    const list = this.older?.[slot] ?? [];
+    return list[olderUpTo(list, atMain) * cellSize - 1] ?? 0;
+  }
+
   /** Returns how many keys of these slots exist at `atMain`. */
   liveAt(firstSlot: number, endSlot: number, atMain: Revision): number {
     let live = 0;

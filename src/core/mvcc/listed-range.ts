@@ -4,7 +4,7 @@
  */
 
 import type { Revision } from "../../base/brand.js";
-import { compareBytes, emptyBytes } from "../../base/bytes.js";
+import { compareBytes, emptyBytes, withoutBlock } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { intervalOf, type KeyInterval } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
@@ -13,84 +13,141 @@ import type { Steps } from "../../base/steps.js";
 import { hasRevisionFilters, isDefaultOrdering } from "./checks.js";
 import type { RevisionLog } from "./contract.js";
 import type { HeldRevisions } from "./held-revisions.js";
-import type { KeyIndex } from "./key-index.js";
+import type { KeyIndex, KeyVisitor } from "./key-index.js";
 import type { KeyRevision } from "./key-leaf.js";
 import { storedValue } from "./key-value.js";
 import type { LeasedKeys } from "./leased-keys.js";
 import { type RangeRequest, SortOrder, SortTarget } from "./requests.js";
+
+/** The state that a range reads. */
+export interface ReadPosition {
+  readonly atMain: Revision;
+  /** For a range inside the transaction that writes `atMain`: it sees the writes before this sub-revision. */
+  readonly subEnd?: number | undefined;
+}
 
 export interface ListedItem {
   readonly key: string;
   readonly revision: KeyRevision;
 }
 
-/** Returns the items in the order of the answer. If it has a limit, one more item than that shows that there are more. */
-export type Listing = Steps<readonly ListedItem[]>;
+export interface Listing {
+  /** Returns the items in the order of the answer. If it has a limit, one more item than that shows that there are more. */
+  readonly steps: Steps<readonly ListedItem[]>;
+  readonly size: ListSize;
+}
+
+/** Heap of an item: two objects, and its place in a run and in the merged run. */
+const itemBytes = 160;
+/** The same for the array that holds its value. */
+const valueArrayBytes = 200;
+/** A sort with a limit keeps runs of up to so many times its items. */
+const runsKept = 3;
+
+/** Estimates the memory that a listing needs. It is known from the start, except for filters and values. */
+class ListSize {
+  private items = 0;
+  private valueBytes = 0;
+  private largestValueBytes = 0;
+
+  constructor(
+    private readonly itemsExpected: number,
+    private readonly itemsMax: number,
+  ) {}
+
+  get bytes(): number {
+    const keptMax = runsKept * this.itemsMax;
+    const items = Math.min(Math.max(this.items, this.itemsExpected), keptMax);
+    return items * itemBytes + Math.min(this.valueBytes, items * this.largestValueBytes);
+  }
+
+  add({ value }: Item): void {
+    this.items++;
+    if (value === emptyBytes) return;
+    this.valueBytes += valueArrayBytes + value.length;
+    this.largestValueBytes = Math.max(this.largestValueBytes, valueArrayBytes + value.length);
+  }
+}
 
 interface Item extends ListedItem {
   /** Empty unless the range is sorted by values. */
-  value: Uint8Array;
+  readonly value: Uint8Array;
 }
 
-interface ListPlan {
+interface ListPlan extends ReadPosition {
   readonly interval: KeyInterval;
-  readonly atMain: Revision;
   /** Keys to look at, from the start of the interval on. */
   readonly keysMax: number;
   readonly itemsMax: number;
   readonly compare: (a: Item, b: Item) => number;
 }
 
-/** `count` keys of the range exist at `atMain`. */
+/** `count` keys of the range exist at `position`. */
 export function listRange(
   source: RangeSource,
   request: RangeRequest,
-  atMain: Revision,
+  position: ReadPosition,
   count: number,
 ): Listing {
-  const interval = intervalOf(request);
-  const itemsMax = request.limit > 0 ? request.limit + 1 : Number.POSITIVE_INFINITY;
-  const plan = { interval, atMain, keysMax: Number.POSITIVE_INFINITY, itemsMax, compare: orderOf(request) };
-  if (hasRevisionFilters(request)) return list(source, request, plan);
-  // The last keys are found by rank, without a look at the others.
-  const { index } = source;
-  if (request.sortTarget === SortTarget.Key && index.hasSameKeysSince(atMain) && count > itemsMax) {
-    const end =
-      interval.end === undefined ? index.live : index.count({ start: "", end: interval.end }, atMain);
-    const start = index.keyAtRank(end - itemsMax);
-    return list(source, request, { ...plan, interval: { start, end: interval.end } });
-  }
-  // With order None, etcd reads only limit + 1 keys and sorts those. So the answer may lack the smallest items.
-  return list(source, request, isDefaultOrdering(request) ? { ...plan, keysMax: itemsMax } : plan);
+  const plan = planOf(source.index, request, position, count);
+  const size = new ListSize(hasRevisionFilters(request) ? 0 : count, plan.itemsMax);
+  return { steps: list(source, request, plan, size), size };
 }
 
-function* list({ index, log }: RangeSource, request: RangeRequest, plan: ListPlan): Listing {
-  const { interval, atMain, keysMax, itemsMax, compare } = plan;
+function planOf(
+  index: KeyIndex,
+  request: RangeRequest,
+  { atMain, subEnd }: ReadPosition,
+  count: number,
+): ListPlan {
+  const interval = intervalOf(request);
+  const itemsMax = request.limit > 0 ? request.limit + 1 : Number.POSITIVE_INFINITY;
+  const keysMax = Number.POSITIVE_INFINITY;
+  const plan = { interval, atMain, subEnd, keysMax, itemsMax, compare: orderOf(request) };
+  if (hasRevisionFilters(request)) return plan;
+  // The last keys are found by rank, without a look at the others.
+  const hasRanks = subEnd === undefined && index.hasSameKeysSince(atMain);
+  if (request.sortTarget === SortTarget.Key && hasRanks && count > itemsMax) {
+    const end =
+      interval.end === undefined ? index.live : index.count({ start: "", end: interval.end }, atMain);
+    return { ...plan, interval: { start: index.keyAtRank(end - itemsMax), end: interval.end } };
+  }
+  // With order None, etcd reads only limit + 1 keys and sorts those. So the answer may lack the smallest items.
+  return isDefaultOrdering(request) ? { ...plan, keysMax: itemsMax } : plan;
+}
+
+function* list(
+  { index, log }: RangeSource,
+  request: RangeRequest,
+  plan: ListPlan,
+  size: ListSize,
+): Listing["steps"] {
+  const { interval, atMain, subEnd, keysMax, itemsMax, compare } = plan;
   const sort = new StepSort({ compare, itemsMax });
+  const needsValues = request.sortTarget === SortTarget.Value;
   let keys = 0;
   for (let from: string | undefined = interval.start; from !== undefined; ) {
     const run: Item[] = [];
-    from = index.visit({ ...interval, start: from }, atMain, limits.sliceKeysMax, (key, revision) => {
-      keys++;
-      if (passesFilters(request, revision)) run.push({ key, revision, value: emptyBytes });
-      return keys < keysMax;
-    });
-    if (request.sortTarget === SortTarget.Value) yield* readValues(log, run);
+    const loadedBytesMax = log.loadedBytes + limits.sliceLoadedBytesMax;
+    let bytesLeft = limits.sliceBytesMax;
+    const take: KeyVisitor = (key, revision) => {
+      if (passesFilters(request, revision)) {
+        const value = needsValues
+          ? withoutBlock(storedValue(log.read(revision.main, revision.sub)))
+          : emptyBytes;
+        const item = { key, revision, value };
+        run.push(item);
+        size.add(item);
+        bytesLeft -= value.length;
+      }
+      return ++keys < keysMax && bytesLeft > 0 && log.loadedBytes < loadedBytesMax;
+    };
+    from = index.visit({ ...interval, start: from }, atMain, limits.sliceKeysMax, take, subEnd);
     yield* sort.add(run);
     if (keys >= keysMax) break;
     if (from !== undefined) yield;
   }
   return yield* sort.finish();
-}
-
-function* readValues(log: RevisionLog, items: readonly Item[]): Generator<undefined, void> {
-  let loadedBytesMax = log.loadedBytes + limits.sliceLoadedBytesMax;
-  for (const item of items) {
-    item.value = storedValue(log.read(item.revision.main, item.revision.sub));
-    if (log.loadedBytes < loadedBytesMax) continue;
-    yield;
-    loadedBytesMax = log.loadedBytes + limits.sliceLoadedBytesMax;
-  }
 }
 
 function passesFilters(request: RangeRequest, { main, create }: KeyRevision): boolean {

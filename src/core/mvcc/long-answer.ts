@@ -5,7 +5,7 @@
  * The key index knows sizes too, but only of the newest values, and a stored pair may have fields that it does not know.
  */
 
-import { copyBytes } from "../../base/bytes.js";
+import { withoutBlock } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { LongMessage } from "../../base/long-message.js";
@@ -98,19 +98,19 @@ export class LongAnswer extends LongMessage {
     if (this.unreadBytes === 0) this.unreadBytes = bytes;
     const encoder = new RangeEncoder(undefined, field);
     const isDone = cursor.nextInto(encoder, limits.sliceKeysMax, bytesMax);
-    const encoded = encoder.takeParts().map(withoutBlock);
+    // A slow client would keep a whole block in memory with one of its values.
+    const encoded = encoder
+      .takeParts()
+      .map((part) => (reusedMemory.lentWith(part) === undefined ? withoutBlock(part) : part));
     for (const part of encoded) this.unreadBytes -= part.length;
-    if (isDone) this.position++;
+    if (isDone) {
+      cursor.dropList();
+      this.position++;
+    }
     // The length was announced, so the rest of the answer would be misread.
     if (isDone ? this.unreadBytes !== 0 : this.unreadBytes < 0) throw changed();
     return encoded;
   }
-}
-
-/** Copies a value that would keep a whole block of others in memory until a slow client takes it. */
-function withoutBlock(part: Uint8Array): Uint8Array {
-  const isSmallPart = part.length * 2 < part.buffer.byteLength;
-  return isSmallPart && reusedMemory.lentWith(part) === undefined ? copyBytes(part) : part;
 }
 
 /** With grpc-go's text. */

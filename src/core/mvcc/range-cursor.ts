@@ -6,6 +6,7 @@
  * and the count and the limit say where it ends. If the range is sorted or filtered, the cursor first lists
  * the keys (listed-range.ts). Then it reads only the values that it returns.
  */
+import { assert } from "../../base/assert.js";
 import type { LeaseId, Revision } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes, latin1ToBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
@@ -17,13 +18,18 @@ import type { Hold } from "./held-revisions.js";
 import type { KeyVisitor } from "./key-index.js";
 import type { KeyRevision } from "./key-leaf.js";
 import { encodeKeyValue, storedLease } from "./key-value.js";
-import { type ListedItem, type Listing, listRange, type RangeSource } from "./listed-range.js";
+import {
+  type ListedItem,
+  type Listing,
+  listRange,
+  type RangeSource,
+  type ReadPosition,
+} from "./listed-range.js";
 import type { RangeResult } from "./range-result.js";
 import { type RangeRequest, SortOrder, SortTarget } from "./requests.js";
 
 /** The revision at which a range reads, and the one that its answer names. */
-export interface RangeRevisions {
-  readonly atMain: Revision;
+export interface RangeRevisions extends ReadPosition {
   /** The store's revision at the start. */
   readonly current: Revision;
 }
@@ -42,7 +48,7 @@ export class RangeCursor {
   more: boolean;
   /** The store's revision when the cursor was opened. */
   readonly revision: Revision;
-  /** Set while the items of a sorted or filtered range are being listed. */
+  /** Of a sorted or filtered range, from its first slice on. */
   private listing: Listing | undefined;
   /** These items, of which `position` are done. Undefined if the index is walked. */
   private listed: readonly ListedItem[] | undefined;
@@ -67,8 +73,16 @@ export class RangeCursor {
     const { limit } = request;
     this.more = !request.countOnly && limit > 0 && this.count > limit;
     this.remaining = request.countOnly ? 0 : this.more ? limit : this.count;
-    if (!request.countOnly && !isInIndexOrder(request))
-      this.listing = listRange(source, request, revisions.atMain, this.count);
+  }
+
+  /** Memory that the list of a sorted or filtered range takes or will take. It may grow with each slice. */
+  get listBytes(): number {
+    return this.listing?.size.bytes ?? 0;
+  }
+
+  /** True if the keys are listed before the first pair is returned. */
+  get isListed(): boolean {
+    return !this.request.countOnly && !isInIndexOrder(this.request);
   }
 
   /**
@@ -76,7 +90,7 @@ export class RangeCursor {
    * same step in which the cursor was opened.
    */
   hold(): void {
-    this.held = this.source.held.hold(this.revisions.atMain);
+    this.held = this.source.held.hold(this.oldestMain);
   }
 
   release(): void {
@@ -87,8 +101,16 @@ export class RangeCursor {
   again(): RangeCursor {
     const cursor = new RangeCursor(this.source, this.request, this.revisions, this.count);
     cursor.held = this.held;
+    cursor.listing = this.listing;
     if (this.listed !== undefined) cursor.useList(this.listed);
     return cursor;
+  }
+
+  /** Frees the list. Call it after the last slice, and read no more. A cursor from `again` then lists the keys anew. */
+  dropList(): void {
+    assert(this.remaining === 0, "a list is dropped after its last item");
+    this.listing = undefined;
+    this.listed = undefined;
   }
 
   /**
@@ -101,8 +123,8 @@ export class RangeCursor {
     keysMax: number = limits.sliceKeysMax,
     bytesMax: number = limits.sliceBytesMax,
   ): boolean {
-    if (this.source.compactedRevision > this.revisions.atMain && !this.isHeld) throw storeError("Compacted");
-    if (this.listing !== undefined && !this.listFurther(this.listing)) return false;
+    if (this.source.compactedRevision > this.oldestMain && !this.isHeld) throw storeError("Compacted");
+    if (this.listed === undefined && this.isListed && !this.listFurther()) return false;
     if (this.remaining === 0) return true;
     const { log, index } = this.source;
     const loadedBytesMax = log.loadedBytes + limits.sliceLoadedBytesMax;
@@ -112,7 +134,7 @@ export class RangeCursor {
       return --this.remaining > 0 && bytesLeft > 0 && log.loadedBytes < loadedBytesMax;
     };
     if (this.listed === undefined) {
-      const next = index.visit(this.rest, this.revisions.atMain, keysMax, give);
+      const next = index.visit(this.rest, this.revisions.atMain, keysMax, give, this.revisions.subEnd);
       if (next !== undefined) this.rest = { start: next, end: this.rest.end };
     } else {
       const end = this.position + keysMax;
@@ -140,8 +162,9 @@ export class RangeCursor {
   }
 
   /** Runs one step of the listing. Returns true after the last one. */
-  private listFurther(listing: Listing): boolean {
-    const step = listing.next();
+  private listFurther(): boolean {
+    this.listing ??= listRange(this.source, this.request, this.revisions, this.count);
+    const step = this.listing.steps.next();
     if (step.done !== true) return false;
     this.useList(step.value);
     return true;
@@ -149,10 +172,15 @@ export class RangeCursor {
 
   private useList(listed: readonly ListedItem[]): void {
     const { limit } = this.request;
-    this.listing = undefined;
     this.listed = listed;
     this.more = limit > 0 && listed.length > limit;
     this.remaining = this.more ? limit : listed.length;
+  }
+
+  /** A read between two writes of a revision also needs the keys as they were before that revision. */
+  private get oldestMain(): Revision {
+    const { atMain, subEnd } = this.revisions;
+    return subEnd === undefined ? atMain : atMain - 1;
   }
 
   private get isHeld(): boolean {

@@ -66,6 +66,10 @@ export interface DeleteRangeRequest extends KeySpan {
   readonly prevKv: boolean;
 }
 
+export function withoutPrevKv<Request extends PutRequest | DeleteRangeRequest>(request: Request): Request {
+  return request.prevKv ? { ...request, prevKv: false } : request;
+}
+
 /**
  * The value that a compare compares the key's field with. An operand of another kind than the target counts
  * as zero.

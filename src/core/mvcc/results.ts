@@ -27,6 +27,9 @@ export interface PutResult {
   readonly revision: Revision;
   /** The pair before the put. Undefined if the request did not ask for it, or if the key did not exist. */
   readonly prevKv: Uint8Array | undefined;
+  /** In a transaction with many reads, one of these replaces `prevKv`, as with a range. */
+  readonly late?: RangeCursor;
+  readonly unread?: UnreadPairs;
 }
 
 interface DeleteFacts {

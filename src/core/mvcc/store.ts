@@ -123,13 +123,19 @@ export class MvccStore {
 
   /**
    * Errors: Compacted, FutureRev, LeaseNotFound, KeyNotFound, and what `check` throws, which sees the branches that will run.
-   * After an error nothing was written.
+   * After an error nothing was written. If no client awaits the result, it has no responses; errors and writes are the same.
    */
-  *txnInSteps(request: TxnRequest, check: (plan: TxnPlan) => void = () => {}): Steps<TxnResult> {
+  *txnInSteps(
+    request: TxnRequest,
+    check: (plan: TxnPlan) => void = () => {},
+    isAwaited = true,
+  ): Steps<TxnResult> {
     const plan = yield* planTxn(this, request);
     checkPlan(this, plan);
     check(plan);
-    return yield* this.inSteps((transaction) => transaction.run(plan));
+    return yield* this.inSteps((transaction) =>
+      isAwaited ? transaction.run(plan) : transaction.runWrites(plan),
+    );
   }
 
   /**

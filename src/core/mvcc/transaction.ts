@@ -8,20 +8,29 @@
  */
 
 import type { Revision } from "../../base/brand.js";
-import { bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
+import { bytesToLatin1, emptyBytes, latin1ToBytes, partsBytes } from "../../base/bytes.js";
 import { intervalOf } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import { encodeKeyValue, encodeTombstone, storedLease, storedValue } from "./key-value.js";
-import { RangeCursor, readInSteps } from "./range-cursor.js";
+import { readInSteps } from "./range-cursor.js";
 import type { RangeResult } from "./range-result.js";
-import { type DeleteRangeRequest, type PutRequest, type RangeRequest, wholeRange } from "./requests.js";
+import {
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  wholeRange,
+  withoutPrevKv,
+} from "./requests.js";
 import type { DeleteRangeResult, LateRange, PutResult, ResponseOp, TxnResult } from "./results.js";
 import type { TransactionSource, TxnPlan } from "./txn-plan.js";
-import { areLong, lateRange, withOwnKeys } from "./txn-reading.js";
+import { lateRange, ReadAllowance } from "./txn-reading.js";
 
 /** Keys that were deleted before can be passed over in the time in which one key is deleted. */
 const deletedPerKey = 8;
+
+/** Reading so many bytes counts as one key. So the answers of one turn hold a few megabytes of pairs. */
+const bytesPerKey = 16 * 1024;
 
 export class Transaction {
   private writes = 0;
@@ -30,8 +39,7 @@ export class Transaction {
   operations = 0;
   /** The current step ends when the store has counted so many `keysTouched`. */
   private stepEnd: number;
-  /** Operations of the plan that may still write. */
-  private writersLeft = 0;
+  private allowance: ReadAllowance | undefined;
 
   constructor(private readonly source: TransactionSource) {
     this.baseRevision = source.revision;
@@ -43,18 +51,26 @@ export class Transaction {
     return this.writes > 0 ? this.baseRevision + 1 : this.baseRevision;
   }
 
-  *range(request: RangeRequest): Steps<RangeResult | LateRange> {
+  private *range(request: RangeRequest): Steps<RangeResult | LateRange> {
     this.operations++;
     this.source.counts.ranges++;
+    const late = this.lateIfLong(request);
+    if (late !== undefined) return late;
     const current = this.revision;
     const atMain = request.revision > 0 ? request.revision : current;
-    // Only one member has a client that waits for the pairs, and the next entries need not wait for them.
-    const isFixed = atMain <= this.baseRevision || this.writersLeft === 0;
-    if (isFixed && areLong(this.source, [request], current))
-      return lateRange(this.source, request, { atMain, current });
     const result = yield* readInSteps(this.source, request, { atMain, current });
-    if (this.isStepOver(result.kvs.length)) yield;
+    if (this.isStepOver(weightOf(result.kvs))) yield;
     return result;
+  }
+
+  /** Leaves the pairs for later if they are too much to read now: they would fill the memory, and later entries would wait. */
+  private lateIfLong(request: RangeRequest): LateRange | undefined {
+    const current = this.revision;
+    const atMain = request.revision > 0 ? request.revision : current;
+    this.allowance ??= new ReadAllowance();
+    if (this.allowance.admits(this.source.index, request, atMain)) return undefined;
+    const subEnd = atMain > this.baseRevision ? this.writes : undefined;
+    return lateRange(this.source, request, { atMain, subEnd, current });
   }
 
   put(request: PutRequest): PutResult {
@@ -67,6 +83,7 @@ export class Transaction {
     const wantsPrevious = request.prevKv || request.ignoreValue || request.ignoreLease;
     const before =
       wantsPrevious && previous !== undefined ? log.read(previous.main, previous.sub) : undefined;
+    if (before !== undefined) this.source.counts.keysTouched += Math.floor(before.length / bytesPerKey);
     const lease = request.ignoreLease && before !== undefined ? storedLease(before) : request.lease;
     const pair = {
       key: request.key,
@@ -88,7 +105,7 @@ export class Transaction {
     const { index, log, counts } = this.source;
     this.operations++;
     counts.deletes++;
-    const late = request.prevKv ? this.latePairs(request) : undefined;
+    const late = request.prevKv ? this.lateIfLong({ ...wholeRange, ...request })?.late : undefined;
     const { start, end } = intervalOf(request);
     const prevKvs: Uint8Array[] = [];
     let deleted = 0;
@@ -107,16 +124,9 @@ export class Transaction {
       if (from === undefined) counts.keysTouched += keys.length;
       else if (this.isStepOver(keysMax)) yield;
     }
+    counts.keysTouched += weightOf(prevKvs) - prevKvs.length;
     const { revision } = this;
     return late === undefined ? { deleted, prevKvs, revision } : { deleted, late, revision };
-  }
-
-  /** The pairs before a long delete, to be read when they are sent. Before the first write they are those of a range. */
-  private latePairs(request: DeleteRangeRequest): RangeCursor | undefined {
-    const atMain = this.baseRevision;
-    if (this.writes > 0 || !areLong(this.source, [request], atMain)) return undefined;
-    const range = withOwnKeys({ ...wholeRange, ...request });
-    return new RangeCursor(this.source, range, { atMain, current: atMain });
   }
 
   /** Deletes the keys in this order. Skips those that do not exist. */
@@ -131,17 +141,7 @@ export class Transaction {
   }
 
   /** Runs a plan that was checked against the store as it was before the transaction. */
-  run(plan: TxnPlan): Steps<TxnResult> {
-    this.writersLeft = writersOf(plan);
-    return this.runPlan(plan);
-  }
-
-  private *runPlan(plan: TxnPlan): Steps<TxnResult> {
-    const responses = yield* this.runOps(plan);
-    return { succeeded: plan.succeeded, responses, revision: this.revision };
-  }
-
-  private *runOps(plan: TxnPlan): Steps<readonly ResponseOp[]> {
+  *run(plan: TxnPlan): Steps<TxnResult> {
     const responses: ResponseOp[] = [];
     let nested = 0;
     for (const op of plan.ops) {
@@ -150,15 +150,13 @@ export class Transaction {
           responses.push({ kind: "range", result: yield* this.range(op.request) });
           break;
         case "put":
-          this.writersLeft--;
-          responses.push({ kind: "put", result: this.put(op.request) });
+          responses.push({ kind: "put", result: this.putAmongOthers(op.request) });
           break;
         case "deleteRange":
-          this.writersLeft--;
           responses.push({ kind: "deleteRange", result: yield* this.deleteRange(op.request) });
           break;
         case "txn":
-          responses.push({ kind: "txn", result: yield* this.runPlan(plan.nested[nested++]!) });
+          responses.push({ kind: "txn", result: yield* this.run(plan.nested[nested++]!) });
           break;
         case "none":
           responses.push({ kind: "none" });
@@ -166,7 +164,27 @@ export class Transaction {
       }
       if (this.isStepOver(1)) yield;
     }
-    return responses;
+    return { succeeded: plan.succeeded, responses, revision: this.revision };
+  }
+
+  /** Runs only the writes of such a plan, for a member at which no client waits. It reads no pairs, and has no responses. */
+  *runWrites(plan: TxnPlan): Steps<TxnResult> {
+    let nested = 0;
+    for (const op of plan.ops) {
+      if (op.kind === "put") this.put(withoutPrevKv(op.request));
+      else if (op.kind === "deleteRange") yield* this.deleteRange(withoutPrevKv(op.request));
+      else if (op.kind === "txn") yield* this.runWrites(plan.nested[nested++]!);
+      if (this.isStepOver(1)) yield;
+    }
+    return { succeeded: plan.succeeded, responses: [], revision: this.revision };
+  }
+
+  private putAmongOthers(request: PutRequest): PutResult {
+    const { key, prevKv } = request;
+    const before = prevKv ? this.lateIfLong({ ...wholeRange, key, rangeEnd: emptyBytes }) : undefined;
+    return before === undefined
+      ? this.put(request)
+      : { ...this.put(withoutPrevKv(request)), late: before.late };
   }
 
   /** Notes that the current step has looked at so many keys. True if it has done enough. */
@@ -188,10 +206,7 @@ export class Transaction {
   }
 }
 
-/** Puts and deletes of the branches that run. */
-function writersOf({ ops, nested }: TxnPlan): number {
-  let writers = 0;
-  for (const { kind } of ops) if (kind === "put" || kind === "deleteRange") writers++;
-  for (const plan of nested) writers += writersOf(plan);
-  return writers;
+/** What reading these pairs counts as, in keys. */
+function weightOf(pairs: readonly Uint8Array[]): number {
+  return pairs.length + Math.floor(partsBytes(pairs) / bytesPerKey);
 }

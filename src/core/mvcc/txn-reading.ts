@@ -2,8 +2,8 @@
  * The ranges of a transaction that are too long for one step. Each is read at one revision, after the transaction: first its
  * pairs are measured, slice by slice. Then the answer reads them again while it is sent (long-answer.ts).
  *
- * A transaction that only reads leaves all its ranges for later. One that writes leaves those before its first write, which see
- * the revision before it, and those after its last one. The old pairs of a long delete are a range before the first write.
+ * A range of a transaction that writes reads at its position among the writes: in "put a, get a to z, put b" at revision 8, the get sees
+ * 8.0 and not 8.1. The old pairs of a put or a delete are a range right before it.
  */
 
 import { assert } from "../../base/assert.js";
@@ -12,6 +12,7 @@ import { bytesToLatin1, copyBytes } from "../../base/bytes.js";
 import { intervalOf, isSingleKey, type KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import { pairFields } from "./encode.js";
+import type { KeyIndex } from "./key-index.js";
 import type { RangeSource } from "./listed-range.js";
 import { PairMeter } from "./long-answer.js";
 import { RangeCursor, type RangeRevisions } from "./range-cursor.js";
@@ -20,11 +21,11 @@ import type { LateRange, ResponseOp, TxnResult } from "./results.js";
 import type { TxnPlan } from "./txn-plan.js";
 import { UnreadPairs } from "./unread-pairs.js";
 
-/** A range request, or a delete that returns the old pairs. */
-type ReadRange = KeySpan & Partial<Pick<RangeRequest, "countOnly" | "revision">>;
+/** A range request, or a write that returns the old pairs. */
+type ReadRange = KeySpan & Partial<Pick<RangeRequest, "countOnly">>;
 
 /** For a range that is read later: the log may have dropped the entry with its keys by then. */
-export function withOwnKeys(request: RangeRequest): RangeRequest {
+function withOwnKeys(request: RangeRequest): RangeRequest {
   return { ...request, key: copyBytes(request.key), rangeEnd: copyBytes(request.rangeEnd) };
 }
 
@@ -42,13 +43,19 @@ export function lateTxn(source: RangeSource, plan: TxnPlan, current: Revision): 
   return { succeeded: plan.succeeded, responses, revision: current };
 }
 
+/** Even a short range may load a block from disk, which takes as long as reading so many keys. */
+const keysOfRangeMin = 50;
+
 export class TxnReading {
   private readonly meters = new Map<RangeCursor, PairMeter>();
+  /** The next one is the last. */
   private readonly unmeasured: RangeCursor[];
+  /** Memory of the largest list of a sorted or filtered range so far. Only one list exists at a time. */
+  listBytes = 0;
 
   /** Call it in the same step in which the transaction ran, and `release` when the answer is sent. */
   constructor(private readonly txn: TxnResult) {
-    this.unmeasured = [...lateCursors(txn)];
+    this.unmeasured = [...lateCursors(txn)].reverse();
     for (const cursor of this.unmeasured) {
       cursor.hold();
       this.meters.set(cursor, new PairMeter());
@@ -61,10 +68,18 @@ export class TxnReading {
 
   /** Measures the next pairs. Returns true after the last ones. */
   measure(): boolean {
-    const [cursor] = this.unmeasured;
-    if (cursor?.nextInto(this.meters.get(cursor)!, limits.sliceKeysMax, Number.POSITIVE_INFINITY) !== false)
-      this.unmeasured.shift();
-    return this.unmeasured.length === 0;
+    const { unmeasured, meters } = this;
+    for (let keysLeft: number = limits.sliceKeysMax; keysLeft > 0 && unmeasured.length > 0; ) {
+      const cursor = unmeasured.at(-1)!;
+      const isDone = cursor.nextInto(meters.get(cursor)!, limits.sliceKeysMax, Number.POSITIVE_INFINITY);
+      this.listBytes = Math.max(this.listBytes, cursor.listBytes);
+      if (!isDone) return false;
+      // With several ranges, each list is made again when its pairs are sent.
+      if (meters.size > 1) cursor.dropList();
+      unmeasured.pop();
+      keysLeft -= Math.max(cursor.count, keysOfRangeMin);
+    }
+    return unmeasured.length === 0;
   }
 
   /** Call it when everything is measured. */
@@ -89,6 +104,13 @@ export class TxnReading {
         const unread = this.unread(late, pairFields.deleteRange);
         return { kind: "deleteRange", result: { unread, deleted, revision } };
       }
+      if (response.kind === "put" && response.result.late !== undefined) {
+        const { late, revision } = response.result;
+        return {
+          kind: "put",
+          result: { unread: this.unread(late, pairFields.put), prevKv: undefined, revision },
+        };
+      }
       return response;
     });
     return { ...txn, responses };
@@ -112,38 +134,49 @@ export function hasLateRanges(txn: TxnResult): boolean {
 function* lateCursors(txn: TxnResult): Generator<RangeCursor> {
   for (const response of txn.responses) {
     if (response.kind === "txn") yield* lateCursors(response.result);
-    else if (response.kind !== "range" && response.kind !== "deleteRange") continue;
-    else if (response.result.late !== undefined) yield response.result.late;
+    else if (response.kind !== "none" && response.result.late !== undefined) yield response.result.late;
   }
 }
 
-/**
- * True if the pairs of these ranges are too much for one step. `revision` is that of a range that names none. It may be old, but the
- * sizes are those of the newest values.
- */
-export function areLong({ index }: RangeSource, ranges: readonly ReadRange[], revision: Revision): boolean {
-  let keys = 0;
-  let bytes = 0;
-  for (const range of ranges) {
-    if (range.countOnly) continue;
-    if (isSingleKey(range)) bytes += index.sizeOf(bytesToLatin1(range.key));
+/** The pairs that one transaction may still read at once. It leaves the others for later. */
+export class ReadAllowance {
+  private keysLeft: number = limits.txnKeysAtOnceMax;
+  private bytesLeft: number = limits.answerStepBytes;
+
+  /** Counts a range that is read at `atMain`. False if its pairs are too much. */
+  admits(index: KeyIndex, range: ReadRange, atMain: Revision): boolean {
+    if (range.countOnly) return true;
+    let bytes = 0;
+    if (isSingleKey(range)) bytes = index.sizeOf(bytesToLatin1(range.key), atMain);
     else {
       const interval = intervalOf(range);
-      const { revision: named = 0 } = range;
-      const atMain = named > 0 ? named : revision;
       const count = index.count(interval, atMain);
-      keys += count;
-      if (keys > limits.txnKeysAtOnceMax) return true;
-      if (count > 0) {
-        index.visit(interval, atMain, limits.sliceKeysMax, (key) => {
-          bytes += index.sizeOf(key);
-          return bytes <= limits.answerStepBytes;
-        });
-      }
+      if (count === 0) return true;
+      if (count > this.keysLeft) return false;
+      this.keysLeft -= count;
+      const rest = index.visit(interval, atMain, limits.sliceKeysMax, (key) => {
+        bytes += index.sizeOf(key, atMain);
+        return true;
+      });
+      // Many deleted keys lie between them.
+      if (rest !== undefined) return false;
     }
-    if (bytes > limits.answerStepBytes) return true;
+    if (bytes > this.bytesLeft) return false;
+    this.bytesLeft -= bytes;
+    return true;
   }
-  return false;
+}
+
+/** True if the pairs of these ranges are too much for one step. `revision` is that of a range that names none. */
+export function areLong(
+  { index }: RangeSource,
+  ranges: readonly RangeRequest[],
+  revision: Revision,
+): boolean {
+  const allowance = new ReadAllowance();
+  return !ranges.every((range) =>
+    allowance.admits(index, range, range.revision > 0 ? range.revision : revision),
+  );
 }
 
 export function rangesOf({ ops }: TxnPlan): readonly RangeRequest[] {

@@ -4,14 +4,16 @@
  */
 
 import fc from "fast-check";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { StoreError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import type { Steps } from "../../../src/base/steps.js";
+import { finish, type Steps } from "../../../src/base/steps.js";
 import { decodeKeyValue } from "../../../src/core/mvcc/codec.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
+import type { RangeCursor } from "../../../src/core/mvcc/range-cursor.js";
 import type { RangeResult } from "../../../src/core/mvcc/range-result.js";
 import {
+  CompareTarget,
   type RangeRequest,
   SortOrder,
   SortTarget,
@@ -32,18 +34,28 @@ function pairOf(bytes: Uint8Array): ModelPair {
   return { key: text(key), create: createRevision, mod: modRevision, version, value: text(value), lease };
 }
 
-function rangeOf({ kvs, count, more }: RangeResult | LateRange | MeasuredRange): ModelResponse {
-  return { kind: "range", kvs: kvs!.map(pairOf), count, more };
+function pairsOf(cursor: RangeCursor): readonly Uint8Array[] {
+  const kvs: Uint8Array[] = [];
+  while (!cursor.nextInto({ take: (pair) => void kvs.push(pair) }));
+  return kvs;
+}
+
+function rangeOf({ kvs, late, count, more }: RangeResult | LateRange | MeasuredRange): ModelResponse {
+  return { kind: "range", kvs: (kvs ?? pairsOf(late!)).map(pairOf), count, more: late?.more ?? more };
 }
 
 function responseOf(op: ResponseOp): ModelResponse {
   switch (op.kind) {
     case "range":
       return rangeOf(op.result);
-    case "put":
-      return { kind: "put", prevKv: op.result.prevKv === undefined ? undefined : pairOf(op.result.prevKv) };
-    case "deleteRange":
-      return { kind: "deleteRange", deleted: op.result.deleted, prevKvs: op.result.prevKvs!.map(pairOf) };
+    case "put": {
+      const { late, prevKv = late && pairsOf(late)[0] } = op.result;
+      return { kind: "put", prevKv: prevKv && pairOf(prevKv) };
+    }
+    case "deleteRange": {
+      const { deleted, prevKvs, late } = op.result;
+      return { kind: "deleteRange", deleted, prevKvs: (prevKvs ?? pairsOf(late!)).map(pairOf) };
+    }
     case "txn":
       return {
         kind: "txn",
@@ -100,9 +112,9 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.constant<Step>({ kind: "restart" }) },
 );
 
-const { sliceKeysMax: usualListedKeysMax, applyStepKeys: usualStepKeys } = limits;
+const usualLimits = { ...limits };
 afterEach(() => {
-  Object.assign(limits, { sliceKeysMax: usualListedKeysMax, applyStepKeys: usualStepKeys });
+  Object.assign(limits, usualLimits);
 });
 
 /** Reads that could see a transaction that is running, because they use what the index knows about its newest revisions. */
@@ -241,10 +253,11 @@ test.each([
   { name: "with sorted ranges in steps of two keys", sliceKeysMax: 2 },
   { name: "with transactions in steps of one key", applyStepKeys: 1 },
   { name: "with transactions in steps of two keys", applyStepKeys: 2 },
+  { name: "with all pairs of transactions read afterwards", txnKeysAtOnceMax: 0, answerStepBytes: 0 },
 ])(
   "any sequence of requests, compactions and restarts gives the same answers as a list of all writes, $name",
-  ({ sliceKeysMax = usualListedKeysMax, applyStepKeys = usualStepKeys }) => {
-    Object.assign(limits, { sliceKeysMax, applyStepKeys });
+  ({ name: _, ...changed }) => {
+    Object.assign(limits, changed);
     fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 40 }), (steps) => {
         const pair = new StoreWithModel();
@@ -296,3 +309,33 @@ test("a transaction that fails leaves no trace", () => {
     { numRuns: runs(100) },
   );
 });
+
+test("a member at which no client waits writes and refuses the same, and reads no pair for the answer", () => {
+  fc.assert(
+    fc.property(fc.array(putRequest, { maxLength: 10 }), txnRequest, (puts, request) => {
+      const [awaited, unawaited] = [true, false].map((isAwaited) => {
+        const pair = new StoreWithModel();
+        for (const first of puts) pair.run({ kind: "put", request: first });
+        const { store, log } = pair.bench;
+        const read = vi.spyOn(log, "read");
+        const revision = outcome(() => finish(store.txnInSteps(request, undefined, isAwaited)).revision);
+        return { state: { revision, records: log.records }, reads: read.mock.calls.length };
+      });
+      expect(unawaited!.state).toEqual(awaited!.state);
+      if (!needsPairs(request)) expect(unawaited!.reads).toBe(0);
+    }),
+    { numRuns: runs(300) },
+  );
+});
+
+/** True if the writes depend on stored values. */
+function needsPairs({ compares, success, failure }: TxnRequest): boolean {
+  return (
+    compares.some(({ target }) => target === CompareTarget.Value || target === CompareTarget.Lease) ||
+    [...success, ...failure].some((op) =>
+      op.kind === "txn"
+        ? needsPairs(op.request)
+        : op.kind === "put" && (op.request.ignoreValue || op.request.ignoreLease),
+    )
+  );
+}

@@ -12,6 +12,7 @@ import {
   type Compare,
   CompareResult,
   CompareTarget,
+  type RangeRequest,
   type RequestOp,
   SortOrder,
   SortTarget,
@@ -569,6 +570,19 @@ describe("a long transaction", () => {
     expect(responses[1]).toMatchObject({ result: { late: expect.anything(), count: keys.length } });
     expect(store.deleteRange(del("k", "l", true))).toMatchObject({ deleted: 3_000, late: expect.anything() });
     expect(read).not.toHaveBeenCalled();
+  });
+
+  test("reads a bounded number of pairs at once, however many ranges lie between its writes", () => {
+    const { store, log } = filled();
+    const read = vi.spyOn(log, "read");
+    const ranges = (request: RangeRequest): RequestOp[] => Array(60).fill({ kind: "range", request });
+    const writes = ["k0", "k1"].map((key): RequestOp => ({ kind: "put", request: put(key, "new") }));
+    store.txn(
+      txn({
+        success: [writes[0]!, ...ranges(range("k", "l")), ...ranges(range("k100", "k101")), writes[1]!],
+      }),
+    );
+    expect(read.mock.calls.length).toBeLessThanOrEqual(limits.txnKeysAtOnceMax);
   });
 
   // A later entry may use that memory (base/reused-memory.ts).
