@@ -3,7 +3,7 @@
  * as Go's programs find them, and those that Node.js trusts.
  */
 
-import type { X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import { type Dirent, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import tls from "node:tls";
@@ -29,11 +29,17 @@ const systemPlaces: AuthorityPlaces = {
   folders: ["/etc/ssl/certs", "/etc/pki/tls/certs"],
 };
 
-let known: readonly string[] | undefined;
+let known: readonly X509Certificate[] | undefined;
 
-/** The certificates in PEM. They are read at the first call, as in Go. */
-export function trustedAuthorities(): readonly string[] {
-  known ??= readAuthorities(process.env, systemPlaces);
+/** They are read at the first call, and damaged ones are skipped, as in Go. */
+export function trustedAuthorities(): readonly X509Certificate[] {
+  known ??= readAuthorities(process.env, systemPlaces).flatMap((pem) => {
+    try {
+      return [new X509Certificate(pem)];
+    } catch {
+      return [];
+    }
+  });
   return known;
 }
 
@@ -116,12 +122,6 @@ export function trustIn(file: PemFile): Trust {
     authorities: all.filter((one) => expiryMs(one) > nowMs || !isCertified(one)),
     endMs: Math.min(...later),
   };
-}
-
-/** True between the two times in the certificate. */
-export function isCurrent(certificate: X509Certificate): boolean {
-  const nowMs = Date.now();
-  return Date.parse(certificate.validFrom) <= nowMs && nowMs <= expiryMs(certificate);
 }
 
 function expiryMs({ validTo }: X509Certificate): number {

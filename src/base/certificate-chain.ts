@@ -1,171 +1,193 @@
 /**
- * Verifies the certificate of the other side of a connection as Go's crypto/x509 does: the chain of signatures up to a trusted
- * certificate, its times, and `extendedKeyUsage`. Unlike OpenSSL, Go ignores `keyUsage` in a certificate that is not of an
- * authority, and a certificate may have the same subject as the authority that has signed it.
+ * The second verifier. OpenSSL verifies every certificate chain first. If it refuses one, this file decides by the rules of Go's
+ * crypto/x509, because OpenSSL refuses chains that work with etcd:
  *
- * `runtime/peer-certificates.ts` asks here only about certificates that OpenSSL refuses. So whatever is doubtful stays
- * refused: names, host names and revocation are checked elsewhere, and an authority that may certify only some names
- * (`nameConstraints`) is not followed.
+ * - a certificate whose `keyUsage` has no signature, or that has the same subject as its CA;
+ * - a certificate that names the old serial number or key id of a CA that was reissued with the same key and name;
+ * - either of these below a version 1 root.
+ *
+ * **It never admits what Go refuses.** It implements a subset of Go's verifier and refuses the rest: name constraints, policy
+ * constraints and RSA-PSS signatures. Host names and revocation are checked elsewhere.
  */
 import type { X509Certificate } from "node:crypto";
-import { isCurrent } from "./authorities.js";
-import { type DerElement, DerTag, derChildren, derElement } from "./der.js";
+import { type CertificateFields, parseCertificate } from "./certificate-fields.js";
 
 export type CertificateUse = "client" | "server";
 
-/** OpenSSL's code for the reason. */
+/** Why a chain is refused; OpenSSL's code where Node.js has one. `tls-error.ts` has a sentence for each. */
 export type ChainFault =
   | "UNABLE_TO_GET_ISSUER_CERT"
   | "CERT_HAS_EXPIRED"
   | "INVALID_PURPOSE"
-  /** The certificate, or an authority above it, has a condition that this file does not check, or cannot be read here. */
-  | "UNHANDLED_CRITICAL_EXTENSION";
-
-/** Go's. Without a limit, certificates that all have the same names would take minutes. */
-const signatureChecksMax = 100;
+  | "INVALID_CA"
+  | "PATH_LENGTH_EXCEEDED"
+  | "UNHANDLED_CRITICAL_EXTENSION"
+  | "NAME_CONSTRAINTS"
+  | "POLICY_CONSTRAINTS"
+  | "INSECURE_SIGNATURE"
+  | "UNSUPPORTED_SIGNATURE"
+  | "UNSUPPORTED_KEY"
+  | "MALFORMED_CERTIFICATE"
+  | "REFUSED_BY_OPENSSL";
 
 /**
- * `sent`: the certificate, and the issuers that came with it. `trusted`: the authorities, which need not be roots. Returns
- * undefined if the certificate is good for `use`.
+ * The verdict on a chain that OpenSSL has refused with `opensslCode`: undefined if it is accepted after all.
+ *
+ * Node.js has the code UNSPECIFIED for violated name constraints, and for keys and signatures below OpenSSL's security level. Such a
+ * refusal is final, and only the reason is looked for.
+ */
+export function secondVerdict(
+  opensslCode: string,
+  ...chain: Parameters<typeof chainFault>
+): ChainFault | undefined {
+  return chainFault(...chain) ?? (opensslCode === "UNSPECIFIED" ? "REFUSED_BY_OPENSSL" : undefined);
+}
+
+/**
+ * `sent`: the certificate, and the issuers that came with it. `trusted`: the CAs, which need not be roots. Returns undefined if the
+ * certificate is good for `use`.
  */
 export function chainFault(
   sent: readonly X509Certificate[],
   trusted: readonly X509Certificate[],
   use: CertificateUse,
 ): ChainFault | undefined {
+  const [leaf, ...issuers] = sent.map(parsed);
+  if (sent.length === 0) return "UNABLE_TO_GET_ISSUER_CERT";
+  // Go ends the handshake if it cannot parse any certificate that was sent, and skips those in a CA bundle.
+  if (leaf === undefined || !issuers.every(isDefined)) return "MALFORMED_CERTIFICATE";
+  if (![leaf, ...issuers].every(hasSupportedKey)) return "UNSUPPORTED_KEY";
+  const roots = trusted.map(parsed).filter(isDefined);
+  const fault = ownFault(leaf, use);
+  if (fault !== undefined || roots.some(({ x509 }) => x509.raw.equals(leaf.x509.raw))) return fault;
+  return new ChainSearch(roots, issuers, use).faultAbove([leaf]);
+}
+
+/** True if the name and the signature say so. Like Go, and unlike `checkIssued`, this ignores key ids and serial numbers. */
+export function hasIssued(ca: X509Certificate, certificate: X509Certificate): boolean {
+  return ca.subject === certificate.issuer && isSignedBy(ca, certificate);
+}
+
+/** The certificate that the other side of a connection sent, followed by the others that came with it. */
+export function sentChain(leaf: X509Certificate | undefined): readonly X509Certificate[] {
+  const chain: X509Certificate[] = [];
+  for (let next = leaf; next !== undefined; next = next.issuerCertificate) chain.push(next);
+  return chain;
+}
+
+interface Certificate extends CertificateFields {
+  readonly x509: X509Certificate;
+}
+
+/** Trusted CAs are parsed once, not for each connection. */
+const parsedBefore = new WeakMap<X509Certificate, Certificate>();
+
+function parsed(x509: X509Certificate): Certificate | undefined {
   try {
-    return findFault(sent, trusted, use);
+    if (!parsedBefore.has(x509)) parsedBefore.set(x509, { ...parseCertificate(x509.raw), x509 });
+    return parsedBefore.get(x509);
   } catch {
-    // A stranger may send anything: OpenSSL reads more forms than this file, and keys that Node.js does not know.
-    return "UNHANDLED_CRITICAL_EXTENSION";
+    return undefined;
   }
 }
 
-function findFault(
-  sent: readonly X509Certificate[],
-  trusted: readonly X509Certificate[],
-  use: CertificateUse,
-): ChainFault | undefined {
-  const [leaf] = sent;
-  if (leaf === undefined || !hasStrongKey(leaf)) return "UNABLE_TO_GET_ISSUER_CERT";
-  if (!isUnderstood(leaf)) return "UNHANDLED_CRITICAL_EXTENSION";
-  if (!isCurrent(leaf)) return "CERT_HAS_EXPIRED";
-  const candidates = [...trusted, ...sent];
-  let signatureChecks = 0;
-  let fault: ChainFault = "UNABLE_TO_GET_ISSUER_CERT";
-  const leadsToTrust = (chain: readonly X509Certificate[]): boolean => {
+function isDefined(certificate: Certificate | undefined): certificate is Certificate {
+  return certificate !== undefined;
+}
+
+/** Bounds the CPU time that a stranger can use. Go tries 100 issuers; real chains need fewer than ten. */
+const issuersTriedMax = 24;
+
+/** A depth-first search for a path to a trusted CA. */
+class ChainSearch {
+  private issuersTried = 0;
+
+  constructor(
+    private readonly roots: readonly Certificate[],
+    private readonly intermediates: readonly Certificate[],
+    private readonly use: CertificateUse,
+  ) {}
+
+  /** Undefined if `chain`, which begins with the leaf, can be continued up to a trusted CA. */
+  faultAbove(chain: readonly Certificate[]): ChainFault | undefined {
     const last = chain.at(-1)!;
-    if (isAmong(last, trusted)) {
-      if (chain.every((one) => allows(one, use))) return true;
-      fault = "INVALID_PURPOSE";
-      return false;
+    let fault: ChainFault = "UNABLE_TO_GET_ISSUER_CERT";
+    for (const issuer of [...this.roots, ...this.intermediates]) {
+      if (!issuer.subject.equals(last.issuer)) continue;
+      if (++this.issuersTried > issuersTriedMax) break;
+      if (chain.some((one) => isSameEntity(one, issuer)) || !isSignedBy(issuer.x509, last.x509)) continue;
+      const isRoot = this.roots.includes(issuer);
+      const found =
+        signatureFault(last) ??
+        issuerFault(issuer, isRoot, chain.length - 1) ??
+        ownFault(issuer, this.use) ??
+        (isRoot ? undefined : this.faultAbove([...chain, issuer]));
+      if (found === undefined) return undefined;
+      if (fault === "UNABLE_TO_GET_ISSUER_CERT") fault = found;
     }
-    return candidates.some((issuer) => {
-      if (isAmong(issuer, chain) || !last.checkIssued(issuer) || !mayIssue(issuer, chain)) return false;
-      signatureChecks += 1;
-      if (signatureChecks > signatureChecksMax || !hasSigned(issuer, last)) return false;
-      if (isCurrent(issuer) && isUnderstood(issuer)) return leadsToTrust([...chain, issuer]);
-      fault = isCurrent(issuer) ? "UNHANDLED_CRITICAL_EXTENSION" : "CERT_HAS_EXPIRED";
-      return false;
-    });
-  };
-  return leadsToTrust([leaf]) ? undefined : fault;
+    return fault;
+  }
 }
 
-function isAmong(certificate: X509Certificate, others: readonly X509Certificate[]): boolean {
-  return others.some(({ raw }) => raw.equals(certificate.raw));
+/** Go's test for a loop. It also holds for two certificates of one CA from different issuers. */
+function isSameEntity(a: Certificate, b: Certificate): boolean {
+  const namesOf = ({ extensions }: Certificate) => extensions.alternativeNames?.toString("hex");
+  return a.subject.equals(b.subject) && a.publicKey.equals(b.publicKey) && namesOf(a) === namesOf(b);
 }
 
-const anyUse = "2.5.29.37.0";
-const uses: Readonly<Record<CertificateUse, string>> = {
-  server: "1.3.6.1.5.5.7.3.1",
-  client: "1.3.6.1.5.5.7.3.2",
+function isSignedBy(ca: X509Certificate, certificate: X509Certificate): boolean {
+  try {
+    return certificate.verify(ca.publicKey);
+  } catch {
+    // Node.js cannot read the key.
+    return false;
+  }
+}
+
+const anyUse = "551d2500";
+const useIds: Readonly<Record<CertificateUse, string>> = {
+  server: "2b06010505070301",
+  client: "2b06010505070302",
 };
 
-/** `keyUsage` of Node.js is the extension `extendedKeyUsage`. An authority that has it certifies only for these uses. */
-function allows({ keyUsage }: X509Certificate, use: CertificateUse): boolean {
-  return keyUsage === undefined || keyUsage.includes(anyUse) || keyUsage.includes(uses[use]);
+/** What is checked for every certificate of a chain. A CA with `extendedKeyUsage` certifies only for those uses. */
+function ownFault(certificate: Certificate, use: CertificateUse): ChainFault | undefined {
+  const { hasUnknownCritical, constrains, extendedKeyUsages = [anyUse] } = certificate.extensions;
+  if (hasUnknownCritical) return "UNHANDLED_CRITICAL_EXTENSION";
+  const nowMs = Date.now();
+  if (nowMs < certificate.notBeforeMs || nowMs > certificate.notAfterMs) return "CERT_HAS_EXPIRED";
+  if (!extendedKeyUsages.some((id) => id === anyUse || id === useIds[use])) return "INVALID_PURPOSE";
+  if (constrains !== undefined) return constrains === "names" ? "NAME_CONSTRAINTS" : "POLICY_CONSTRAINTS";
+  return undefined;
 }
 
-/** True if `authority` may certify the last one of `chain`. */
-function mayIssue(authority: X509Certificate, chain: readonly X509Certificate[]): boolean {
-  if (!authority.ca || !hasStrongKey(authority)) return false;
-  const length = pathLengthMax(authority);
-  return length === undefined || chain.length - 1 <= length;
+/** `casBelow`: the number of CAs between `ca` and the leaf. */
+function issuerFault(ca: Certificate, isRoot: boolean, casBelow: number): ChainFault | undefined {
+  // Before version 3 there are no extensions, so such a certificate is a CA only if it is trusted.
+  const { isCa = isRoot && ca.version < 3, signsCertificates = true, pathLengthMax } = ca.extensions;
+  if (!isCa || !signsCertificates) return "INVALID_CA";
+  if (casBelow > (pathLengthMax ?? casBelow)) return "PATH_LENGTH_EXCEEDED";
+  return hasSupportedKey(ca) ? undefined : "UNSUPPORTED_KEY";
 }
 
-const rsaBitsMin = 1024;
+/** The limits of Go's crypto/rsa and crypto/tls. */
+const rsaBits = { min: 1024, max: 8192 };
 
-function hasStrongKey({ publicKey }: X509Certificate): boolean {
-  return (publicKey.asymmetricKeyDetails?.modulusLength ?? rsaBitsMin) >= rsaBitsMin;
+function hasSupportedKey({ hasKnownKeyType, x509 }: Certificate): boolean {
+  try {
+    const bits = x509.publicKey.asymmetricKeyDetails?.modulusLength ?? rsaBits.min;
+    return hasKnownKeyType && bits >= rsaBits.min && bits <= rsaBits.max;
+  } catch {
+    return false;
+  }
 }
 
-function hasSigned(authority: X509Certificate, certificate: X509Certificate): boolean {
-  return strongSignatures.has(partsOf(certificate).algorithm) && certificate.verify(authority.publicKey);
+/** RSA and ECDSA with SHA-256, SHA-384 or SHA-512, and Ed25519. */
+const secureSignatures = /^(06092a864886f70d01010[bcd](0500)?|06082a8648ce3d04030[234]|06032b6570)$/;
+/** RSA with MD2, MD4, MD5 or SHA-1, and ECDSA with SHA-1. */
+const insecureSignatures = /^(06092a864886f70d01010[2345]|06072a8648ce3d0401)/;
+
+function signatureFault({ signatureAlgorithm }: Certificate): ChainFault | undefined {
+  if (secureSignatures.test(signatureAlgorithm)) return undefined;
+  return insecureSignatures.test(signatureAlgorithm) ? "INSECURE_SIGNATURE" : "UNSUPPORTED_SIGNATURE";
 }
-
-/** RSA with SHA-256, SHA-384 and SHA-512, ECDSA with the same, and Ed25519. Go refuses SHA-1 and MD5. */
-const strongSignatures = new Set([
-  "2a864886f70d01010b",
-  "2a864886f70d01010c",
-  "2a864886f70d01010d",
-  "2a8648ce3d040302",
-  "2a8648ce3d040303",
-  "2a8648ce3d040304",
-  "2b6570",
-]);
-
-const basicConstraints = "551d13";
-const nameConstraints = "551d1e";
-/** `basicConstraints`, key identifiers, alternative names, where revocation lists are, policies, and both kinds of usage. */
-const understood = new Set([
-  basicConstraints,
-  "551d0e",
-  "551d0f",
-  "551d11",
-  "551d1f",
-  "551d20",
-  "551d23",
-  "551d25",
-]);
-
-function isUnderstood(certificate: X509Certificate): boolean {
-  return partsOf(certificate).extensions.every(
-    ({ id, isCritical }) => understood.has(id) || (!isCritical && id !== nameConstraints),
-  );
-}
-
-/** So many authorities may stand between this one and the certificate at the end; undefined: any number. */
-function pathLengthMax(authority: X509Certificate): number | undefined {
-  const value = partsOf(authority).extensions.find(({ id }) => id === basicConstraints)?.value;
-  if (value === undefined) return undefined;
-  const length = derChildren(value, derElement(value)).find(({ tag }) => tag === DerTag.Integer);
-  return length && Number(`0x${value.toString("hex", length.start, length.end)}`);
-}
-
-interface Extension {
-  readonly id: string;
-  readonly isCritical: boolean;
-  readonly value: Buffer;
-}
-
-/** What Node.js does not show of a certificate (RFC 5280, section 4.1). Object identifiers are DER in hexadecimal. */
-function partsOf({ raw }: X509Certificate): {
-  readonly algorithm: string;
-  readonly extensions: readonly Extension[];
-} {
-  const hex = ({ start, end }: DerElement): string => raw.toString("hex", start, end);
-  const [body, algorithm] = derChildren(raw, derElement(raw));
-  const optional = derChildren(raw, body!).find(({ tag }) => tag === extensionsTag);
-  const listed = optional === undefined ? [] : derChildren(raw, derElement(raw, optional.start));
-  const extensions = listed.map((extension) => {
-    const fields = derChildren(raw, extension);
-    const { start, end } = fields.at(-1)!;
-    // The field is there only if it is true.
-    const isCritical = fields[1]!.tag === DerTag.Boolean;
-    return { id: hex(fields[0]!), isCritical, value: raw.subarray(start, end) };
-  });
-  return { algorithm: hex(derChildren(raw, algorithm!)[0]!), extensions };
-}
-
-const extensionsTag = 0xa3;

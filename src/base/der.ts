@@ -1,4 +1,4 @@
-/** Reads DER, the binary form of certificates and revocation lists (X.690, section 8). */
+/** Reads and writes DER, the binary form of certificates and revocation lists (X.690, section 8). */
 
 export const DerTag = {
   Boolean: 0x01,
@@ -36,13 +36,96 @@ export function derElement(der: Buffer, at = 0, limit = der.length, wanted?: num
   let start = at + 2;
   let length = first;
   if (first >= 0x80) {
-    const lengthBytes = first & 0x7f;
-    if (lengthBytes === 0 || lengthBytes > 4 || start + lengthBytes > limit) throw malformed();
-    length = der.readUIntBE(start, lengthBytes);
-    start += lengthBytes;
+    const count = first & 0x7f;
+    if (count === 0 || count > 4 || start + count > limit) throw malformed();
+    length = der.readUIntBE(start, count);
+    start += count;
   }
   if (start + length > limit) throw malformed();
   return { tag, start, end: start + length };
+}
+
+/** Reads elements one after the other, and accepts only their canonical encoding. Each method throws an Error for anything else. */
+export class DerReader {
+  private at = 0;
+
+  constructor(private readonly der: Buffer) {}
+
+  get isDone(): boolean {
+    return this.at === this.der.length;
+  }
+
+  isAt(tag: number): boolean {
+    return this.der[this.at] === tag;
+  }
+
+  next(): { readonly tag: number; readonly content: Buffer } {
+    const { tag, start, end } = derElement(this.der, this.at);
+    // A tag that ends in 0x1f continues in the next byte.
+    if ((tag & 0x1f) === 0x1f || start - this.at !== 1 + lengthBytes(end - start).length) throw malformed();
+    this.at = end;
+    return { tag, content: this.der.subarray(start, end) };
+  }
+
+  /** The content of the next element, which must have this tag. */
+  take(tag: number): Buffer {
+    if (!this.isAt(tag)) throw malformed();
+    return this.next().content;
+  }
+
+  enter(tag: number): DerReader {
+    return new DerReader(this.take(tag));
+  }
+
+  /** Enters all remaining elements. */
+  each(tag: number): readonly DerReader[] {
+    const readers: DerReader[] = [];
+    while (!this.isDone) readers.push(this.enter(tag));
+    return readers;
+  }
+
+  /** An integer that is not negative. A large one is rounded, up to Infinity. */
+  natural(): number {
+    const bytes = this.take(DerTag.Integer);
+    const [first = 0x80, second = 0x80] = bytes;
+    if (first >= 0x80 || (first === 0 && second < 0x80)) throw malformed();
+    return Number(`0x${bytes.toString("hex")}`);
+  }
+
+  /** False if the next element is not a boolean. */
+  optionalBoolean(): boolean {
+    const hex = this.isAt(DerTag.Boolean) ? this.take(DerTag.Boolean).toString("hex") : "00";
+    if (hex !== "00" && hex !== "ff") throw malformed();
+    return hex === "ff";
+  }
+
+  /** Its content in hexadecimal. As in Go, each component must fit into 31 bits. */
+  objectId(): string {
+    const bytes = this.take(DerTag.ObjectId);
+    let component = 0;
+    for (const byte of bytes) {
+      if (component === 0 && byte === 0x80) throw malformed();
+      component = component * 0x80 + (byte & 0x7f);
+      if (component >= 2 ** 31) throw malformed();
+      if (byte < 0x80) component = 0;
+    }
+    if (bytes.length === 0 || component !== 0) throw malformed();
+    return bytes.toString("hex");
+  }
+}
+
+/** An element whose content is `parts`. */
+export function encodeDer(tag: number, ...parts: readonly Buffer[]): Buffer {
+  const content = Buffer.concat(parts);
+  return Buffer.concat([Buffer.of(tag, ...lengthBytes(content.length)), content]);
+}
+
+/** A length of 128 or more is preceded by the number of its bytes. */
+function lengthBytes(length: number): readonly number[] {
+  if (length < 0x80) return [length];
+  const bytes: number[] = [];
+  for (let rest = length; rest > 0; rest >>>= 8) bytes.unshift(rest & 0xff);
+  return [0x80 | bytes.length, ...bytes];
 }
 
 function malformed(): Error {

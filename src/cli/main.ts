@@ -5,6 +5,7 @@
 import { isatty } from "node:tty";
 import { fileErrorText } from "../base/file-error.js";
 import { nameProcess } from "../base/shown-arguments.js";
+import { certificateWarningCode } from "../base/tls-error.js";
 import { resolveSrv } from "../server/network/resolve-srv.js";
 import { exactArguments } from "./argument-bytes.js";
 import { execute } from "./execute.js";
@@ -71,6 +72,10 @@ export async function main(args: readonly string[]): Promise<void> {
   // If a command waits for something that can no longer happen, Node.js ends the process. That is no success.
   process.once("beforeExit", () => {
     process.exitCode ??= unfinishedExitCode;
+  });
+  // Node.js prints no warnings here.
+  process.on("warning", ({ code, message }: NodeJS.ErrnoException) => {
+    if (code === certificateWarningCode) host.error(`Warning: ${message}\n`);
   });
   // The title replaces the command line that `exactArguments` reads.
   const exact = exactArguments(args);

@@ -1,20 +1,20 @@
 /** The TLS settings of a client, ready for use. */
-import { isIP } from "node:net";
-import type { SecureContext } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import { trustedAuthorities, trustIn } from "../base/authorities.js";
 import { type PemFile, readKeyPair } from "../base/pem.js";
-import type { ClientTls } from "../http2/client-connect.js";
-import { clientContext } from "../http2/client-context.js";
+import { certificateWarningCode } from "../base/tls-error.js";
+import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../http2/client-tls.js";
+import { clientContext } from "../http2/tls-context.js";
 import { GrpcCode, TlsError } from "./errors.js";
 import type { TlsOptions } from "./options.js";
 
-interface PreparedTls {
-  readonly context: SecureContext;
+interface PreparedTls extends ServerTrust {
   readonly options: TlsOptions;
   /** When an authority expires. The context must then be made again. */
   readonly endMs: number;
 }
+
+const warn = oncePerText((text) => process.emitWarning(text, { code: certificateWarningCode }));
 
 /** Errors: `TlsError` InvalidArgument if a certificate or a key cannot be used. */
 export function prepareTls(options: TlsOptions): PreparedTls {
@@ -28,11 +28,11 @@ export function prepareTls(options: TlsOptions): PreparedTls {
     const isPair = certPem !== undefined || keyPem !== undefined;
     const pair = isPair ? readKeyPair(file("certPem", certPem), file("keyPem", keyPem)) : undefined;
     // With `skipVerify` the authorities are not needed, and reading them takes time.
-    const ca = skipVerify ? undefined : (trust?.authorities.map(String) ?? trustedAuthorities());
+    const trusted = skipVerify ? undefined : (trust?.authorities ?? trustedAuthorities());
     const own = pair && { cert: pair.chain.join(""), key: pair.key.export({ type: "pkcs8", format: "pem" }) };
     // gRPC's libraries document this variable.
-    const context = clientContext({ ...own, ciphers: process.env.GRPC_SSL_CIPHER_SUITES }, ca);
-    return { context, options, endMs: trust?.endMs ?? Number.POSITIVE_INFINITY };
+    const context = clientContext({ ...own, ciphers: process.env.GRPC_SSL_CIPHER_SUITES }, trusted);
+    return { context, trusted, warn, options, endMs: trust?.endMs ?? Number.POSITIVE_INFINITY };
   } catch (error) {
     const text = `cannot use the TLS settings: ${(error as Error).message}`;
     throw new TlsError(GrpcCode.InvalidArgument, text, "settings", true);
@@ -63,13 +63,6 @@ export class TlsSettings {
 }
 
 /** `host`: the name that the certificate must be valid for, unless the settings give another one. */
-export function connectOptions({ context, options }: PreparedTls, host: string): ClientTls {
-  const name = options.serverName ?? host;
-  return {
-    secureContext: context,
-    host: name,
-    // Server name indication must not have an IP address (RFC 6066, section 3). The certificate is still checked for it.
-    ...(isIP(name) === 0 ? { servername: name } : {}),
-    rejectUnauthorized: options.skipVerify !== true,
-  };
+export function connectOptions(prepared: PreparedTls, host: string): ClientTls {
+  return clientTls(prepared, prepared.options.serverName ?? host);
 }

@@ -1,12 +1,17 @@
+/** The names in a certificate, and whether a host is among them. */
 import type { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import { checkServerIdentity } from "node:tls";
 
 /**
  * The common name in the subject of a certificate; undefined if it has none. Like Go, we take the last one if there are several.
  * `getPeerCertificate` of Node.js would decode the public key too, which takes a tenth of the CPU time of a TLS handshake.
  */
 export function commonNameOf(certificate: X509Certificate): string | undefined {
+  // Node.js gives undefined for an empty subject, against its types.
+  const subject = (certificate.subject as string | undefined) ?? "";
   // Each line is one part of the subject, or several with " + " between them. Values are escaped as in RFC 2253.
-  const parts = [...certificate.subject.matchAll(/(?<=^|\n| \+ )CN=((?:\\.|[^\\\n])*?)(?=\n| \+ |$)/g)];
+  const parts = [...subject.matchAll(/(?<=^|\n| \+ )CN=((?:\\.|[^\\\n])*?)(?=\n| \+ |$)/g)];
   return parts
     .at(-1)?.[1]
     ?.replace(escapes, (_escape, code?: string, character?: string) =>
@@ -30,4 +35,35 @@ export function alternativeNames(certificate: X509Certificate): {
     else if (kind === "IP Address") addresses.push(value!);
   }
   return { addresses, names };
+}
+
+/**
+ * - "etcd": Go's `VerifyHostname`. Only alternative names count, and a wildcard stands for exactly the first label.
+ * - "node": the rule of Node.js, which also accepts the common name, and partial wildcards such as `etcd-*.example.org`.
+ * - "reverse-lookup": etcd's rule for the name of a peer's address. A wildcard stands for any number of labels.
+ */
+export type HostRule = "etcd" | "node" | "reverse-lookup";
+
+/** Every check of a host name or an IP address against a certificate is made here. */
+export function isValidForHost(certificate: X509Certificate, host: string, rule: HostRule): boolean {
+  const address = host.replace(/^\[(.*)\]$/, "$1").replace(/%.*/, "");
+  if (isIP(address) !== 0) return certificate.checkIP(address) !== undefined;
+  if (rule === "node") return checkServerIdentity(host, certificate.toLegacyObject()) === undefined;
+  const name = lowerCase(host).replace(/\.$/, "");
+  return alternativeNames(certificate).names.some((given) => {
+    const pattern = lowerCase(given);
+    if (!hostName.test(name) || !hostName.test(pattern.replace(/^\*\./, "")))
+      return host !== "" && pattern === lowerCase(host);
+    if (!pattern.startsWith("*.")) return pattern === name;
+    const suffix = pattern.slice(1);
+    return rule === "etcd" ? name.replace(/^[^.]+/, "") === suffix : name.endsWith(suffix);
+  });
+}
+
+/** Go compares anything else only for equality. */
+const hostName = /^\w[\w-]*(\.\w[\w-]*)*$/;
+
+/** Only ASCII letters: the lower case of the Kelvin sign is "k". */
+function lowerCase(text: string): string {
+  return text.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
 }

@@ -1,24 +1,12 @@
 /** The way to a connection that can take calls: TCP, TLS, and the SETTINGS with which the server begins. */
 import { connect as connectNet, type Socket } from "node:net";
-import { connect as connectTls, type TLSSocket, type ConnectionOptions as TlsConnectOptions } from "node:tls";
 import { whenConnected } from "../base/dial.js";
 import { sharedReads } from "../base/runtime/shared-reads.js";
 import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../base/tls-error.js";
+import { type ClientTls, secureSocket } from "./client-tls.js";
 import { frameHeaderBytes } from "./protocol.js";
 import { RpcStatus, StatusCode } from "./rpc.js";
 import type { SocketAddress } from "./server-contract.js";
-
-export type ClientTls = Pick<
-  TlsConnectOptions,
-  | "secureContext"
-  | "ca"
-  | "cert"
-  | "key"
-  | "host"
-  | "servername"
-  | "rejectUnauthorized"
-  | "checkServerIdentity"
->;
 
 /** The server took the TCP connection, and then something failed before it could take calls. */
 export class HandshakeError extends RpcStatus {
@@ -35,6 +23,7 @@ export class HandshakeError extends RpcStatus {
 
 export interface SocketOptions {
   readonly tls: ClientTls | undefined;
+  readonly localAddress?: string | undefined;
   readonly holdsProcess?: boolean;
   readonly onReached?: () => void;
 }
@@ -42,10 +31,10 @@ export interface SocketOptions {
 /** Opens TCP, or the unix socket, and TLS. Errors: those of the socket, HandshakeError. */
 export async function openSocket(
   to: SocketAddress,
-  { tls, holdsProcess, onReached }: SocketOptions,
+  { tls, localAddress, holdsProcess, onReached }: SocketOptions,
   { address, signal }: { readonly address: string; readonly signal: AbortSignal },
 ): Promise<Socket> {
-  const target = "path" in to ? to : { host: address, port: to.port };
+  const target = "path" in to ? to : { host: address, port: to.port, localAddress };
   // TLS reads by itself.
   const reads = tls === undefined ? { onread: sharedReads(() => socket) } : {};
   const socket: Socket = connectNet({ ...target, ...reads });
@@ -55,19 +44,13 @@ export async function openSocket(
   if (tls === undefined) return socket;
   // Without the name, the certificate of a host that is an IP address would be checked for "localhost".
   const host = "path" in to ? {} : { host: to.host };
-  const secure = connectTls({ ...host, ...tls, socket, ALPNProtocols: ["h2"] });
-  return secured(secure, signal);
-}
-
-async function secured(socket: TLSSocket, signal: AbortSignal): Promise<TLSSocket> {
-  try {
-    await whenConnected(socket, signal, "secureConnect");
-  } catch (error) {
-    if (signal.aborted) throw error;
-    throw new HandshakeError(tlsErrorText(error as TlsSocketError), "tls", error as TlsSocketError);
-  }
-  if (socket.alpnProtocol === "h2") return socket;
-  socket.destroy();
+  const secure = await secureSocket(socket, { ...host, ...tls, ALPNProtocols: ["h2"] }, signal).catch(
+    (error: TlsSocketError) => {
+      throw signal.aborted ? error : new HandshakeError(tlsErrorText(error), "tls", error);
+    },
+  );
+  if (secure.alpnProtocol === "h2") return secure;
+  secure.destroy();
   throw new HandshakeError("the server does not speak HTTP/2", "http2");
 }
 

@@ -7,7 +7,8 @@ import { dial, type LookUp } from "../base/dial.js";
 import { onAbort } from "../base/on-abort.js";
 import type { TlsSocketError } from "../base/tls-error.js";
 import { type CallEvents, ClientCall, LostStatus } from "./client-call.js";
-import { type ClientTls, openSocket, settingsMissing } from "./client-connect.js";
+import { openSocket, settingsMissing } from "./client-connect.js";
+import type { ClientTls } from "./client-tls.js";
 import { Connection } from "./connection.js";
 import type { ConnectionOwner } from "./connection-contract.js";
 import { fairInterval, fairTimeout } from "./fair-timer.js";
@@ -23,13 +24,15 @@ export type { CallEvents } from "./client-call.js";
 export type GrpcChannelOptions = SocketAddress & GrpcChannelSettings;
 
 export interface GrpcChannelSettings {
-  /** Undefined: plain TCP. Otherwise certificates, `servername` and `rejectUnauthorized` as in node:tls. */
+  /** Undefined: plain TCP. */
   readonly tls: ClientTls | undefined;
   /** The name of the server in each request. Default: host and port. */
   readonly authority?: string | undefined;
   readonly receiveBytesMax: number;
   /** The addresses of a host name. Default: the system's answer. */
   readonly lookup?: LookUp;
+  /** The source address of the connection. Default: the system chooses it. */
+  readonly localAddress?: string | undefined;
   /** Time limit for connecting, until the server's SETTINGS have arrived, ms. */
   readonly connectTimeoutMs: number;
   /**

@@ -23,6 +23,8 @@ export interface ConnectionOwner {
   greeted?(): void;
   /** Client only: the server has sent GOAWAY, and will not process streams above `lastStreamId`. */
   goAway?(lastStreamId: number, code: number, text: string): void;
+  /** Server only: reading the connection threw an unexpected error. The connection is closed next. */
+  failedConnection?(error: unknown): void;
   /** The connection is closed. The handlers of all its streams were notified before. */
   closedConnection(reason: string): void;
 }

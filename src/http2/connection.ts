@@ -290,8 +290,12 @@ export class Connection implements ReceivingEnd {
     try {
       return this.inbound.push(chunk);
     } catch (error) {
-      if (!(error instanceof ConnectionError)) throw error;
-      this.fail(error);
+      if (error instanceof ConnectionError) this.fail(error);
+      else if (this.owner.failedConnection === undefined) throw error;
+      else {
+        this.owner.failedConnection(error);
+        this.destroy("internal error");
+      }
       return undefined;
     }
   }

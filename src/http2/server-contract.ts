@@ -1,5 +1,6 @@
 /** What a server gets and passes on. It serves the methods of rpc.ts, and HTTP beside them. */
 
+import type { X509Certificate } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import type { Readable, Writable } from "node:stream";
 import type { SecureContextOptions, TLSSocket } from "node:tls";
@@ -47,10 +48,10 @@ export interface TlsListenOptions extends SecureContextOptions {
    */
   readonly refreshed: () => SecureContextOptions | undefined;
   /**
-   * Called after each handshake. If it rejects with an Error, the connection is closed and the error's text is
+   * Called for each client with a trusted certificate, which has the rest of the chain as its `issuerCertificate`. If it rejects with an Error, the connection is closed and the error's text is
    * logged.
    */
-  readonly admit: (socket: TLSSocket) => Promise<void>;
+  readonly admit: (socket: TLSSocket, certificate: X509Certificate) => Promise<void>;
 }
 
 export interface GrpcServerOptions {

@@ -24,6 +24,8 @@ export interface ServerSessionDeps {
   readonly service: GrpcService;
   readonly http: HttpHandler;
   readonly holdBack: CallSession["holdBack"];
+  /** Gets an unexpected exception from reading the connection, and closes the socket. */
+  readonly failed: (error: unknown) => void;
   readonly closed: (session: ServerSession) => void;
 }
 
@@ -36,8 +38,9 @@ export class ServerSession implements ConnectionOwner {
     private readonly deps: ServerSessionDeps,
   ) {
     const { socket, service, holdBack } = deps;
+    const peer = identify(socket);
     this.connection = new Connection(options, { socket, owner: this });
-    this.session = { service, connection: this.connection, peer: identify(socket), holdBack };
+    this.session = { service, connection: this.connection, peer, holdBack };
   }
 
   request(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined {
@@ -45,6 +48,10 @@ export class ServerSession implements ConnectionOwner {
     const exchange = new HttpExchange(head, { connection: this.connection, stream });
     exchange.start(this.deps.http, endStream);
     return exchange;
+  }
+
+  failedConnection(error: unknown): void {
+    this.deps.failed(error);
   }
 
   closedConnection(): void {

@@ -2,23 +2,21 @@
 
 import { createServer as createHttpServer, type Server as HttpServer, type ServerResponse } from "node:http";
 import { createServer as createNetServer, type Server, type Socket } from "node:net";
-import { createServer as createTlsServer, TLSSocket, type Server as TlsServer } from "node:tls";
-import type { LogFields, Logger } from "../base/logger.js";
+import { TLSSocket } from "node:tls";
+import { AssertionError } from "../base/assert.js";
+import type { Logger } from "../base/logger.js";
 import { startHeaderTimeouts } from "../base/runtime/http1-timeouts.js";
-import { judgeClientsAsGo } from "../base/runtime/peer-certificates.js";
 import { withSharedReads } from "../base/runtime/shared-reads.js";
-import { acceptedSocket } from "../base/runtime/tls-server.js";
 import { setTimeout } from "../base/timers.js";
-import { type TlsSocketError, tlsErrorText } from "../base/tls-error.js";
-import { alternativeNames } from "./certificate-name.js";
 import { fairInterval, fairTimeout } from "./fair-timer.js";
 import { HeldBack } from "./held-back.js";
 import { http2Limits } from "./limits.js";
 import { countConnection, makeRoom, noteSpeaking, watchIdleConnections } from "./open-connections.js";
-import { detectProtocol } from "./protocol-detection.js";
+import { type DetectedProtocol, detectProtocol } from "./protocol-detection.js";
 import { formatRemoteAddress } from "./remote-address.js";
-import type { GrpcServerOptions, SocketAddress, TlsListenOptions } from "./server-contract.js";
+import type { GrpcServerOptions, SocketAddress } from "./server-contract.js";
 import { ServerSession } from "./server-session.js";
+import { ServerTls } from "./server-tls.js";
 import { offerWebSockets, upgradeOnlyToWebSockets } from "./web-socket.js";
 
 const caller = "transport/http2";
@@ -38,9 +36,7 @@ export class GrpcServer {
   private readonly http1Answers = new Set<ServerResponse>();
   private readonly listener: Server;
   /** Gets the TLS connections of `listener`. */
-  private readonly secure: TlsServer | undefined;
-  /** The clients of `secure`. */
-  private readonly addresses = new WeakMap<Socket, string>();
+  private readonly tls: ServerTls | undefined;
   private stopSweeps: (() => void) | undefined;
   private draining = false;
   private paused = false;
@@ -61,14 +57,17 @@ export class GrpcServer {
         connectionsCheckingInterval: headersTimeout / 2,
         ...upgradeOnlyToWebSockets,
       },
-      options.http,
+      (request, response) => this.guarded(request.socket, () => options.http(request, response)),
     );
     // Before the handler, which may answer at once.
     this.http1.prependListener("request", (_request, response) => this.noteAnswer(response));
     watchIdleConnections(this.http1);
     offerWebSockets(this.http1);
-    this.secure = options.tls && this.createTlsServer(options.tls);
-    this.listener = createNetServer({ noDelay: true, ...tcpKeepalive }, (socket) => this.accept(socket));
+    const refusal = `rejected connection on ${options.endpoint} endpoint`;
+    this.tls = options.tls && new ServerTls(options.tls, (fields) => deps.log.warn(caller, refusal, fields));
+    this.listener = createNetServer({ noDelay: true, ...tcpKeepalive }, (socket) =>
+      this.guarded(socket, () => this.accept(socket)),
+    );
     if (!options.holdsProcess) this.listener.unref();
   }
 
@@ -147,34 +146,22 @@ export class GrpcServer {
     response.once("close", () => this.http1Answers.delete(response));
   }
 
-  private createTlsServer(tls: TlsListenOptions): TlsServer {
-    const secure = createTlsServer({
-      ...tls,
-      ALPNProtocols: ["h2", "http/1.1"],
-      handshakeTimeout: http2Limits.handshakeTimeoutMs,
-    });
-    if (tls.requestCert) judgeClientsAsGo(secure, tls);
-    secure.on("secureConnection", (socket) => {
-      // The connection may break while `admit` decides. That is no error of the server.
-      socket.on("error", () => {});
-      tls.admit(socket).then(
-        () => this.acceptSecure(socket),
-        (error: Error) => this.reject(socket, error.message),
-      );
-    });
-    secure.on("tlsClientError", (error, socket) => {
-      const reason = handshakeFailure(error, socket);
-      if (reason !== undefined) this.reject(socket, reason);
-    });
-    return secure;
+  private guarded(socket: Socket, step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.closeAfter(error, socket);
+    }
   }
 
-  private reject(socket: TLSSocket, error: string): void {
-    // The socket may be closed, and then has no address.
-    const accepted = acceptedSocket(socket);
-    const address = (accepted && this.addresses.get(accepted)) ?? formatRemoteAddress(socket);
-    const text = `rejected connection on ${this.options.endpoint} endpoint`;
-    this.deps.log.warn(caller, text, refusalFields(socket, address, error));
+  /** An exception while one connection is set up or parsed closes that connection only. A failed assertion still stops the process. */
+  private closeAfter(error: unknown, socket: Socket): void {
+    if (error instanceof AssertionError) throw error;
+    this.deps.log.error(caller, "closed a connection after an internal error", {
+      "remote-addr": formatRemoteAddress(socket),
+      error,
+      stacktrace: error instanceof Error ? error.stack : undefined,
+    });
     socket.destroy();
   }
 
@@ -216,26 +203,28 @@ export class GrpcServer {
     socket.once("close", cancelTimeout);
     detectProtocol(socket, (protocol) => {
       cancelTimeout();
-      if (protocol === "http1") this.http1.emit("connection", socket);
-      else if (protocol === "http2") this.openSession(this.shareReads(socket));
-      else if (protocol === "tls" && !(socket instanceof TLSSocket)) this.startTls(socket);
-      else socket.destroy();
+      this.guarded(socket, () => this.serve(socket, protocol));
     });
   }
 
+  private serve(socket: Socket, protocol: DetectedProtocol): void {
+    if (protocol === "http1") this.http1.emit("connection", socket);
+    else if (protocol === "http2") {
+      const reader = this.shareReads(socket);
+      this.guarded(reader, () => this.openSession(reader));
+    } else if (protocol === "tls" && !(socket instanceof TLSSocket)) this.startTls(socket);
+    else socket.destroy();
+  }
+
   private startTls(socket: Socket): void {
-    const { secure } = this;
-    if (secure === undefined) {
+    if (this.tls === undefined) {
       socket.destroy();
       return;
     }
-    const fresh = this.options.tls?.refreshed();
-    if (fresh !== undefined) {
-      secure.setSecureContext(fresh);
-      if (this.options.tls?.requestCert) judgeClientsAsGo(secure, fresh);
-    }
-    this.addresses.set(socket, formatRemoteAddress(socket));
-    secure.emit("connection", socket);
+    this.tls
+      .accept(socket)
+      .then((secure) => secure && this.acceptSecure(secure))
+      .catch((error: unknown) => this.closeAfter(error, socket));
   }
 
   private shareReads(accepted: Socket): Socket {
@@ -266,6 +255,7 @@ export class GrpcServer {
         service: options.service,
         http: options.http,
         holdBack: (ms) => this.heldBack.add(remoteAddress, ms),
+        failed: (error) => this.closeAfter(error, socket),
         closed: (closed) => this.sessions.delete(closed),
       },
     );
@@ -288,27 +278,4 @@ export class GrpcServer {
 /** Ends the connection after this answer. HTTP/1.1 has no GOAWAY, and the client would send its next request here. */
 function endWith(response: ServerResponse): void {
   if (!response.headersSent) response.setHeader("Connection", "close");
-}
-
-/** Why the handshake failed; undefined if the client has sent nothing, like a load balancer that checks the port. */
-function handshakeFailure(error: TlsSocketError, secured: TLSSocket): string | undefined {
-  // If the client's certificate was refused, only `authorizationError` has the reason. It is a code, not an Error.
-  const code = secured.authorizationError as unknown as string | null;
-  if (code !== null && code !== undefined) return tlsErrorText({ name: "", message: code, code });
-  if (error.code !== "ECONNRESET") return tlsErrorText(error);
-  if (acceptedSocket(secured)?.bytesRead === 0) return undefined;
-  return "the client closed the connection during the TLS handshake; it may not accept the certificate of this server";
-}
-
-/** The field names are etcd's. */
-function refusalFields(secured: TLSSocket, address: string, error: string): LogFields {
-  const { servername } = secured as { readonly servername?: string | false };
-  const certificate = secured.getPeerX509Certificate();
-  const names = certificate && alternativeNames(certificate);
-  return {
-    "remote-addr": address,
-    "server-name": typeof servername === "string" ? servername : "",
-    ...(names && { "ip-addresses": names.addresses, "dns-names": names.names }),
-    error,
-  };
 }

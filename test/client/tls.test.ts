@@ -1,5 +1,6 @@
 /** Which servers the client trusts, and what it says when TLS fails. */
 
+import { X509Certificate } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { type AddressInfo, createServer as createNetServer } from "node:net";
@@ -132,7 +133,7 @@ describe("without authorities of its own, the client trusts", () => {
 });
 
 test("the authorities are read once for all endpoints with TLS, and not for others", async () => {
-  const trustedAuthorities = vi.fn(() => [authority.ca.toString()]);
+  const trustedAuthorities = vi.fn(() => [new X509Certificate(authority.ca)]);
   vi.doMock("../../src/base/authorities.js", () => ({ trustedAuthorities }));
   try {
     const { endpoint } = await serve(server);

@@ -11,7 +11,7 @@ import { chainFault } from "../../src/base/certificate-chain.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { loadPem, readCertificates } from "../../src/base/pem.js";
 import { connectOptions, prepareTls } from "../../src/client/tls-settings.js";
-import type { ClientTls } from "../../src/http2/client-connect.js";
+import type { ClientTls } from "../../src/http2/client-tls.js";
 import { noTls } from "../../src/server/flags/no-tls.js";
 import type { TlsConfig } from "../../src/server/flags/server-config.js";
 import { dialTls, listenTls } from "../../src/server/tls/tls.js";
@@ -168,14 +168,9 @@ describe.each([
   ["encipherment, expired", "CERT_HAS_EXPIRED", expired],
   ["the authority's name, expired", "CERT_HAS_EXPIRED", expired],
   ["encipherment, of an authority for something else", "INVALID_PURPOSE", otherUse],
-  ["encipherment, of somebody who is no authority", "UNABLE_TO_GET_ISSUER_CERT", unknown],
-  // OpenSSL finds these by itself, and Node.js has no code for the first.
-  ["encipherment, of an authority for other names", "UNHANDLED_CRITICAL_EXTENSION", /permitted|UNSPECIFIED/i],
-  [
-    "encipherment, below an authority that has no others below it",
-    "UNABLE_TO_GET_ISSUER_CERT",
-    /path.length/i,
-  ],
+  ["encipherment, of somebody who is no authority", "INVALID_CA", unknown],
+  ["encipherment, of an authority for other names", "NAME_CONSTRAINTS", /name constraints/],
+  ["encipherment, below an authority that has no others below it", "PATH_LENGTH_EXCEEDED", /path.length/i],
   ["a condition that nobody knows", "UNHANDLED_CRITICAL_EXTENSION", /unhandled.critical/i],
 ])("a certificate with %s", (shown, fault, reason) => {
   test("is refused by our own check alone", () => {
@@ -207,7 +202,7 @@ test("a certificate that our check cannot read stays refused, and ends no member
   // OpenSSL reads lengths that are not known in advance.
   const odd = Object.create(leaf!, { raw: { value: Buffer.of(0x30, 0x80) } }) as X509Certificate;
   expect(chainFault([leaf!], trusted, "client")).toBe(undefined);
-  expect(chainFault([odd], trusted, "client")).toBe("UNHANDLED_CRITICAL_EXTENSION");
+  expect(chainFault([odd], trusted, "client")).toBe("MALFORMED_CERTIFICATE");
 });
 
 test("a member says at its start that others will refuse its certificate, and why", async () => {

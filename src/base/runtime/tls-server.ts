@@ -1,12 +1,34 @@
 /**
- * Gain: a refused client has an address in the log.
+ * Gain: a server can ask a second verifier about a client's certificate. `tls.Server` cannot: it either closes the connection by
+ * itself, or does not send the alert "certificate required" to a client without a certificate. It also ignores
+ * `allowPartialTrustChain`, and in some releases it discards the client's intermediate certificates. So our server makes each
+ * `TLSSocket` with the public constructor.
  *
- * Undocumented: a closed `TLSSocket` has no address. The connection that it got from the listener is in `_parent`.
+ * Undocumented: the three things below, which `tls.Server` would otherwise do. They concern one socket, and replace nothing.
  */
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 
-/** The connection below a TLS connection that a `tls.Server` has accepted. */
-export function acceptedSocket(secured: TLSSocket): Socket | undefined {
-  return (secured as unknown as { readonly _parent?: Socket })._parent;
+interface Internals {
+  readonly _parent?: Socket;
+  readonly _handle?: { verifyError?(): { readonly code?: string } | null | undefined };
+  _releaseControl?(): void;
+}
+
+/** OpenSSL's code for refusing the client's chain; undefined if it accepts it. Without its verdict, the second verifier decides. */
+export function opensslRefusal(secure: TLSSocket): string | undefined {
+  const handle = (secure as unknown as Internals)._handle;
+  if (handle?.verifyError === undefined) return "UNKNOWN";
+  const error = handle.verifyError();
+  return error ? (error.code ?? "UNKNOWN") : undefined;
+}
+
+/** Makes the socket emit "error" for TLS errors after the handshake too. */
+export function emitTlsErrors(secure: TLSSocket): void {
+  (secure as unknown as Internals)._releaseControl?.();
+}
+
+/** The connection below an accepted TLS connection. */
+export function acceptedSocket(secure: TLSSocket): Socket | undefined {
+  return (secure as unknown as Internals)._parent;
 }

@@ -1,11 +1,9 @@
 /** `check`, and `check perf`: finds out if the cluster takes a given number of writes in a second. */
 
 import { randomBytes } from "node:crypto";
-import { get, type IncomingMessage } from "node:http";
-import { connect, type Socket } from "node:net";
+import type { IncomingMessage } from "node:http";
 import { performance } from "node:perf_hooks";
 import { text } from "node:stream/consumers";
-import { connect as connectTls } from "node:tls";
 import { concatBytes, utf8Bytes } from "../../base/bytes.js";
 import { type FlagSpec, type FlagValues, switchFlag, textFlag } from "../../base/go/flags.js";
 import { shell } from "../../base/printed-text.js";
@@ -13,6 +11,7 @@ import { pause } from "../../base/timers.js";
 import { parseEndpoint } from "../../client/endpoint.js";
 import type { QuorateClient, TlsOptions } from "../../client/index.js";
 import { connectOptions, prepareTls } from "../../client/tls-settings.js";
+import { singleRequest } from "../../http2/client-tls.js";
 import type { SocketAddress } from "../../http2/server-contract.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { CliExit, CliFailure, ExitCode, failureText } from "../failure.js";
@@ -285,14 +284,10 @@ async function readMemberMemory(endpoint: string, tls: TlsOptions | undefined): 
 
 function openMetrics(address: SocketAddress, tls: TlsOptions | undefined): Promise<IncomingMessage> {
   const host = "path" in address ? "localhost" : address.host;
-  const createConnection = (): Socket =>
-    tls === undefined
-      ? connect(address)
-      : connectTls({ ...connectOptions(prepareTls(tls), host), ...address });
+  const secure = tls && connectOptions(prepareTls(tls), host);
+  const request = singleRequest(address, secure, { path: "/metrics", timeout: timeoutMs });
   return new Promise((resolve, reject) => {
-    const request = get({ host, createConnection, path: "/metrics", timeout: timeoutMs }, resolve);
-    request.once("error", reject);
-    request.once("timeout", () => request.destroy(new Error("no answer")));
+    request.once("response", resolve).on("error", reject).end();
   });
 }
 

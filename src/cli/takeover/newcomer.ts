@@ -2,13 +2,13 @@
  * What a new member says about itself on its peer port. The cluster does not know its name and its client URLs before it has all data,
  * which takes minutes for gigabytes.
  */
-import { request as plainRequest } from "node:http";
-import { request as tlsRequest } from "node:https";
 import { humanBytes } from "../../base/go/format.js";
 import type { TlsOptions } from "../../client/index.js";
 import { connectOptions, prepareTls } from "../../client/tls-settings.js";
+import { singleRequest } from "../../http2/client-tls.js";
 import { exchange } from "../../net/etcd-peer/exchange.js";
 import { etcdPaths } from "../../net/etcd-peer/protocol.js";
+import { certifiedName, parseServerUrl, socketAddress, usesTls } from "../../server/flags/urls.js";
 import type { Comer } from "./next-step.js";
 
 export interface Newcomer {
@@ -22,14 +22,12 @@ const answerMsMax = 1_000;
 export async function lookAt({ peerUrls }: Comer, tls: TlsOptions = {}): Promise<Newcomer | undefined> {
   const request = { method: "GET", path: etcdPaths.version, headers: {} } as const;
   const prepared = prepareTls(tls);
-  const secure = (url: string) => connectOptions(prepared, new URL(url).hostname.replace(/^\[|\]$/g, ""));
   for (const url of peerUrls) {
     try {
+      const to = parseServerUrl(url);
+      const secure = usesTls(to) ? connectOptions(prepared, certifiedName(to)) : undefined;
       const answer = await exchange(
-        (at, { method, path, headers }) =>
-          at.startsWith("https:")
-            ? tlsRequest(`${at}${path}`, { ...secure(at), method, headers, agent: false })
-            : plainRequest(`${at}${path}`, { method, headers, agent: false }),
+        () => singleRequest(socketAddress(to), secure, { ...request, timeout: answerMsMax }),
         url,
         { ...request, body: new Uint8Array(0), timeoutMs: answerMsMax },
       );

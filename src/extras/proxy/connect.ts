@@ -1,12 +1,11 @@
 /** How the proxy connects to the members: for calls, and for their metrics. */
-import { get as getHttp, type IncomingMessage } from "node:http";
-import { get as getHttps } from "node:https";
+import type { IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import type { Logger } from "../../base/logger.js";
 import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
+import { singleRequest } from "../../http2/client-tls.js";
 import {
   certifiedName,
-  isUnix,
   parseEndpointUrl,
   type ServerUrl,
   socketAddress,
@@ -48,14 +47,10 @@ export function memberConnector(config: ClusterConfig, log: Logger): MemberConne
     },
     async page(endpoint, path) {
       const url = urlOf(endpoint);
-      const address = isUnix(url) ? { socketPath: url.host } : { host: url.host, port: url.port };
+      const tls = usesTls(url) ? tlsTo(certifiedName(url)) : undefined;
+      const request = singleRequest(socketAddress(url), tls, { path, timeout: proxyLimits.connectMs });
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        const options = { ...address, path, timeout: proxyLimits.connectMs, agent: false as const };
-        const request = usesTls(url)
-          ? getHttps({ ...options, ...tlsTo(certifiedName(url)) }, resolve)
-          : getHttp(options, resolve);
-        request.on("error", reject);
-        request.on("timeout", () => request.destroy(new Error("the member does not answer")));
+        request.on("error", reject).once("response", resolve).end();
       });
       return text(response);
     },

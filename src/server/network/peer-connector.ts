@@ -1,21 +1,21 @@
 /** Calls other members at their peer URLs, with TLS for https URLs. */
-import { Agent as HttpAgent, request as requestHttp } from "node:http";
-import { type AgentOptions, Agent as HttpsAgent, request as requestHttps } from "node:https";
-import { connect, type Socket, type TcpNetConnectOpts } from "node:net";
-import { TLSSocket } from "node:tls";
+import { Agent, type AgentOptions, type ClientRequestArgs, request as requestHttp } from "node:http";
+import { connect, type Socket } from "node:net";
 import { dial, whenConnected } from "../../base/dial.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
-import { setTimeout } from "../../base/timers.js";
 import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../../base/tls-error.js";
 import { connectGrpc } from "../../http2/client.js";
+import { type ClientTls, secureSocket } from "../../http2/client-tls.js";
+import { fairTimeout } from "../../http2/fair-timer.js";
 import type { OpenRequest } from "../../net/etcd-peer/exchange.js";
 import type { ConnectPeer } from "../../net/peer/lane.js";
 import type { ServerConfig } from "../flags/server-config.js";
-import { certifiedName, parseServerUrl, socketAddress, usesTls } from "../flags/urls.js";
+import { certifiedName, parseServerUrl, type ServerUrl, socketAddress, usesTls } from "../flags/urls.js";
 import type { Host } from "../host.js";
 import { dialTls } from "../tls/tls.js";
 import type { KnownAddresses } from "./known-addresses.js";
+import { memberLocalAddress } from "./local-address.js";
 
 /** How this member reaches the others: with gRPC, and those that do not speak it with requests of HTTP/1.1. */
 export interface PeerDialers {
@@ -33,7 +33,21 @@ export function peerDialers(
   host: Pick<Host, "holdsProcess" | "reach">,
   deps: DialerDeps,
 ): PeerDialers {
-  return { connect: peerConnector(config, host, deps), openRequest: peerRequester(config, host, deps) };
+  const route = {
+    tlsTo: dialTls(config.peerTls, config.tlsPolicy, deps.logger),
+    localAddress: memberLocalAddress(config, deps.logger),
+    addresses: deps.addresses,
+    connectMsMax: connectMs + config.electionMs,
+  };
+  return { connect: peerConnector(route, host), openRequest: peerRequester(route, host) };
+}
+
+/** What connections of both protocols share. */
+interface Route {
+  readonly tlsTo: (host: string) => ClientTls;
+  readonly localAddress: string | undefined;
+  readonly addresses: KnownAddresses;
+  readonly connectMsMax: number;
 }
 
 /** A machine must take the connection within this time and an election timeout, ms; etcd's. Its program may take longer to answer. */
@@ -41,12 +55,9 @@ const connectMs = 1_000;
 
 /** Connects to the gRPC service of a member. */
 function peerConnector(
-  config: ServerConfig,
+  { tlsTo, localAddress, addresses, connectMsMax }: Route,
   { holdsProcess, reach }: Pick<Host, "holdsProcess" | "reach">,
-  { logger, addresses }: DialerDeps,
 ): ConnectPeer {
-  const tlsTo = dialTls(config.peerTls, config.tlsPolicy, logger);
-  const connectMsMax = connectMs + config.electionMs;
   const greetedMsMax = connectMsMax + limits.peerSilentMsMax;
   return reach(async (text, timeoutMs = greetedMsMax) => {
     const url = parseServerUrl(text);
@@ -59,6 +70,7 @@ function peerConnector(
       keepaliveIntervalMs: limits.peerAliveMs,
       keepaliveTimeoutMs: limits.peerSilentMsMax - limits.peerAliveMs,
       lookup: (host) => addresses.lookup(host),
+      localAddress,
       holdsProcess,
     });
     addresses.reached(url.host, channel.remoteAddress);
@@ -72,67 +84,75 @@ const idleMsMax = 4_000;
 const connectionsMax = 8;
 
 /** Begins requests to members that speak etcd's protocol. */
-function peerRequester(
-  config: ServerConfig,
-  { holdsProcess }: Pick<Host, "holdsProcess">,
-  { logger, addresses }: DialerDeps,
-): OpenRequest {
-  const tlsTo = dialTls(config.peerTls, config.tlsPolicy, logger);
-  const kept = { keepAlive: true, timeout: idleMsMax, maxSockets: connectionsMax };
-  const connectMsMax = connectMs + config.electionMs;
-  // Each connection checks the certificates again: they may have been revoked.
-  const shared = agentsOf({ ...kept, maxCachedSessions: 0 }, holdsProcess, addresses);
+function peerRequester(route: Route, { holdsProcess }: Pick<Host, "holdsProcess">): OpenRequest {
+  const open = (url: ServerUrl) => openConnection(url, route, holdsProcess);
+  // An agent pools its connections by host and port, whatever their scheme.
+  const agentsOf = (options: AgentOptions) => ({
+    plain: peerAgent(options, open),
+    secure: peerAgent(options, open),
+  });
+  const shared = agentsOf({ keepAlive: true, timeout: idleMsMax, maxSockets: connectionsMax });
+  const single = agentsOf({});
   return (text, head, { silentMsMax, isShared }) => {
     const url = parseServerUrl(text);
     const to = socketAddress(url);
     const address = "path" in to ? { socketPath: to.path } : to;
-    const common = { ...head, ...address, timeout: silentMsMax };
-    const { http, https } = isShared ? shared : agentsOf({}, holdsProcess, addresses);
-    const request = usesTls(url)
-      ? requestHttps({ ...common, ...tlsTo(certifiedName(url)), agent: https })
-      : requestHttp({ ...common, agent: http });
+    const { plain, secure } = isShared ? shared : single;
+    const agent = usesTls(url) ? secure : plain;
+    const options: PeerRequestArgs = { ...head, ...address, timeout: silentMsMax, agent, peerUrl: url };
+    const request = requestHttp(options);
     // The first listener: those that follow see the text.
     if (usesTls(url)) request.on("error", (error) => explain(error, request.socket));
-    // A machine that is gone does not refuse the connection. After a network cut, the next attempt reaches it sooner.
-    const late = setTimeout(() => request.destroy(new Error("no connection in time")), connectMsMax);
-    late.unref();
-    const cancel = (): void => clearTimeout(late);
-    request.once("response", ({ socket }) => addresses.reached(url.host, socket.remoteAddress));
-    request.once("close", cancel).once("socket", (socket) => {
-      if (!holdsProcess) socket.unref();
-      if (socket instanceof TLSSocket && socket.getProtocol() === null) socket.once("secureConnect", cancel);
-      else cancel();
-    });
+    request.once("response", ({ socket }) => route.addresses.reached(url.host, socket.remoteAddress));
+    // An agent makes a reused socket keep the process alive again.
+    if (!holdsProcess) request.once("socket", (socket) => socket.unref());
     return request;
   };
 }
 
-/** Agents for plain connections and for TLS, which try all addresses of a host. */
-function agentsOf(
-  options: AgentOptions,
+/** An agent passes the options of a request on to `createConnection`. */
+interface PeerRequestArgs extends ClientRequestArgs {
+  readonly peerUrl: ServerUrl;
+}
+
+function peerAgent(options: AgentOptions, open: (url: ServerUrl) => Promise<Socket>): Agent {
+  const agent = new Agent(options);
+  agent.createConnection = (args, connected) => {
+    open((args as PeerRequestArgs).peerUrl).then(
+      (socket) => connected!(null, socket),
+      (error: Error) => connected!(error, undefined as never),
+    );
+    return undefined;
+  };
+  return agent;
+}
+
+/** Tries all addresses of the host. A TLS connection is verified before a request gets it. */
+async function openConnection(
+  url: ServerUrl,
+  { tlsTo, localAddress, addresses, connectMsMax }: Route,
   holdsProcess: boolean,
-  addresses: KnownAddresses,
-): { readonly http: HttpAgent; readonly https: HttpsAgent } {
-  const connectors = { http: new HttpAgent(options), https: new HttpsAgent(options) };
-  for (const agent of [connectors.http, connectors.https]) {
-    const create = agent.createConnection.bind(agent);
-    agent.createConnection = (to, connected) => {
-      if (to.socketPath) return create(to, connected);
-      const { host, port } = to as TcpNetConnectOpts;
-      const open = (address: string, signal: AbortSignal): Promise<Socket> => {
-        // Here `path` is that of the request, not of a unix socket.
-        const socket = connect({ ...to, host: address, port, path: undefined } as TcpNetConnectOpts);
-        return whenConnected(holdsProcess ? socket : socket.unref(), signal);
-      };
-      dial(host, { open, lookup: (name) => addresses.lookup(name) }).then(
-        (socket) =>
-          connected!(null, agent === connectors.http ? socket : create({ ...to, socket } as typeof to)!),
-        (error: Error) => connected!(error, undefined as never),
-      );
-      return undefined;
-    };
+): Promise<Socket> {
+  const to = socketAddress(url);
+  const late = new AbortController();
+  const limit = (ms: number) =>
+    fairTimeout(ms, () => late.abort(new Error("no connection in time")), holdsProcess);
+  const open = (host: string, signal: AbortSignal): Promise<Socket> => {
+    const target = "path" in to ? to : { host, port: to.port, localAddress };
+    const socket = connect({ ...target, noDelay: true });
+    return whenConnected(holdsProcess ? socket : socket.unref(), signal);
+  };
+  // A machine that is gone does not refuse the connection. After a network cut, the next attempt reaches it sooner.
+  const [cancelReach, cancelHandshake] = [limit(connectMsMax), limit(connectMsMax + limits.peerSilentMsMax)];
+  try {
+    const lookup = (name: string) => addresses.lookup(name);
+    const socket = await dial("path" in to ? undefined : to.host, { open, lookup, signal: late.signal });
+    cancelReach();
+    return usesTls(url) ? await secureSocket(socket, tlsTo(certifiedName(url)), late.signal) : socket;
+  } finally {
+    cancelReach();
+    cancelHandshake();
   }
-  return connectors;
 }
 
 function explain(error: TlsSocketError, socket: Socket | null): void {

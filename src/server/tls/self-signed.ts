@@ -4,7 +4,7 @@
  */
 import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
 import { isIP, isIPv4 } from "node:net";
-import { DerTag as Tag } from "../../base/der.js";
+import { encodeDer as element, DerTag as Tag } from "../../base/der.js";
 
 export interface SelfSigned {
   /** Both in PEM. */
@@ -125,13 +125,4 @@ function objectId(hex: string): Buffer {
 /** A bit string of whole bytes. Its first byte is the number of unused bits, 0. */
 function bitString(bytes: Buffer): Buffer {
   return element(Tag.BitString, Buffer.of(0), bytes);
-}
-
-function element(tag: number, ...parts: readonly Buffer[]): Buffer {
-  const content = Buffer.concat(parts);
-  const { length } = content;
-  // A length of 128 or more is preceded by the number of its bytes.
-  const head =
-    length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.of(tag, ...head), content]);
 }

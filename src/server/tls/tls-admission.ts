@@ -8,12 +8,13 @@
 
 import type { X509Certificate } from "node:crypto";
 import { reverse } from "node:dns/promises";
-import { isIP } from "node:net";
+import { hasIssued, sentChain } from "../../base/certificate-chain.js";
 import { type PemFile, readCertificates } from "../../base/pem.js";
-import { alternativeNames, commonNameOf } from "../../http2/certificate-name.js";
+import { alternativeNames, commonNameOf, isValidForHost } from "../../http2/certificate-name.js";
 import { lookupAll } from "../bootstrap/host-resolver.js";
 import type { TlsConfig } from "../flags/server-config.js";
 import { WatchedFiles } from "./file-watch.js";
+import { namesInHostsFile } from "./hosts-file.js";
 import { parseRevocationLists } from "./revocation-list.js";
 
 /** DNS lookups. Tests replace them. */
@@ -25,7 +26,11 @@ export interface Resolver {
 }
 
 export const systemResolver: Resolver = {
-  reverse,
+  // Like Go, ask DNS only if the file lacks the address. `reverse` reads the file too, but omits the first name of a line.
+  async reverse(address) {
+    const names = await namesInHostsFile(address);
+    return names.length > 0 ? names : reverse(address);
+  },
   lookup: lookupAll,
 };
 
@@ -38,7 +43,7 @@ export function isAllowed(
   if (allowedCommonNames.length === 0 && allowedHostnames.length === 0) return true;
   const commonName = commonNameOf(certificate);
   if (commonName !== undefined && allowedCommonNames.includes(commonName)) return true;
-  return allowedHostnames.some((name) => isForHost(certificate, name));
+  return allowedHostnames.some((name) => isValidForHost(certificate, name, "etcd"));
 }
 
 export const notAllowedText = "client certificate authentication failed";
@@ -109,22 +114,13 @@ function withIssuers(
   leaf: X509Certificate,
   intermediates: readonly X509Certificate[],
 ): readonly X509Certificate[] {
-  const chain: X509Certificate[] = [];
-  for (let sent: X509Certificate | undefined = leaf; sent !== undefined; sent = sent.issuerCertificate) {
-    chain.push(sent);
-  }
+  const chain = [...sentChain(leaf)];
   // The loop also visits the issuers that it adds.
   for (const certificate of chain) {
     const issuers = intermediates.filter((authority) => hasIssued(authority, certificate));
     chain.push(...issuers.filter((issuer) => !chain.includes(issuer)));
   }
   return chain;
-}
-
-/** Like Go's VerifyHostname, this compares only the alternative names of the certificate, never its common name. */
-function isForHost(certificate: X509Certificate, host: string): boolean {
-  if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
-  return certificate.checkHost(host, { subject: "never", partialWildcards: false }) !== undefined;
 }
 
 /** Rejects if the certificate has host names or addresses and `address` does not belong to any of them. */
@@ -136,28 +132,18 @@ async function checkAddress(
   const { addresses, names } = alternativeNames(certificate);
   if (addresses.length === 0 && names.length === 0) return;
   if (addresses.length > 0) {
-    if (certificate.checkIP(address) !== undefined) return;
+    if (isValidForHost(certificate, address, "etcd")) return;
     if (names.length === 0) {
       throw new Error(`x509: certificate is valid for ${addresses.join(", ")}, not ${address}`);
     }
   }
   // A failed DNS lookup counts as an empty result.
   const found = await resolver.reverse(address).catch((): string[] => []);
-  if (found.some((name) => isAmong(name.replace(/\.$/, ""), names))) return;
+  if (found.some((name) => isValidForHost(certificate, name, "reverse-lookup"))) return;
   for (const name of names) {
     if (name.startsWith("*.")) continue;
     if ((await resolver.lookup(name).catch((): string[] => [])).includes(address)) return;
   }
   const quoted = names.map((name) => JSON.stringify(name)).join(" ");
   throw new Error(`tls: ${JSON.stringify(address)} does not match any of DNSNames [${quoted}]`);
-}
-
-function isAmong(name: string, patterns: readonly string[]): boolean {
-  return patterns.some((pattern) =>
-    pattern.startsWith("*.") ? name.endsWith(pattern.slice(1)) : name === pattern,
-  );
-}
-
-function hasIssued(authority: X509Certificate, certificate: X509Certificate): boolean {
-  return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }

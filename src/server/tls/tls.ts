@@ -1,22 +1,15 @@
 /** Converts the TLS flags to the TLS options of Node.js. */
 
-import { constants, X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
-import {
-  type ConnectionOptions,
-  checkServerIdentity,
-  type SecureContext,
-  type SecureContextOptions,
-  type TLSSocket,
-} from "node:tls";
+import { constants, type X509Certificate } from "node:crypto";
+import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
 import { trustedAuthorities, trustIn } from "../../base/authorities.js";
-import { chainFault } from "../../base/certificate-chain.js";
+import { type ChainFault, chainFault } from "../../base/certificate-chain.js";
 import type { Logger } from "../../base/logger.js";
 import { type KeyPair, loadPem, readKeyPair } from "../../base/pem.js";
-import { keepPeerCertificates } from "../../base/runtime/peer-certificates.js";
-import { tlsErrorText } from "../../base/tls-error.js";
-import { clientContext } from "../../http2/client-context.js";
+import { chainError, tlsErrorText } from "../../base/tls-error.js";
+import { type ClientTls, clientTls, oncePerText } from "../../http2/client-tls.js";
 import type { TlsListenOptions } from "../../http2/server-contract.js";
+import { clientContext } from "../../http2/tls-context.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
@@ -48,8 +41,6 @@ export function listenTls(
   checkFlags(tls, address);
   const { certFile, keyFile, trustedCaFile } = tls;
   const common = { ...policyOptions(policy), secureOptions: constants.SSL_OP_NO_TICKET };
-  // A check for revocation needs all certificates of the client.
-  if (tls.crlFile !== "") keepPeerCertificates();
   const requestCert = tls.clientCertAuth || trustedCaFile !== "";
   const files = watchedContext([certFile, keyFile], { trustedCaFile, verifies: requestCert }, common);
   // Connections over a unix socket have no address.
@@ -69,22 +60,30 @@ export function listenTls(
     deps.log.info("server/tls", "read new certificates", { "cert-file": certFile });
     return value.options;
   };
-  const admit = async (socket: TLSSocket): Promise<void> => {
-    const certificate = socket.getPeerX509Certificate();
-    if (certificate !== undefined) await admission.admit(certificate, socket.remoteAddress ?? "");
-  };
+  const admit = (socket: TLSSocket, certificate: X509Certificate): Promise<void> =>
+    admission.admit(certificate, socket.remoteAddress ?? "");
   const { alsoPlain } = address;
   return { ...first, requestCert, rejectUnauthorized: requestCert, alsoPlain, refreshed, admit };
 }
 
+/** OpenSSL may accept a chain that the second verifier refuses for another reason. */
+const certainFaults: readonly ChainFault[] = [
+  "UNABLE_TO_GET_ISSUER_CERT",
+  "CERT_HAS_EXPIRED",
+  "INVALID_PURPOSE",
+  "INVALID_CA",
+  "PATH_LENGTH_EXCEEDED",
+  "INSECURE_SIGNATURE",
+];
+
 /** The other members trust the same authorities. They would only say that the connection was lost. */
 function warnOfOwnCertificate(chain: readonly X509Certificate[], tls: TlsConfig, log: Logger): void {
   const fault = chainFault(chain, trustIn(loadPem(tls.trustedCaFile)).authorities, "client");
-  if (fault === undefined || fault === "UNHANDLED_CRITICAL_EXTENSION") return;
+  if (fault === undefined || !certainFaults.includes(fault)) return;
   log.warn("server/tls", "other members may refuse the certificate of this member", {
     "cert-file": clientPair(tls)[0],
     "trusted-ca-file": tls.trustedCaFile,
-    error: tlsErrorText({ name: "", message: fault, code: fault }),
+    error: chainError(fault).message,
   });
 }
 
@@ -121,6 +120,7 @@ function goList(texts: readonly string[]): string {
 interface TlsContext {
   readonly options: SecureContextOptions;
   readonly context: SecureContext;
+  readonly trusted: readonly X509Certificate[] | undefined;
 }
 
 /**
@@ -138,9 +138,9 @@ function watchedContext(
   return new WatchedFiles(paths, (files) => {
     const own = pair.length === 0 ? {} : pairOptions(readKeyPair(files[0]!, files[1]!));
     const trust = trustedCaFile === "" ? undefined : trustIn(files.at(-1)!);
-    const ca = verifies ? (trust?.authorities.map(String) ?? [...trustedAuthorities()]) : undefined;
-    const options = { ...common, ...own };
-    const value = { options: { ...options, ...(ca && { ca }) }, context: contextOf(options, ca, paths) };
+    const trusted = verifies ? (trust?.authorities ?? trustedAuthorities()) : undefined;
+    const options = { ...common, ...own, ...(trusted && { ca: trusted.map(String) }) };
+    const value = { options, context: contextOf(options, trusted, paths), trusted };
     return { value, endMs: trust?.endMs ?? Number.POSITIVE_INFINITY };
   });
 }
@@ -152,11 +152,11 @@ function pairOptions({ chain, key }: KeyPair): Pick<SecureContextOptions, "cert"
 /** Errors: Error with the names of the files. */
 function contextOf(
   options: SecureContextOptions,
-  ca: readonly string[] | undefined,
+  trusted: readonly X509Certificate[] | undefined,
   paths: readonly string[],
 ): SecureContext {
   try {
-    return clientContext(options, ca);
+    return clientContext(options, trusted);
   } catch (error) {
     throw new Error(`${paths.join(", ")}: ${tlsErrorText(error as Error)}`);
   }
@@ -186,33 +186,22 @@ function readForStart<Value>(read: () => Value): Value {
   }
 }
 
-type DialOptions = Pick<
-  ConnectionOptions,
-  "secureContext" | "servername" | "rejectUnauthorized" | "checkServerIdentity"
->;
-
 /**
  * Returns a function that gives the TLS options for a connection to the member at `host`. It reads the files again when
  * they have changed. If that fails, for example during a renewal, those read before stay in use. Errors: ConfigError if
  * a file cannot be used now.
  */
-export function dialTls(tls: TlsConfig, policy: TlsPolicy, log: Logger): (host: string) => DialOptions {
+export function dialTls(tls: TlsConfig, policy: TlsPolicy, log: Logger): (host: string) => ClientTls {
   const { trustedCaFile, autoTls } = tls;
   const pair = clientPair(tls);
   const files = watchedContext(pair, { trustedCaFile, verifies: !autoTls }, policyOptions(policy));
   if (pair.length > 0 || trustedCaFile !== "") readForStart(() => files.read());
-  return (host) => ({
-    secureContext: files.latest(warnOfOldFiles(log, pair)).value.context,
-    // Server name indication must not have an IP address (RFC 6066, section 3). The certificate is still checked for it.
-    ...(isIP(host) === 0 ? { servername: host } : {}),
-    rejectUnauthorized: !autoTls,
-    // Like in etcd, the lists of allowed names apply to incoming and outgoing connections.
-    checkServerIdentity: (name, certificate) => {
-      const wrongHost = checkServerIdentity(name, certificate);
-      if (wrongHost !== undefined) return wrongHost;
-      return isAllowed(new X509Certificate(certificate.raw), tls) ? undefined : new Error(notAllowedText);
-    },
-  });
+  const warn = oncePerText((text) => log.warn("server/tls", text));
+  // Like in etcd, the lists of allowed names apply to incoming and outgoing connections.
+  const admit = (certificate: X509Certificate): void => {
+    if (!isAllowed(certificate, tls)) throw new Error(notAllowedText);
+  };
+  return (host) => clientTls({ ...files.latest(warnOfOldFiles(log, pair)).value, warn, admit }, host);
 }
 
 function policyOptions(policy: TlsPolicy) {

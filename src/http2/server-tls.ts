@@ -1,0 +1,115 @@
+/** The server's side of a TLS handshake. Nothing is read from a client before its certificate is verified and admitted. */
+import type { X509Certificate } from "node:crypto";
+import type { Socket } from "node:net";
+import { type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
+import { secondVerdict, sentChain } from "../base/certificate-chain.js";
+import type { LogFields } from "../base/logger.js";
+import { readCertificates } from "../base/pem.js";
+import { emitTlsErrors, opensslRefusal } from "../base/runtime/tls-server.js";
+import { chainError, type TlsSocketError, tlsErrorText } from "../base/tls-error.js";
+import { alternativeNames } from "./certificate-name.js";
+import { fairTimeout } from "./fair-timer.js";
+import { http2Limits } from "./limits.js";
+import { formatRemoteAddress } from "./remote-address.js";
+import type { TlsListenOptions } from "./server-contract.js";
+import { trustingContext } from "./tls-context.js";
+
+interface Credentials {
+  readonly secureContext: SecureContext;
+  readonly trusted: readonly X509Certificate[];
+}
+
+export class ServerTls {
+  private credentials: Credentials;
+
+  /** `refused` gets the log fields of each connection that is refused. Their names are etcd's. */
+  constructor(
+    private readonly options: TlsListenOptions,
+    private readonly refused: (fields: LogFields) => void,
+  ) {
+    this.credentials = credentialsOf(options);
+  }
+
+  /** Resolves to the secure connection, or to undefined if it was refused or closed. */
+  async accept(socket: Socket): Promise<TLSSocket | undefined> {
+    const { requestCert, rejectUnauthorized, refreshed, admit } = this.options;
+    const fresh = refreshed();
+    if (fresh !== undefined) this.credentials = credentialsOf(fresh);
+    const { secureContext, trusted } = this.credentials;
+    // A closed socket has no address.
+    const address = formatRemoteAddress(socket);
+    const ALPNProtocols = ["h2", "http/1.1"];
+    const settings = { isServer: true, secureContext, requestCert, rejectUnauthorized, ALPNProtocols };
+    const secure = new TLSSocket(socket, settings);
+    let certificate: X509Certificate | undefined;
+    try {
+      if (!(await handshake(secure, socket))) return undefined;
+      if (!requestCert) return secure;
+      // Only the first call returns the whole chain.
+      const sent = sentChain(secure.getPeerX509Certificate());
+      const refusal = sent.length === 0 ? "NO_CERTIFICATE" : opensslRefusal(secure);
+      const fault = refusal === undefined ? undefined : secondVerdict(refusal, sent, trusted, "client");
+      if (fault !== undefined && rejectUnauthorized) throw chainError(fault);
+      if (fault !== undefined) return secure;
+      certificate = sent[0]!;
+      await admit(secure, certificate);
+      secure.authorized = true;
+      return secure;
+    } catch (error) {
+      this.refused(refusalFields(secure, address, certificate, error as TlsSocketError));
+      secure.destroy();
+      return undefined;
+    }
+  }
+}
+
+function credentialsOf(options: SecureContextOptions): Credentials {
+  const cas = [options.ca ?? []].flat();
+  const trusted = cas.flatMap((pem) => readCertificates({ name: "ca", bytes: Buffer.from(pem) }));
+  // Both as in `tls.Server`. Without an id, OpenSSL fails the handshake of a client that offers a session.
+  const ofServer = { honorCipherOrder: true, sessionIdContext: "quorate" };
+  return { secureContext: trustingContext({ ...ofServer, ...options }, trusted), trusted };
+}
+
+/** False if the client closed the connection without sending anything, like a load balancer that checks the port. */
+function handshake(secure: TLSSocket, accepted: Socket): Promise<boolean> {
+  return new Promise((resolve, reject) => {
+    const cancelTimeout = fairTimeout(http2Limits.handshakeTimeoutMs, () =>
+      reject(new Error("TLS handshake timeout")),
+    );
+    const failed = (error?: TlsSocketError): void => {
+      cancelTimeout();
+      if (error !== undefined && error.code !== "ECONNRESET") reject(error);
+      else if (accepted.bytesRead === 0) resolve(false);
+      else reject(new Error(closedInHandshake));
+    };
+    const closed = (): void => failed();
+    emitTlsErrors(secure);
+    // This listener stays: the connection may break while `admit` decides.
+    secure.on("error", failed).once("close", closed);
+    secure.once("secure", () => {
+      cancelTimeout();
+      secure.off("close", closed);
+      resolve(true);
+    });
+  });
+}
+
+const closedInHandshake =
+  "the client closed the connection during the TLS handshake; it may not accept the certificate of this server";
+
+function refusalFields(
+  secure: TLSSocket,
+  address: string,
+  certificate: X509Certificate | undefined,
+  error: TlsSocketError,
+): LogFields {
+  const { servername } = secure as { readonly servername?: string | false };
+  const names = certificate && alternativeNames(certificate);
+  return {
+    "remote-addr": address,
+    "server-name": typeof servername === "string" ? servername : "",
+    ...(names && { "ip-addresses": names.addresses, "dns-names": names.names }),
+    error: tlsErrorText(error),
+  };
+}
