@@ -1,15 +1,30 @@
 #!/bin/bash
-# check.sh TRACE...: validates traces of `npm run sim -- --spec DIR` in one run of TLC, and prints a verdict for each.
-# TLA_HOME is the folder that build-tlc.sh filled. ALL=--all keeps heartbeats that changed nothing.
+# Runs the model checker TLC. JARS is a class path, such as tla2tools.jar:CommunityModules-deps.jar.
+#
+#   check.sh JARS early-commit [MISTAKE]   checks EarlyCommit.tla; with one of its mistakes, TLC must report a violation
+#   check.sh JARS SPEC TRACE...            validates traces of `npm run sim -- --spec DIR` against SPEC, the path of etcd's etcdraft.tla
+#
+# LIMIT is the time limit in seconds. ALL=--all keeps the heartbeats of a trace that changed nothing.
 set -o pipefail
+if [ $# -lt 2 ] || { [ "$2" != early-commit ] && [ $# -lt 3 ]; }; then
+  sed -n '2,7s/^# \?//p' "$0" >&2
+  exit 2
+fi
 here=$(cd "$(dirname "$0")" && pwd)
+jars=$1 spec=$2
+shift 2
 work=$(mktemp -d)
 trap 'rm -r "$work"' EXIT
-cp "$here"/Tracequorate.* "$TLA_HOME/raft/tla/etcdraft.tla" "$work"
-node "$here/merge.mjs" $ALL "$@" >"$work/all.ndjson" || exit
-jars=$(find "$TLA_HOME"/cm/lib "$TLA_HOME"/tlaplus/lib/{jline,javax.mail,gson} -name '*.jar' | tr '\n' ':')
-cd "$work" || exit
-JSON=all.ndjson timeout "${LIMIT:-900}" java -Xmx3g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
-  -cp "$TLA_HOME/tlc-classes:$TLA_HOME/cm-classes:$TLA_HOME/cm/modules:$jars" tlc2.TLC -nowarning -noGenerateSpecTE \
-  -config Tracequorate.cfg -metadir "$work/states" Tracequorate.tla |
-  grep --line-buffered -E '^<<|^Error|^\*\*\*|^Encountered|^line|states generated,|^Finished in' | cut -c1-900
+
+if [ "$spec" = early-commit ]; then
+  module=EarlyCommit
+  cp "$here/$module.tla" "$work"
+  sed "s/\"none\"/\"${1:-none}\"/" "$here/$module.cfg" >"$work/$module.cfg"
+else
+  module=Tracequorate
+  cp "$here/$module".* "$work" && cp "$spec" "$work/etcdraft.tla" || exit
+  node "$here/merge.mjs" $ALL "$@" >"$work/all.ndjson" || exit
+fi
+JSON=$work/all.ndjson timeout "${LIMIT:-3600}" java -Xmx3g -XX:+UseSerialGC -cp "$jars" tlc2.TLC -nowarning -noGenerateSpecTE \
+  -config "$work/$module.cfg" -metadir "$work/states" "$work/$module.tla" |
+  grep --line-buffered -E '^<<|^Error|^\*\*\*|^Encountered|^line|states generated|No error|^Finished in' | cut -c1-900

@@ -1,0 +1,169 @@
+------------------------------ MODULE EarlyCommit ------------------------------
+\* Raft among three voters, with the rule of src/core/raft/early-commit.ts: a follower commits an entry of the current term that is on
+\* its own disk and that the leader has announced. The model has asynchronous and torn writes, crashes, elections, and a read.
+\*
+\* There is no set of messages. `sent` remembers what was said in each term, and any of it can arrive at any later time, any number of
+\* times, or never. A log is a sequence of terms. There are no clocks.
+EXTENDS Naturals, Sequences, TLC
+
+CONSTANTS Member, Nobody, TermMax, LengthMax,
+          Mistake   \* "none", or one of those named below, each of which must break an invariant
+
+VARIABLES role, term, log,  \* in memory
+          disk,             \* the term and the log that survive a crash
+          sent,             \* by term: the leader, its log, commit index and announced index, and each member's acknowledgement
+          answered,         \* the longest log that any member has committed
+          isConsistent,     \* FALSE once a member has committed something else
+          read
+vars == <<role, term, log, disk, sent, answered, isConsistent, read>>
+
+Max(a, b) == IF a > b THEN a ELSE b
+IsPrefix(a, b) == Len(a) <= Len(b) /\ SubSeq(b, 1, Len(a)) = a
+LastTerm(l) == IF l = <<>> THEN 0 ELSE l[Len(l)]
+IsUpToDate(a, b) == LastTerm(a) > LastTerm(b) \/ (LastTerm(a) = LastTerm(b) /\ Len(a) >= Len(b))
+IsOnDisk(m, index) == IsPrefix(SubSeq(log[m], 1, index), disk[m].log)
+
+Init ==
+    /\ role = [m \in Member |-> "follower"]
+    /\ term = [m \in Member |-> 0]
+    /\ log = [m \in Member |-> <<>>]
+    /\ disk = [m \in Member |-> [term |-> 0, log |-> <<>>]]
+    /\ sent = [t \in 1..TermMax |-> [leader |-> Nobody, log |-> <<>>, commit |-> 0, announced |-> 0,
+                                    acknowledged |-> [m \in Member |-> 0]]]
+    /\ answered = <<>>
+    /\ isConsistent = TRUE
+    /\ read = [step |-> "none"]
+
+-------------------------------------------------------------------------------
+\* Ordinary Raft. A vote leaves after it is durable, with all writes before it.
+
+Campaign(m) ==
+    /\ role[m] # "leader" /\ term[m] < TermMax
+    /\ role' = [role EXCEPT ![m] = "candidate"]
+    /\ term' = [term EXCEPT ![m] = @ + 1]
+    /\ disk' = [disk EXCEPT ![m] = [term |-> term[m] + 1, log |-> log[m]]]
+    /\ UNCHANGED <<log, sent, answered, isConsistent, read>>
+
+Elect(m, voter) ==
+    /\ role[m] = "candidate" /\ term[voter] < term[m] /\ IsUpToDate(log[m], log[voter])
+    /\ role' = [role EXCEPT ![m] = "leader", ![voter] = "follower"]
+    /\ term' = [term EXCEPT ![voter] = term[m]]
+    /\ disk' = [disk EXCEPT ![voter] = [term |-> term[m], log |-> log[voter]]]
+    /\ sent' = [sent EXCEPT ![term[m]].log = log[m], ![term[m]].leader = m]
+    /\ UNCHANGED <<log, answered, isConsistent, read>>
+
+\* The entry leaves before the leader's own sync.
+Propose(m) ==
+    /\ role[m] = "leader" /\ Len(log[m]) < LengthMax
+    /\ log' = [log EXCEPT ![m] = Append(@, term[m])]
+    /\ sent' = [sent EXCEPT ![term[m]].log = log'[m]]
+    /\ UNCHANGED <<role, term, disk, answered, isConsistent, read>>
+
+Replicate(m, t, length) ==
+    /\ t > term[m] \/ (t = term[m] /\ role[m] # "leader")
+    /\ length <= Len(sent[t].log)
+    /\ role' = [role EXCEPT ![m] = "follower"]
+    /\ term' = [term EXCEPT ![m] = t]
+    /\ LET entries == SubSeq(sent[t].log, 1, length) IN log' = [log EXCEPT ![m] = IF IsPrefix(entries, @) THEN @ ELSE entries]
+    /\ UNCHANGED <<disk, sent, answered, isConsistent, read>>
+
+\* Only acknowledgements of entries of the current term matter.
+Sync(m) ==
+    /\ disk' = [disk EXCEPT ![m] = [term |-> term[m], log |-> log[m]]]
+    /\ sent' = IF term[m] > 0 /\ LastTerm(log[m]) = term[m] THEN [sent EXCEPT ![term[m]].acknowledged[m] = Len(log[m])] ELSE sent
+    /\ UNCHANGED <<role, term, log, answered, isConsistent, read>>
+
+\* A torn write has the entries, but not the term that comes after them.
+Crash(m) ==
+    \E kept \in {disk[m].log, log[m]} :
+        /\ role' = [role EXCEPT ![m] = "follower"]
+        /\ term' = [term EXCEPT ![m] = disk[m].term]
+        /\ log' = [log EXCEPT ![m] = kept]
+        /\ disk' = [disk EXCEPT ![m].log = kept]
+        /\ UNCHANGED <<sent, answered, isConsistent, read>>
+
+Answer(entries) ==
+    /\ answered' = IF IsPrefix(answered, entries) THEN entries ELSE answered
+    /\ isConsistent' = (IsPrefix(answered, entries) \/ IsPrefix(entries, answered))
+
+CommitAtLeader(m, index) ==
+    /\ role[m] = "leader" /\ index \in (sent[term[m]].commit + 1)..Len(log[m]) /\ log[m][index] = term[m]
+    /\ \E a, b \in Member : a # b /\ \A each \in {a, b} : sent[term[m]].acknowledged[each] >= index
+    /\ sent' = [sent EXCEPT ![term[m]].commit = index]
+    /\ Answer(SubSeq(log[m], 1, index))
+    /\ UNCHANGED <<role, term, log, disk, read>>
+
+-------------------------------------------------------------------------------
+\* The rule
+
+Announce(m, index) ==
+    /\ role[m] = "leader" /\ index \in (sent[term[m]].announced + 1)..Len(log[m])
+    /\ index > sent[term[m]].commit
+    /\ IsOnDisk(m, index) \/ Mistake = "announcedBeforeSync"
+    /\ sent' = [sent EXCEPT ![term[m]].announced = index]
+    /\ UNCHANGED <<role, term, log, disk, answered, isConsistent, read>>
+
+CommitAtFollower(m, index) ==
+    /\ role[m] = "follower" /\ term[m] > 0
+    /\ index <= Len(log[m]) /\ index <= sent[term[m]].announced
+    /\ IsPrefix(SubSeq(log[m], 1, index), sent[term[m]].log)
+    /\ log[m][index] = term[m] \/ Mistake = "entryOfEarlierTerm"
+    /\ IsOnDisk(m, index) \/ Mistake = "committedBeforeSync"
+    /\ disk[m].term = term[m] \/ Mistake = "termNotDurable"
+    \* A leader that has restarted is a follower, but gets no announcement from itself.
+    /\ sent[term[m]].leader # m
+    /\ Answer(SubSeq(log[m], 1, index))
+    /\ UNCHANGED <<role, term, log, disk, sent, read>>
+
+-------------------------------------------------------------------------------
+\* A linearizable read. It must see `floor`, the last entry that was answered when it began. Another member confirms the leader: with
+\* its ReadIndex request, before the leader takes the index, or with its response to a heartbeat afterwards.
+
+BeginRead ==
+    /\ read.step = "none" /\ answered # <<>>
+    /\ read' = [step |-> "begun", floor |-> Len(answered)]
+
+ForwardRead(m) ==
+    /\ read.step = "begun" /\ role[m] = "follower"
+    /\ read' = [step |-> "forwarded", floor |-> read.floor, from |-> m, term |-> term[m]]
+
+TakeIndex(m) ==
+    LET own == sent[term[m]]
+        index == IF Mistake = "readIgnoresAnnounced" THEN own.commit ELSE Max(own.commit, own.announced)
+    IN  /\ role[m] = "leader" /\ own.commit > 0
+        /\ read.step = "begun" \/ (read.step = "forwarded" /\ read.from # m /\ read.term <= term[m])
+        /\ read' = [step |-> IF read.step = "begun" THEN "waiting" ELSE "confirmed",
+                    floor |-> read.floor, from |-> m, term |-> term[m], index |-> index]
+
+ConfirmRead(m) ==
+    /\ read.step = "waiting" /\ m # read.from /\ term[m] <= read.term
+    /\ read' = [read EXCEPT !.step = "confirmed"]
+
+Read ==
+    /\ BeginRead \/ \E m \in Member : ForwardRead(m) \/ TakeIndex(m) \/ ConfirmRead(m)
+    /\ UNCHANGED <<role, term, log, disk, sent, answered, isConsistent>>
+
+-------------------------------------------------------------------------------
+Next ==
+    \/ Read
+    \/ \E m \in Member :
+        \/ Campaign(m) \/ Propose(m) \/ Sync(m) \/ Crash(m)
+        \/ \E voter \in Member \ {m} : Elect(m, voter)
+        \/ \E index \in 1..LengthMax :
+            \/ CommitAtLeader(m, index) \/ Announce(m, index) \/ CommitAtFollower(m, index)
+            \/ \E t \in 1..TermMax : Replicate(m, t, index)
+
+Spec == Init /\ [][Next]_vars
+Symmetry == Permutations(Member)
+
+\* No two members commit different entries at one index.
+OneHistory == isConsistent
+
+\* What was answered stays on two disks, and in the log of each leader from its term on.
+AnsweredIsKept ==
+    /\ \E a, b \in Member : a # b /\ IsPrefix(answered, disk[a].log) /\ IsPrefix(answered, disk[b].log)
+    /\ \A m \in Member : (role[m] = "leader" /\ term[m] >= LastTerm(answered)) => IsPrefix(answered, log[m])
+
+\* A read is served at its index, or after an entry of a later term (src/core/member/reads.ts). Both come after all that it must see.
+ReadSeesAnswered == read.step = "confirmed" => read.index >= read.floor /\ answered[read.floor] <= read.term
+===============================================================================
