@@ -54,6 +54,8 @@ export interface Load {
   readonly token: string;
   /** A new connection for each request. */
   readonly reconnect: boolean;
+  /** Only the second of the endpoints is used, which is a follower. */
+  readonly atFollower: boolean;
   /** Certificates, if the server uses TLS. */
   readonly tls: MemberTlsFiles | undefined;
 }
@@ -71,7 +73,8 @@ let runCounter = 0;
 
 function argsOf(endpoints: readonly string[], load: Load): readonly string[] {
   return [
-    ...["-endpoints", endpoints.join(","), "-client", load.client, "-workload", load.workload],
+    ...["-endpoints", load.atFollower ? endpoints[1]! : endpoints.join(",")],
+    ...["-client", load.client, "-workload", load.workload],
     ...["-clients", String(load.clients), "-connections", String(load.connections)],
     ...["-requests", String(load.requests), "-duration", `${load.durationMs}ms`],
     ...["-keys", String(load.keys), "-from", String(load.from), "-value-bytes", String(load.valueBytes)],

@@ -48,6 +48,7 @@ export function loadOf(options: BenchOptions, more: Partial<Load>): Load {
       rate: 0,
       token: "",
       reconnect: false,
+      atFollower: false,
       tls: undefined,
     },
     ...more,

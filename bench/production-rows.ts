@@ -1,4 +1,5 @@
 /** Rows of servers as people run them: with TLS, with distance between members, with mixed work, without work, and without a leader. */
+import { commitRows } from "./commit-rows.js";
 import type { Load } from "./generator.js";
 import type { LoadRow, RowBase } from "./row.js";
 import type { Target } from "./statistics.js";
@@ -188,6 +189,7 @@ export const productionLoadRows: readonly LoadRow[] = [
   ...secureRows("tls"),
   ...secureRows("mutual-tls"),
   ...distantRows,
+  ...commitRows,
 ];
 
 export const productionRows: readonly ProductionRow[] = [

@@ -27,4 +27,6 @@ export interface LoadRow extends RowBase, Network {
   readonly rate?: number | "half";
   /** A new connection for each request. */
   readonly reconnect?: true;
+  /** All clients ask one follower. Absent: the first connection goes to the leader, the next ones to the followers. */
+  readonly atFollower?: true;
 }

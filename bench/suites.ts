@@ -111,11 +111,11 @@ async function measureLoads(
 async function measureLoadRow(bench: Bench, clusters: Clusters, row: LoadRow): Promise<RowResult> {
   const { quick } = bench.options;
   const result = newResult(row);
-  const { rate = 0, reconnect = false } = row;
+  const { rate = 0, reconnect = false, atFollower = false } = row;
   // The lean client cannot send at a steady rate.
   const client = rate === 0 ? bench.options.client : "grpc-go";
   const full = loadOf(bench.options, {
-    ...{ client, reconnect, rate: rate === "half" ? 0 : rate },
+    ...{ client, reconnect, atFollower, rate: rate === "half" ? 0 : rate },
     ...{ workload: row.workload, clients: row.clients, connections: row.connections, limit: row.limit },
     ...{ keys: row.keys, valueBytes: row.valueBytes },
     requests: quick ? Math.min(row.requests, quickRequests) : row.requests,
