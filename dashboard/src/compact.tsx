@@ -30,8 +30,8 @@ export function Compact({ readOnly }: { readonly readOnly: boolean }) {
       {(history) => (
         <>
           <p>
-            {number(history.newest - history.compacted)} changes can still be read. Old values and deleted
-            keys take about {bytesText(history.bytes)}.
+            {number(history.gaps.writesBetween(history.compacted, history.newest))} changes can still be read.
+            Old values and deleted keys take about {bytesText(history.bytes)}.
           </p>
           {!readOnly && (
             <p class="row">
@@ -57,12 +57,13 @@ interface CompactQuestionProps {
 function CompactQuestion({ history: polled, done, onClose }: CompactQuestionProps) {
   // What the question says must be what the button does.
   const [history] = useState(polled);
-  const { newest, compacted } = history;
+  const { newest, compacted, gaps } = history;
+  const beforeKept = gaps.writesBack(newest, keptChanges);
   const recent =
     history.recent && Date.now() - history.recent.atMs > recentMsMin ? history.recent : undefined;
   // Begin with the choice that removes less.
   const [kept, setKept] = useState<Kept>(
-    recent !== undefined && recent.revision < newest - keptChanges ? "recent" : "changes",
+    recent !== undefined && recent.revision < beforeKept ? "recent" : "changes",
   );
   const options: Partial<Record<Kept, string>> = {
     ...(recent && { recent: `The last ${secondsText((Date.now() - recent.atMs) / 1_000)}` }),
@@ -70,8 +71,8 @@ function CompactQuestion({ history: polled, done, onClose }: CompactQuestionProp
     nothing: "No history",
   };
   /** This revision and all later ones can still be read. */
-  const target = { recent: recent?.revision ?? newest, changes: newest - keptChanges, nothing: newest }[kept];
-  const removed = Math.max(0, target - compacted);
+  const target = { recent: recent?.revision ?? newest, changes: beforeKept, nothing: newest }[kept];
+  const removed = gaps.writesBetween(compacted, target);
   return (
     <Question
       title="Remove old values?"
@@ -96,7 +97,7 @@ function CompactQuestion({ history: polled, done, onClose }: CompactQuestionProp
       <ul>
         <li>
           <strong>
-            {number(removed)} of {number(newest - compacted)} changes are lost
+            {number(removed)} of {number(gaps.writesBetween(compacted, newest))} changes are lost
           </strong>
           , {kept === "nothing" ? "about" : "at most"} {bytesText(history.bytes)}: old values and deleted
           keys. Nobody can bring them back. All keys keep their present values.

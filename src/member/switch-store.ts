@@ -20,11 +20,11 @@ import {
 } from "../core/member/replicated-state.js";
 import type { RevisionStore, StoreImage } from "../core/ports/revision-store.js";
 import type { ReceivedImage } from "../core/ports/snapshot-store.js";
-import { commonPosition, writesAfter } from "../core/timeline/history.js";
+import { commonPosition, positionOf, writesAfter } from "../core/timeline/history.js";
 import type { GivenUpWrites } from "../gen/quorate.js";
 import { askOthers } from "./ask-others.js";
 import type { Stores } from "./contract.js";
-import { givenUpLines } from "./given-up.js";
+import { DivergedWrites } from "./diverged-writes.js";
 import type { Ground } from "./ground.js";
 import { pause } from "./pause.js";
 import type { Settings } from "./settings.js";
@@ -139,14 +139,16 @@ export class StoreSwitch implements Stores {
     const { core, keeper, nextStores, logger } = this.deps;
     const { state } = core;
     await keeper.flushTo(state.sealedIndex);
-    const givenUp = await this.saveOwnWrites(replacement);
     const id = replacement === "empty" ? emptyId : replacement.id;
     if (replacement === "empty") await nextStores.make(id, (store) => sealEmpty(store));
     let image: ReceivedImage | undefined;
     while (image === undefined) {
       // A snapshot of the leader came first, and has the effect of this entry.
       if (core.state !== state || this.isClosed) return;
-      image = await nextStores.copy(id, (store) => this.adapt(store, replacement, givenUp));
+      image = await nextStores.copy(id, async (store) => {
+        if (core.state !== state) return;
+        await this.adapt(store, replacement, await this.saveOwnWrites(replacement, store));
+      });
       if (image === undefined) await this.askFor(id);
     }
     await keeper.installed();
@@ -170,32 +172,32 @@ export class StoreSwitch implements Stores {
     await store.flush();
   }
 
-  /** Undefined if the new store has all writes of this one. */
-  private async saveOwnWrites(replacement: Replacement): Promise<GivenUpWrites | undefined> {
+  /** Saves the diverged writes in a file. Undefined if `next` has all writes of the store in use. */
+  private async saveOwnWrites(
+    replacement: Replacement,
+    next: RevisionStore,
+  ): Promise<GivenUpWrites | undefined> {
     const { core, keeper, saveWrites, clock, logger } = this.deps;
-    const { histories } = core.state.standby;
-    const { revision: last } = core.state.mvcc;
+    const { mvcc, standby } = core.state;
+    const history = { timelines: standby.histories, revision: mvcc.revision };
+    const { timeline, revision: last } = positionOf(history);
     const others = replacement === "empty" ? [] : replacement.head.histories;
-    const shared = commonPosition({ timelines: histories, revision: last }, others);
+    const shared = commonPosition(history, others);
     const common = shared?.revision ?? 1;
-    const { first, count } = writesAfter(common, { timelines: histories, revision: last });
-    if (count <= 0) return undefined;
-    const name = `${histories.at(-1)?.id ?? "own"}-${first}-${last}`;
+    const { first, count: written } = writesAfter(common, history);
+    if (written === 0) return undefined;
     const afterMs = Number(others.find(({ id }) => id === shared?.timeline)?.endedMs ?? 0n);
-    const span = { first, last, afterMs, savedMs: clock.nowMs() };
-    const file = await saveWrites(name, givenUpLines(keeper.store, span));
+    const span = { common, last, afterMs, savedMs: clock.nowMs() };
+    const diverged = new DivergedWrites(span, { mvcc, own: keeper.store, next });
+    const file = await saveWrites(`${timeline || "own"}-${first}-${last}`, diverged.lines());
+    const { count } = diverged;
     logger.warn(caller, "saved the writes that only this cluster has, because it follows another one", {
       file,
       count,
       "first-revision": first,
       "last-revision": last,
     });
-    return {
-      file,
-      count: BigInt(count),
-      firstRevision: BigInt(first),
-      lastRevision: BigInt(last),
-    };
+    return { file, count: BigInt(count), firstRevision: BigInt(first), lastRevision: BigInt(last) };
   }
 
   private async askFor(id: string): Promise<void> {

@@ -4,7 +4,7 @@ import { statSync } from "node:fs";
 import { RefusalError } from "../../base/etcd/errors.js";
 import { type FlagValues, intFlag, switchFlag, textFlag } from "../../base/go/flags.js";
 import { findState, type RestoreTarget } from "../../extras/archives/find-state.js";
-import { replayLog } from "../../extras/archives/replay-log.js";
+import { ReplayError, replayLog } from "../../extras/archives/replay-log.js";
 import { formatId } from "../../member/ids.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { nodeClock } from "../../server/process/node-clock.js";
@@ -129,11 +129,14 @@ async function restoreFromDirectory(
   if (found.warning !== undefined) log(host, "warn", "the log ends early", { reason: found.warning });
   return await withSnapshotFile(found.snapshot, async (file) => {
     try {
-      return await restoreMember(file, member, (store, mark) =>
-        replayLog(store, found.batches(), { until, mark }, nodeClock),
-      );
+      return await restoreMember(file, member, async (store, mark) => {
+        const { wasPrimary } = await replayLog(store, found.batches(), { until, mark }, nodeClock);
+        if (wasPrimary) return;
+        const advice = "later writes are in the backups of the cluster that took over";
+        log(host, "warn", "the cluster was no longer the primary in this state", { advice });
+      });
     } catch (error) {
-      if (!(error instanceof SnapshotError)) throw error;
+      if (!(error instanceof SnapshotError) || error instanceof ReplayError) throw error;
       throw new SnapshotError(`${found.snapshot}: ${error.message}. Without this file, an older one is used`);
     }
   });

@@ -218,7 +218,10 @@ export class Applier {
           const { membership, leases } = this.deps;
           const hadEtcd = membership.hasEtcd;
           membership.setAttributes(request.memberID, { name, clientUrls, etcdSince });
-          if (membership.hasEtcd && !hadEtcd) leases.forgetCheckpoints();
+          if (membership.hasEtcd && !hadEtcd) {
+            leases.forgetCheckpoints();
+            this.deps.store.recordBareRevision();
+          }
         }
         return { kind: "done" };
       }

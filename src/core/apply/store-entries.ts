@@ -2,7 +2,7 @@
 import { ProtoError, wireBytes } from "../../base/protowire.js";
 import { StandbyEntry } from "../../gen/quorate.js";
 import { type Entry, EntryType } from "../raft/types.js";
-import { decodeRaftRequest, RequestField } from "./raft-request.js";
+import { decodeRaftRequest, RequestField, requestFieldOf } from "./raft-request.js";
 import { requestRow, requestTable } from "./request-table.js";
 
 /** The first bytes of entries with requests for keys, which are nearly all. */
@@ -29,4 +29,11 @@ export function storeEntryKind({ type, data }: Pick<Entry, "type" | "data">): "s
     if (error instanceof ProtoError) return "other";
     throw error;
   }
+}
+
+/** True for an entry about the replication role or the timelines. A backup replays it; another cluster has its own. */
+export function isRoleEntry({ type, data }: Pick<Entry, "type" | "data">): boolean {
+  if (type !== EntryType.Normal) return false;
+  const field = requestFieldOf(data);
+  return field === RequestField.Standby || field === RequestField.Place;
 }

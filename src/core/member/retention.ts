@@ -1,9 +1,11 @@
 /** Decides what a member compacts by itself (--auto-compaction-mode, --auto-compaction-retention). */
 import type { Revision } from "../../base/brand.js";
+import type { Gaps } from "../mvcc/gaps.js";
 
 /** The store's revision at a time. */
 export interface Sight {
   readonly revision: Revision;
+  readonly gaps: Gaps;
   /** On the monotonic clock. */
   readonly nowMs: number;
 }
@@ -40,7 +42,7 @@ export class KeepPeriod implements Retention {
   /** When the next compaction is due; the first one after a whole period. */
   private nextMs: number;
 
-  constructor(periodMs: number, start: Sight) {
+  constructor(periodMs: number, start: Omit<Sight, "gaps">) {
     this.compactIntervalMs = Math.min(periodMs, compactIntervalMsMax);
     this.lookIntervalMs = this.compactIntervalMs / looksPerCompaction;
     this.notesMax = 1 + Math.floor((looksPerCompaction * periodMs) / this.compactIntervalMs);
@@ -48,7 +50,7 @@ export class KeepPeriod implements Retention {
     this.nextMs = start.nowMs + periodMs;
   }
 
-  look({ revision, nowMs }: Sight): Revision | undefined {
+  look({ revision, nowMs }: Omit<Sight, "gaps">): Revision | undefined {
     const oldest = this.notes[0]!;
     this.notes.push(revision);
     if (this.notes.length > this.notesMax) this.notes.shift();
@@ -63,15 +65,18 @@ export class KeepPeriod implements Retention {
   }
 }
 
-/** Keeps a number of revisions (--auto-compaction-mode revision). Looks every five minutes, as etcd does. */
+/**
+ * Keeps a number of revisions (--auto-compaction-mode revision); those that a failover skipped do not count.
+ * Looks every five minutes, as etcd does.
+ */
 export class KeepRevisions implements Retention {
   readonly lookIntervalMs = 300_000;
   private last: Revision = 0;
 
   constructor(private readonly revisions: number) {}
 
-  look({ revision }: Sight): Revision | undefined {
-    const due = revision - this.revisions;
+  look({ revision, gaps }: Sight): Revision | undefined {
+    const due = gaps.writesBack(revision, this.revisions);
     return due <= 0 || due === this.last ? undefined : due;
   }
 

@@ -1,8 +1,8 @@
 /**
  * Revisions that this store never gives to a write, because clients may have seen them elsewhere: a cluster that was lost had given them
- * to writes that are lost too (core/apply/standby.ts). So whoever names one of them has seen a lost write.
+ * to writes that are lost too (core/timeline/history.ts). So whoever names one of them has seen a lost write.
  *
- * Example: the last revision that survived is 7, and the next history begins at 1,000,007. A watch from revision 8 on has seen nothing
+ * Example: the last revision that survived is 7, and the next timeline begins at 1,000,007. A watch from revision 8 on has seen nothing
  * that is lost, and goes on. One from revision 9 on has, and must read everything again.
  */
 import type { Revision } from "../../base/brand.js";
@@ -41,6 +41,21 @@ export class Gaps {
   /** Where a watch can begin that has everything below `next`: there, or behind the gap that it is in. */
   afterLost(next: Revision): Revision {
     return this.has(next - 1) ? this.list.find((gap) => next <= gap.next)!.next : next;
+  }
+
+  /** The revision `count` writes before `revision`; 0 or less if there are not as many. Gaps do not count. */
+  writesBack(revision: Revision, count: number): Revision {
+    // Both ends of a gap are the same state. A compaction at the lower one keeps the watches that wait there.
+    return this.list.reduceRight(
+      (found, { last, next }) => (next <= revision && found <= next ? found - (next - last) : found),
+      revision - count,
+    );
+  }
+
+  /** The number of writes after `from`, up to `to`. Gaps do not count. */
+  writesBetween(from: Revision, to: Revision): number {
+    const skipped = ({ last, next }: Gap): number => Math.max(0, Math.min(next, to) - Math.max(last, from));
+    return this.list.reduce((count, gap) => count - skipped(gap), Math.max(0, to - from));
   }
 
   /** True if there is a gap between two revisions of the store. */

@@ -12,6 +12,7 @@
 
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { emptyBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { allKeys } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
@@ -251,6 +252,17 @@ export class MvccStore {
   raise(revision: Revision): void {
     assert(revision >= this.currentRevision, "the revision of a store only rises");
     this.currentRevision = revision;
+  }
+
+  /**
+   * Between a failover and the first write, a snapshot carries the revision in an empty record (storage/etcd/snapshot.ts). An etcd member
+   * keeps that record and hashes it, so the other members need it too. Does nothing at other times.
+   */
+  recordBareRevision(): void {
+    const { currentRevision: main } = this;
+    const isBare =
+      this.leftOut.has(main - 1) && this.compacted < main && this.index.get("", main)?.main !== main;
+    if (isBare) this.copy({ main, sub: 0, tombstone: false, keyValue: emptyBytes });
   }
 
   /** Ends a restore. The leases must be restored before: this call attaches the keys to them. */

@@ -16,7 +16,7 @@
 import { assert } from "../../base/assert.js";
 import type { EpochMs, Revision } from "../../base/brand.js";
 import type { StoreHistory } from "../../gen/quorate.js";
-import type { Gap } from "../mvcc/gaps.js";
+import { type Gap, Gaps } from "../mvcc/gaps.js";
 
 /** As stored and sent. The protobuf name is public, so it stays. */
 export type Timeline = StoreHistory;
@@ -71,6 +71,13 @@ function endOf({ lastRevision }: Timeline): Revision {
   return lastRevision === 0n ? Number.POSITIVE_INFINITY : Number(lastRevision);
 }
 
+/** The timelines that a store has begun. In the middle of a resync, a standby also lists the later ones of its primary. */
+export function reachedTimelines({ timelines, revision }: History): readonly Timeline[] {
+  const startOf = (at: number): Revision =>
+    Number(timelines[at]!.firstRevision || (timelines[at - 1]?.lastRevision ?? 0n));
+  return timelines.filter((_, at) => startOf(at) <= revision);
+}
+
 /** The revisions that the timelines skip, in ascending order. */
 export function gapsIn(timelines: readonly Timeline[]): Gap[] {
   return timelines.flatMap(({ firstRevision }, at) =>
@@ -85,10 +92,9 @@ export function writesAfter(
   common: Revision,
   { timelines, revision }: History,
 ): { readonly first: Revision; readonly count: number } {
-  const passed = gapsIn(timelines).filter(({ last }) => last >= common);
-  const count = passed.reduce((sum, { last, next }) => sum - (next - last), revision - common);
-  const beforeFirst = passed.reduce((before, { last, next }) => (last === before ? next : before), common);
-  return { first: beforeFirst + 1, count };
+  const gaps = gapsIn(timelines);
+  const beforeFirst = gaps.reduce((before, { last, next }) => (last === before ? next : before), common);
+  return { first: beforeFirst + 1, count: new Gaps(gaps).writesBetween(common, revision) };
 }
 
 /** `firstRevision`: 0 if it continues right after the timeline before. */
@@ -115,4 +121,10 @@ export function isNamed(timelines: readonly Timeline[]): boolean {
 export function named(timelines: readonly Timeline[], id: string): Timeline[] {
   assert(!isNamed(timelines), "a timeline is named once");
   return [...timelines.slice(0, -1), newTimeline(id, Number(timelines.at(-1)?.firstRevision ?? 0n))];
+}
+
+/** True if a store has started no timeline between two of its states. To name one starts none. */
+export function isSameTimeline(earlier: readonly Timeline[], later: readonly Timeline[]): boolean {
+  if (isNamed(earlier)) return earlier.at(-1)!.id === later.at(-1)?.id;
+  return Math.max(1, earlier.length) === Math.max(1, later.length) && earlier.at(-2)?.id === later.at(-2)?.id;
 }

@@ -2,9 +2,10 @@
  * Keeps the backups of a cluster: `--backup-dir`. One of the members that have this flag saves snapshots at regular times and
  * archives the log between them (`chooseSaver`). Times and places are in the names and files of the directory, so a restart changes
  * nothing, and with a shared directory another member goes on where the last one ended.
+ *
+ * Each timeline starts with a snapshot, and a standby archives nothing: its store may come from a full resync, which is in no log.
  */
 
-import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { atMost } from "../../base/at-most.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
@@ -13,17 +14,18 @@ import { ownServer } from "../../core/auth/caller.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { BackupReport, PeerAsker } from "../../core/ports/peer-questions.js";
+import { isSameTimeline, type Timeline } from "../../core/timeline/history.js";
 import { askOthers, type Heard } from "../../member/ask-others.js";
 import type { Cluster, Upkeep } from "../../member/contract.js";
 import type { SavedMember } from "../../member/ports.js";
 import { type RepeatedTask, repeat } from "../../member/repeat.js";
+import type { BackupDisk } from "../../storage/backups/backup-disk.js";
 import { backupName, isDatedAhead, snapshotEnding } from "../../storage/backups/backup-files.js";
 import { type EntryId, idOf, isSameEntry } from "../../storage/backups/piece-format.js";
-import { directoryMode } from "../../storage/directory.js";
-import { spaceOf } from "../../storage/disk-space.js";
 import { openSnapshot } from "../../storage/etcd/snapshot.js";
-import { replaceFile } from "../../storage/replace-file.js";
+import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { backupsOf, endOfLog, removeOld, removeUnfinished } from "./cluster-backups.js";
+import { readPlace } from "./find-state.js";
 import { archiveLimits } from "./limits.js";
 import { type ArchivedLog, LogArchiver } from "./log-archiver.js";
 
@@ -36,13 +38,19 @@ export interface BackupOptions {
   readonly name: string;
 }
 
+/** The replication role of the cluster, as this member has applied it. */
+interface Role {
+  readonly follows: boolean;
+  readonly histories: readonly Timeline[];
+}
+
 interface BackupsDeps {
   readonly upkeep: Pick<Upkeep, "openStore">;
   readonly cluster: Pick<Cluster, "leader" | "members">;
   readonly log: ArchivedLog;
   readonly peers: PeerAsker;
-  /** True while the cluster follows another one, which has its own backups. Its log makes no sense without that one's. */
-  readonly isStandby: () => boolean;
+  readonly role: () => Role;
+  readonly disk: BackupDisk;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
   readonly logger: Logger;
 }
@@ -57,6 +65,7 @@ const answerMsMax = 2_000;
 const stopMsMax = 500;
 /** Entries wait as long for a disk that works. */
 const behindMsMax = 60_000;
+const noAttempt = { startedMs: Number.NEGATIVE_INFINITY, failed: false };
 
 export class Backups implements MemberBackups {
   private readonly archiver: LogArchiver;
@@ -67,27 +76,30 @@ export class Backups implements MemberBackups {
   /** The newest snapshot in the directory; 0: none. */
   private savedMs: EpochMs = 0;
   /** The times of attempts, failures and looks are those of the monotonic clock: a correction of the wall clock must not hold backups up. */
-  private attempt = { startedMs: Number.NEGATIVE_INFINITY, failed: false };
+  private attempt = noAttempt;
   private failure: { readonly text: string; readonly atMs: number } | undefined;
   /** When this member last knew of a member that archives the log. */
   private archivedMs: number;
+  /** Those of the store at the last look. */
+  private timelines: readonly Timeline[];
 
   constructor(
     private readonly options: BackupOptions,
     private readonly deps: BackupsDeps,
   ) {
-    const { log, clock } = deps;
+    const { log, clock, disk } = deps;
     const failed = (error: unknown): void => this.fail(error);
-    this.archiver = new LogArchiver(options.directory, { log, clock, failed });
+    this.archiver = new LogArchiver(options.directory, { log, clock, disk, failed });
     this.archivedMs = clock.monotonicMs();
+    this.timelines = deps.role().histories;
     const look = async (): Promise<void> => {
-      if (deps.isStandby()) {
-        this.saves = false;
-        this.archiver.leaveTo(0);
-        return;
-      }
-      await this.decide();
-      if (this.saves) await this.saveDue();
+      do {
+        if (this.hasNewTimeline) this.attempt = noAttempt;
+        this.timelines = deps.role().histories;
+        if (deps.role().follows) return this.standDown();
+        await this.decide();
+        if (this.saves) await this.saveDue();
+      } while (this.hasNewTimeline && !this.stopped);
     };
     this.looks = repeat(lookMs, look, { clock, fail: failed });
   }
@@ -130,10 +142,34 @@ export class Backups implements MemberBackups {
 
   applied(): void {
     this.archiver.applied();
+    if (!this.deps.role().follows) {
+      if (this.hasNewTimeline) void this.looks.now();
+    } else if (this.saves) this.standDown();
   }
 
   beforeCut(index: Index): Promise<void> {
     return this.archiver.beforeCut(index);
+  }
+
+  private get hasNewTimeline(): boolean {
+    const { histories } = this.deps.role();
+    return histories !== this.timelines && !isSameTimeline(this.timelines, histories);
+  }
+
+  /** The cluster is a standby. The primary has its own backups. */
+  private standDown(): void {
+    this.saves = false;
+    this.archiver.leaveTo(0);
+  }
+
+  /** False if the snapshot is of an earlier timeline, or damaged. Errors: those of the system. */
+  private isOnThisTimeline(snapshot: string): boolean {
+    try {
+      return isSameTimeline(readPlace(snapshot, this.deps.disk).timelines, this.timelines);
+    } catch (error) {
+      if (error instanceof SnapshotError) return false;
+      throw error;
+    }
   }
 
   private get isAble(): boolean {
@@ -175,28 +211,31 @@ export class Backups implements MemberBackups {
 
   private async saveDue(): Promise<void> {
     const { directory, intervalMs, name } = this.options;
-    const { clock, log, logger } = this.deps;
-    await mkdir(directory, { recursive: true, mode: directoryMode });
+    const { clock, log, logger, disk } = this.deps;
+    await disk.makeDirectory(directory);
     try {
-      await checkSpace(directory, 0);
+      await checkSpace(directory, 0, disk);
     } catch (error) {
       this.archiver.leaveTo(0);
       throw error;
     }
-    const backups = await backupsOf(directory, { clusterId: log.clusterId, name }, clock.nowMs());
+    const backups = await backupsOf(directory, { clusterId: log.clusterId, name }, clock.nowMs(), disk);
     const newest = backups.findLast(({ snapshot }) => snapshot !== undefined);
     this.savedMs = newest?.savedMs ?? 0;
-    if (!this.archiver.isActive) {
-      const end = await endOfLog(backups);
+    const needsBase = newest !== undefined && !this.isOnThisTimeline(newest.snapshot!);
+    if (!this.archiver.isActive && !needsBase) {
+      const end = await endOfLog(backups, disk);
       if (end !== undefined && this.knows(end.last)) await this.archiver.begin(end.backup, end.last);
     }
     // After a correction of the clock, the log may go to a backup that is not the newest by its time. A restore would miss its end.
     const following = newest === undefined ? [] : backups.slice(backups.indexOf(newest));
     const isAstray =
       this.archiver.isActive && !following.some((files) => files.name === this.archiver.backup);
-    const isScheduled = isAstray || clock.nowMs() - this.savedMs >= intervalMs;
+    const isScheduled = needsBase || isAstray || clock.nowMs() - this.savedMs >= intervalMs;
     const waitMs = this.attempt.failed || !isScheduled ? retryMs : 0;
     const mayTry = clock.monotonicMs() - this.attempt.startedMs >= waitMs;
+    if (needsBase && mayTry)
+      logger.info(caller, "the newest snapshot is not of this timeline; saving a new one");
     if ((isScheduled || !this.archiver.isActive) && mayTry) await this.saveSnapshot();
     if (this.failure === undefined || this.attempt.failed || !this.archiver.isActive) return;
     this.failure = undefined;
@@ -212,10 +251,10 @@ export class Backups implements MemberBackups {
 
   private async saveSnapshot(): Promise<void> {
     const { directory, kept, name } = this.options;
-    const { clock, logger, upkeep, log } = this.deps;
+    const { clock, logger, upkeep, log, disk } = this.deps;
     const startedMs = clock.monotonicMs();
     this.attempt = { startedMs, failed: true };
-    await removeUnfinished(directory, name);
+    await removeUnfinished(directory, name, disk);
     const view = await upkeep.openStore();
     const savedMs = clock.nowMs();
     const backup = backupName(name, savedMs);
@@ -226,8 +265,8 @@ export class Backups implements MemberBackups {
         log.idOf(view.applied.index) ?? { ...view.applied, checksum: undefined },
       );
       const { sizeBytes, chunks } = await openSnapshot(view);
-      await checkSpace(directory, sizeBytes);
-      await replaceFile(path, this.untilStop(chunks()));
+      await checkSpace(directory, sizeBytes, disk);
+      await disk.replace(path, this.untilStop(chunks()));
       logger.info(caller, "saved a backup", {
         path,
         bytes: sizeBytes,
@@ -238,7 +277,11 @@ export class Backups implements MemberBackups {
     }
     this.attempt = { startedMs, failed: false };
     this.savedMs = savedMs;
-    await removeOld(await backupsOf(directory, { clusterId: log.clusterId, name }, clock.nowMs()), kept);
+    await removeOld(
+      await backupsOf(directory, { clusterId: log.clusterId, name }, clock.nowMs(), disk),
+      kept,
+      disk,
+    );
   }
 
   private async *untilStop(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -264,8 +307,8 @@ export class Backups implements MemberBackups {
  * A backup must not fill the disk: it may be the one that the member needs. `sizeBytes`: of the next snapshot. Errors: those of
  * the system, and one that says how much room is needed.
  */
-async function checkSpace(directory: string, sizeBytes: number): Promise<void> {
-  const { freeBytes, totalBytes } = await spaceOf(directory);
+async function checkSpace(directory: string, sizeBytes: number, disk: BackupDisk): Promise<void> {
+  const { freeBytes, totalBytes } = await disk.space(directory);
   const neededBytes = 2 * sizeBytes + Math.ceil(totalBytes * archiveLimits.sparePart);
   if (freeBytes >= neededBytes) return;
   throw new Error(`the backup disk has ${freeBytes} free bytes, and the next backup needs ${neededBytes}`);
@@ -274,13 +317,13 @@ async function checkSpace(directory: string, sizeBytes: number): Promise<void> {
 export function openBackups(
   options: BackupOptions,
   member: SavedMember,
-  { clock, logger }: Pick<BackupsDeps, "clock" | "logger">,
+  { clock, logger, disk }: Pick<BackupsDeps, "clock" | "logger" | "disk">,
 ): MemberBackups {
   const { cluster, peers } = member;
-  const isStandby = (): boolean => member.core.state.standby.follows;
+  const role = (): Role => member.core.state.standby;
   const log = archivedLog(member);
   const upkeep = { openStore: () => member.keeper.openView() };
-  return new Backups(options, { clock, logger, upkeep, cluster, peers, isStandby, log });
+  return new Backups(options, { clock, logger, upkeep, cluster, peers, role, disk, log });
 }
 
 /** The log of a running member, for the archive. */

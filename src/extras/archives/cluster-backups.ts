@@ -1,8 +1,8 @@
 /** The backups of one cluster in a directory that other clusters may also use. */
 
-import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterId, EpochMs } from "../../base/brand.js";
+import type { BackupDisk } from "../../storage/backups/backup-disk.js";
 import { type BackupFiles, listBackups } from "../../storage/backups/backup-files.js";
 import { type EntryId, idOf } from "../../storage/backups/piece-format.js";
 import { CutPiece, PieceReader } from "../../storage/backups/piece-reader.js";
@@ -21,39 +21,44 @@ export async function backupsOf(
   directory: string,
   owner: Owner,
   nowMs: EpochMs,
+  disk: BackupDisk,
 ): Promise<readonly BackupFiles[]> {
   const own: BackupFiles[] = [];
-  for (const files of await listBackups(directory, nowMs))
-    if (!files.isDatedAhead && (await isOwn(files, owner))) own.push(files);
+  for (const files of await listBackups(directory, nowMs, disk))
+    if (!files.isDatedAhead && (await isOwn(files, owner, disk))) own.push(files);
   return own;
 }
 
 /** Keeps the newest `kept` snapshots and the log after the oldest of them. Errors: those of the system. */
-export async function removeOld(backups: readonly BackupFiles[], kept: number): Promise<void> {
+export async function removeOld(
+  backups: readonly BackupFiles[],
+  kept: number,
+  disk: BackupDisk,
+): Promise<void> {
   const snapshots = backups.filter(({ snapshot }) => snapshot !== undefined);
   const oldest = snapshots.at(-kept);
   if (oldest === undefined) return;
   for (const { snapshot, pieces } of backups.slice(0, backups.indexOf(oldest))) {
     for (const path of [snapshot, ...pieces.map((piece) => piece.path)])
-      if (path !== undefined) await rm(path, { force: true });
+      if (path !== undefined) await disk.remove(path);
   }
 }
 
 const unfinished = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.db\.part$/;
 
 /** Removes what a crash of this member has left of a snapshot. Errors: those of the system. */
-export async function removeUnfinished(directory: string, name: string): Promise<void> {
+export async function removeUnfinished(directory: string, name: string, disk: BackupDisk): Promise<void> {
   const prefix = `${encodeURIComponent(name)}-`;
-  for (const file of await readdir(directory)) {
+  for (const file of await disk.list(directory)) {
     if (file.startsWith(prefix) && unfinished.test(file.slice(prefix.length)))
-      await rm(join(directory, file), { force: true });
+      await disk.remove(join(directory, file));
   }
 }
 
-async function isOwn({ member, pieces }: BackupFiles, owner: Owner): Promise<boolean> {
+async function isOwn({ member, pieces }: BackupFiles, owner: Owner, disk: BackupDisk): Promise<boolean> {
   for (const { path } of pieces) {
     try {
-      await using piece = await PieceReader.open(path);
+      await using piece = await PieceReader.open(path, disk);
       return piece.head.clusterId === owner.clusterId;
     } catch (error) {
       if (!(error instanceof CutPiece)) throw error;
@@ -71,24 +76,27 @@ interface EndOfLog {
 }
 
 /** `backups`: of this cluster, the oldest first. Undefined if no log follows the newest snapshot. Errors: those of the system. */
-export async function endOfLog(backups: readonly BackupFiles[]): Promise<EndOfLog | undefined> {
+export async function endOfLog(
+  backups: readonly BackupFiles[],
+  disk: BackupDisk,
+): Promise<EndOfLog | undefined> {
   const newest = backups.findLastIndex(({ snapshot }) => snapshot !== undefined);
   if (newest < 0) return undefined;
   const files = backups
     .slice(newest)
     .flatMap(({ name, pieces }) => pieces.map(({ path }) => ({ name, path })));
   for (const { name, path } of files.reverse()) {
-    const last = await lastEntryOf(path);
+    const last = await lastEntryOf(path, disk);
     if (last !== undefined) return { backup: name, last };
   }
   return undefined;
 }
 
 /** Undefined if the file has not even its head. */
-async function lastEntryOf(path: string): Promise<EntryId | undefined> {
+async function lastEntryOf(path: string, disk: BackupDisk): Promise<EntryId | undefined> {
   let last: EntryId | undefined;
   try {
-    await using piece = await PieceReader.open(path);
+    await using piece = await PieceReader.open(path, disk);
     last = piece.head.previous;
     for await (const batch of piece.batches()) {
       const entry = batch.entries.at(-1);

@@ -1,6 +1,8 @@
 /** Backups of the cluster: snapshots, and the log between them (backups.ts). */
+
 import type { Extra } from "../../server/extra.js";
 import { flag } from "../../server/flags/flag-spec.js";
+import { localDisk } from "../../storage/backups/backup-disk.js";
 import { openBackups } from "./backups.js";
 
 export const archives: Extra = {
@@ -20,6 +22,8 @@ export const archives: Extra = {
       name: values.text("name"),
     };
     return (ground) =>
-      options.directory === "" ? {} : { backups: (member) => openBackups(options, member, ground) };
+      options.directory === ""
+        ? {}
+        : { backups: (member) => openBackups(options, member, { ...ground, disk: localDisk }) };
   },
 };

@@ -3,9 +3,10 @@
  * is written here.
  */
 import type { EpochMs, Revision } from "../../base/brand.js";
+import { isSameTimeline } from "../../core/timeline/history.js";
+import { type BackupDisk, localDisk } from "../../storage/backups/backup-disk.js";
 import { type BackupFiles, listBackups, newestFirst } from "../../storage/backups/backup-files.js";
 import type { Batch } from "../../storage/backups/piece-format.js";
-import { EtcdFile } from "../../storage/etcd/etcd-file.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { placeOf, type SnapshotPlace } from "../../storage/etcd/snapshot-place.js";
 import { LogChain } from "./log-chain.js";
@@ -43,11 +44,12 @@ export async function findState(
   directory: string,
   target: RestoreTarget,
   nowMs: EpochMs,
+  disk = localDisk,
 ): Promise<FoundState> {
-  const backups = await listBackups(directory, nowMs);
+  const backups = await listBackups(directory, nowMs, disk);
   const complete = newestFirst(backups).flatMap((files) => {
     const { snapshot } = files;
-    return snapshot === undefined ? [] : [{ files, snapshot, place: readPlace(snapshot) }];
+    return snapshot === undefined ? [] : [{ files, snapshot, place: readPlace(snapshot, disk) }];
   });
   const oldest = complete.at(-1);
   if (oldest === undefined) throw new SnapshotError(`no backup in ${directory}`);
@@ -57,26 +59,26 @@ export async function findState(
     throw new SnapshotError(`${describe(target)} is older than the oldest backup, ${place(oldest)}`);
   }
   let best: Reach | undefined;
-  // Usually the newest is right. After a restore, a higher revision may be in the history before it.
+  // Usually the newest is right. After a restore, a higher revision may be on the timeline before it.
   for (const candidate of candidates) {
-    const reach = await reachOf(candidate, backups, target);
+    const reach = await reachOf(candidate, chainOf(candidate, backups, disk), target);
     if (reach.isEnough) {
-      const batches = () => chainOf(candidate, backups).batches();
+      const batches = () => chainOf(candidate, backups, disk).batches();
       return { snapshot: candidate.snapshot, warning: reach.problem, batches };
     }
     best ??= reach;
   }
-  throw new SnapshotError(
-    unreachable(
-      target,
-      best!,
-      complete.findLast((candidate) => isAfter(candidate, target)),
-    ),
-  );
+  const next = complete.findLast((candidate) => isAfter(candidate, target));
+  const isAcross = next !== undefined && !isSameTimeline(newest.place.timelines, next.place.timelines);
+  const why = isAcross
+    ? ". It is on a new timeline: there was a failover, a switchover or a restore in between"
+    : "";
+  throw new SnapshotError(unreachable(target, best!, next) + why);
 }
 
-function readPlace(snapshot: string): SnapshotPlace {
-  const file = new EtcdFile(snapshot);
+/** Errors: SnapshotError, and those of the system. */
+export function readPlace(snapshot: string, disk: BackupDisk): SnapshotPlace {
+  const file = disk.openSnapshot(snapshot);
   try {
     return placeOf(file);
   } catch (error) {
@@ -92,25 +94,24 @@ function isAfter({ files, place: { revision } }: Candidate, target: RestoreTarge
   return target.kind === "time" && files.savedMs > target.timeMs;
 }
 
-function chainOf({ files, place: { applied } }: Candidate, backups: readonly BackupFiles[]): LogChain {
+function chainOf(
+  { files, place: { applied } }: Candidate,
+  backups: readonly BackupFiles[],
+  disk: BackupDisk,
+): LogChain {
   const later = backups.filter((other) => other !== files && other.savedMs >= files.savedMs);
   const pieces = [files, ...later].flatMap((of) => of.pieces);
-  return new LogChain({ ...applied, checksum: undefined }, pieces);
+  return new LogChain({ ...applied, checksum: undefined }, pieces, disk);
 }
 
 /** Reads the log up to the target, with all checksums. */
-async function reachOf(
-  candidate: Candidate,
-  backups: readonly BackupFiles[],
-  target: RestoreTarget,
-): Promise<Reach> {
+async function reachOf(candidate: Candidate, chain: LogChain, target: RestoreTarget): Promise<Reach> {
   let { revision } = candidate.place;
   let timeMs = candidate.files.savedMs;
   const reaches = (): boolean => {
     if (target.kind === "revision") return revision >= target.revision;
     return target.kind === "time" && timeMs >= target.timeMs;
   };
-  const chain = chainOf(candidate, backups);
   for await (const batch of chain.batches()) {
     timeMs = Math.max(timeMs, batch.timeMs);
     revision = batch.revision ?? revision;

@@ -3,12 +3,13 @@
  * entries are read later from the log in memory, where they stay for a while (core/member/log-cuts.ts). So no request ever
  * waits for this disk. If it is too slow, the log no longer has the next entry, and the archive needs a new snapshot.
  */
-import { type FileHandle, open } from "node:fs/promises";
+
 import { join } from "node:path";
 import { atMost } from "../../base/at-most.js";
 import type { ClusterId, EpochMs, Index, MemberId, Revision } from "../../base/brand.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { Entry } from "../../core/raft/types.js";
+import type { BackupDisk, GrowingFile } from "../../storage/backups/backup-disk.js";
 import { pieceName } from "../../storage/backups/backup-files.js";
 import {
   type EntryId,
@@ -35,6 +36,7 @@ export interface ArchivedLog {
 
 export interface LogArchiverDeps {
   readonly log: ArchivedLog;
+  readonly disk: BackupDisk;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
   /** The archive has stopped. It can begin again. */
   readonly failed: (error: unknown) => void;
@@ -51,7 +53,7 @@ interface Mark {
 }
 
 interface Piece {
-  readonly file: FileHandle;
+  readonly file: GrowingFile;
   sizeBytes: number;
 }
 
@@ -279,7 +281,7 @@ export class LogArchiver {
     const { backup, last } = this.place!;
     const { clusterId, memberId } = this.deps.log;
     const path = join(this.directory, pieceName(backup, last.index + 1, memberId));
-    const file = await open(path, "w", 0o600);
+    const file = await this.deps.disk.create(path);
     this.piece = { file, sizeBytes: 0 };
     await file.writeFile(Buffer.concat([encodeFileHead(), encodeHead({ clusterId, previous: last })]));
     return this.piece;

@@ -3,7 +3,9 @@
  * for a moment. They may belong to another history: a cluster that was restored begins its log again. A piece is used only if
  * it has the last entry that is known so far, or begins just behind it.
  */
+
 import type { ClusterId } from "../../base/brand.js";
+import type { BackupDisk } from "../../storage/backups/backup-disk.js";
 import type { PieceFile } from "../../storage/backups/backup-files.js";
 import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/piece-format.js";
 import { CutPiece, PieceReader } from "../../storage/backups/piece-reader.js";
@@ -20,6 +22,7 @@ export class LogChain {
   constructor(
     start: EntryId,
     private readonly pieces: readonly PieceFile[],
+    private readonly disk: BackupDisk,
   ) {
     this.last = start;
   }
@@ -29,7 +32,7 @@ export class LogChain {
     for (const { path } of this.pieces) {
       this.isWhole &&= this.problem === undefined;
       try {
-        await using piece = await PieceReader.open(path);
+        await using piece = await PieceReader.open(path, this.disk);
         yield* this.newIn(piece, path);
       } catch (error) {
         if (!(error instanceof CutPiece)) throw error;

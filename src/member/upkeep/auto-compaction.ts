@@ -23,7 +23,10 @@ export function autoCompact(
 ): () => void {
   if (config.mode === "off") return () => {};
   const { core, clock, logger } = deps;
-  const sight = (): Sight => ({ revision: core.state.mvcc.revision, nowMs: clock.monotonicMs() });
+  const sight = (): Sight => {
+    const { revision, gaps } = core.state.mvcc;
+    return { revision, gaps, nowMs: clock.monotonicMs() };
+  };
   const { retention, logFields } = retentionOf(config, sight());
 
   const compact = async (revision: Revision, isStopped: () => boolean): Promise<void> => {

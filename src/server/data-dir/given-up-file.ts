@@ -1,4 +1,4 @@
-/** The files of writes that a cluster has given up (member/given-up.ts): `<data-dir>/given-up/<name>.jsonl`. Nothing removes them. */
+/** The files of diverged writes (member/diverged-writes.ts): `<data-dir>/given-up/<name>.jsonl`. Nothing removes them. */
 import { join } from "node:path";
 import type { MemberPorts } from "../../member/ports.js";
 import { makeDirectory } from "../../storage/directory.js";

@@ -6,9 +6,10 @@
  *   m1-2026-12-19T18-04-05.0000000000012345-8e9e05c52164694d.log  the log after it, in pieces
  *   m1-2026-12-20T18-04-05.db.part                                being written, or left by a crash
  */
-import { readdir } from "node:fs/promises";
+
 import { join } from "node:path";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
+import { localDisk } from "./backup-disk.js";
 
 export interface PieceFile {
   readonly path: string;
@@ -51,9 +52,13 @@ export function pieceName(backup: string, firstIndex: Index, writer: MemberId): 
 }
 
 /** All backups in the order of their times. Other files are left out. Errors: those of the system. */
-export async function listBackups(directory: string, nowMs: EpochMs): Promise<readonly BackupFiles[]> {
+export async function listBackups(
+  directory: string,
+  nowMs: EpochMs,
+  disk = localDisk,
+): Promise<readonly BackupFiles[]> {
   const found = new Map<string, { snapshot: string | undefined; readonly pieces: PieceFile[] }>();
-  for (const file of (await readdir(directory)).sort()) {
+  for (const file of (await disk.list(directory)).sort()) {
     const [, name, index, writer = ""] =
       /^(.+-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d)\.(?:db|(\d{16})-([0-9a-f]+)\.log)$/.exec(file) ?? [];
     if (name === undefined || Number.isNaN(timeIn(name))) continue;

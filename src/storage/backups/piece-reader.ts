@@ -2,11 +2,12 @@
  * Reads a piece of the archived log record by record. Whoever follows a piece that grows opens it for each look, and goes on where the last
  * one ended: tools such as rsync replace a copy by a new file, and a network file system looks for new bytes when a file is opened.
  */
-import { type FileHandle, open } from "node:fs/promises";
+
 import { allocateBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { ProtoError } from "../../base/protowire.js";
 import { SnapshotError } from "../etcd/snapshot-error.js";
+import { localDisk, type ReadableFile } from "./backup-disk.js";
 import {
   type Batch,
   decodeBatch,
@@ -35,15 +36,15 @@ export interface PiecePlace {
 export class PieceReader implements AsyncDisposable {
   private constructor(
     readonly head: PieceHead,
-    private readonly file: FileHandle,
+    private readonly file: ReadableFile,
     private read: PiecePlace,
     private readonly sizeBytes: number,
     private readonly path: string,
   ) {}
 
   /** Errors: CutPiece; SnapshotError if a newer release has written the file; those of the system. */
-  static async open(path: string): Promise<PieceReader> {
-    const file = await open(path, "r");
+  static async open(path: string, disk = localDisk): Promise<PieceReader> {
+    const file = await disk.open(path);
     try {
       const { size } = await file.stat();
       const version = size < fileHeadBytes ? undefined : decodeFileHead(await readAt(file, 0, fileHeadBytes));
@@ -92,7 +93,7 @@ export class PieceReader implements AsyncDisposable {
 }
 
 async function readRecord(
-  file: FileHandle,
+  file: ReadableFile,
   at: number,
   sizeBytes: number,
   path: string,
@@ -121,7 +122,7 @@ function decoded<Content>(
   }
 }
 
-async function readAt(file: FileHandle, position: number, length: number): Promise<Uint8Array> {
+async function readAt(file: ReadableFile, position: number, length: number): Promise<Uint8Array> {
   const bytes = allocateBytes(length);
   for (let read = 0; read < length; ) {
     const { bytesRead } = await file.read(bytes, read, length - read, position + read);

@@ -14,16 +14,17 @@ import {
   scheduledCompactionKey,
 } from "../../core/member/replicated-state.js";
 import { encodeMember, type MemberRecord } from "../../core/membership/member-record.js";
-import { idKey, memberPrefix } from "../../core/membership/membership.js";
+import { idKey, levelKey, memberPrefix } from "../../core/membership/membership.js";
 import type { LogMark } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";
 import { emptyConfState } from "../../core/raft/types.js";
-import { branch, newTimeline } from "../../core/timeline/history.js";
+import { branch, newTimeline, reachedTimelines } from "../../core/timeline/history.js";
 import { StandbyState, UsageLimits } from "../../gen/quorate.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { fillStore, flushStore } from "./fill-store.js";
 import type { ImportChoices } from "./import-snapshot.js";
+import { placeOf } from "./snapshot-place.js";
 
 /** Where the log of the restored member begins. */
 export interface RestoredMark extends LogMark {
@@ -48,7 +49,9 @@ export async function restoreStore(
     else importLimits(bucket, pair, target);
   };
   const choices = { keepsEmptyRecords: false, importOther };
-  const { revision, contentHash } = await fillStore(file, store, mark, choices);
+  const { contentHash } = await fillStore(file, store, mark, choices);
+  const { revision } = placeOf(file);
+  store.setState(revisionKey, encodeNumber(revision));
   for (const member of members) store.setState(idKey(memberPrefix, member.id), encodeMember(member));
   store.setState(confStateKey, encodeConfState(mark.confState));
   await flushStore(store, mark);
@@ -74,13 +77,16 @@ export async function startTimeline(
   { id, bump }: { readonly id: string; readonly bump: number },
 ): Promise<void> {
   const revision = decodeNumber(store.getState(revisionKey), 1);
-  const { histories: timelines } = decodeStandbyRecord(store.getState(standbyKey));
+  const { histories } = decodeStandbyRecord(store.getState(standbyKey));
+  const timelines = reachedTimelines({ timelines: histories, revision });
   // A store without a write or a timeline may still become a standby.
   if (revision + bump > 1 || timelines.length > 0) {
     const next = { ...newTimeline(id, bump > 1 ? revision + bump : 0), isProvisional: true };
-    const histories = branch({ timelines, revision }, next, 0);
-    store.setState(standbyKey, StandbyState.encode(newMessage(StandbyState, { histories })).finish());
+    const record = newMessage(StandbyState, { histories: branch({ timelines, revision }, next, 0) });
+    store.setState(standbyKey, StandbyState.encode(record).finish());
   } else store.setState(standbyKey, undefined);
+  // Replayed entries have raised it, but the new log does not have them.
+  store.setState(levelKey, undefined);
   if (bump > 0) {
     store.setState(revisionKey, encodeNumber(revision + bump));
     store.setState(scheduledCompactionKey, encodeNumber(revision + bump));

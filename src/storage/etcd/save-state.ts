@@ -107,7 +107,7 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
     case standbyKey:
       return { bucket: "quorateStandby", key: utf8Bytes("state"), value };
     case revisionKey:
-      // etcd finds it in its keys. If a compaction has dropped the newest ones, the compacted revision is the newest.
+      // etcd finds it in its keys, or as the compacted revision (snapshot.ts).
       return undefined;
     default:
       throw new AssertionError(`a backup has no place for the state record ${key}`);

@@ -3,11 +3,14 @@
  * the first pages of the file name the last ones: once to find the layout, for which the heads of long pairs are enough, and once to
  * write. Only a few pages are in memory.
  */
+
 import { assert } from "../../base/assert.js";
-import { bytesToLatin1, compareBytes, utf8Bytes } from "../../base/bytes.js";
+import type { Revision } from "../../base/brand.js";
+import { bytesToLatin1, compareBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import { nextTurn } from "../../base/next-turn.js";
+import { decodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
 import { isVersionAbove } from "../../core/membership/cluster-version.js";
 import type { RevisionSlice } from "../../core/mvcc/contract.js";
 import { sumInHead } from "../../core/mvcc/key-value.js";
@@ -75,8 +78,12 @@ async function* fill(
     metaPair(metaKeys.term, encodeUint64(view.applied.term)),
   ];
   const leases = database.bucket("lease");
+  let revision = 1;
+  let compacted = 1;
   for await (const slice of view.state()) {
     for (const [key, value] of slice) {
+      if (key === revisionKey) revision = decodeNumber(value, 1);
+      if (key === scheduledCompactionKey) compacted = decodeNumber(value, 1);
       const pair = pairOfState(key, value);
       if (pair?.bucket === "lease") leases.add(pair.key, pair.value);
       else if (pair !== undefined) rest.push(pair);
@@ -88,7 +95,8 @@ async function* fill(
   // All but leases are few, and etcd's order is not ours.
   rest.sort((a, b) => compareBytes(a.key, b.key));
   for (const { bucket, key, value } of rest) database.bucket(bucket).add(key, value);
-  yield* fillKeys(database, revisions);
+  const newest = yield* fillKeys(database, revisions);
+  if (revision > Math.max(newest, compacted)) addEmptyRecord(database, revision);
   return database.finish();
 }
 
@@ -107,10 +115,22 @@ function missingPairs(pairs: readonly BucketPair[], versionIfNone: string): Buck
   return missing;
 }
 
+/**
+ * etcd takes its revision from the newest record or compaction. Between a failover and the first write, neither has it. So an empty
+ * record carries it, as after etcd's `--bump-revision`.
+ */
+function addEmptyRecord(database: DatabaseWriter, revision: Revision): void {
+  const key = revisionKeyMemory();
+  writeRevisionKey(key, revision, 0);
+  database.bucket("key").add(key.subarray(0, revisionKeyBytes), emptyBytes);
+}
+
+/** Returns the revision of the last record; 1 without any. */
 async function* fillKeys(
   database: DatabaseWriter,
   revisions: AsyncIterable<RevisionSlice>,
-): AsyncGenerator<void> {
+): AsyncGenerator<void, Revision> {
+  let newest = 1;
   const keys = database.bucket("key");
   const tombstoneKey = revisionKeyMemory();
   const key = tombstoneKey.subarray(0, revisionKeyBytes);
@@ -119,11 +139,13 @@ async function* fillKeys(
     for (let position = 0; position < slice.count; position++) {
       const next = slice.valueStart(position + 1);
       const end = slice.isHead ? start + sumInHead(slice.bytes.subarray(start, next)).sizeBytes : next;
-      writeRevisionKey(key, slice.mainAt(position), slice.subAt(position));
+      newest = slice.mainAt(position);
+      writeRevisionKey(key, newest, slice.subAt(position));
       keys.addPart(slice.isTombstone(position) ? tombstoneKey : key, slice.bytes, start, end);
       start = next;
     }
     yield;
     await nextTurn();
   }
+  return newest;
 }

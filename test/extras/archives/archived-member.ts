@@ -1,4 +1,5 @@
 /** A member in memory whose log goes to a backup directory by the real archiver. */
+
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
@@ -16,6 +17,7 @@ import { type ArchivedLog, LogArchiver } from "../../../src/extras/archives/log-
 import { replayLog } from "../../../src/extras/archives/replay-log.js";
 import { restoreState } from "../../../src/member/start/restore-state.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
+import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { backupName } from "../../../src/storage/backups/backup-files.js";
 import { idOf } from "../../../src/storage/backups/piece-format.js";
 import { EtcdFile } from "../../../src/storage/etcd/etcd-file.js";
@@ -139,7 +141,7 @@ export class ArchivedMember implements ArchivedLog {
 
   private newArchiver(): LogArchiver {
     const failed = (error: unknown) => void this.failures.push(error);
-    return new LogArchiver(this.directory, { log: this, clock: this.clock, failed });
+    return new LogArchiver(this.directory, { log: this, clock: this.clock, disk: localDisk, failed });
   }
 }
 

@@ -13,6 +13,7 @@ import type { MemberRecord } from "../../../src/core/membership/member-record.js
 import type { PeerAsker } from "../../../src/core/ports/peer-questions.js";
 import { Backups, chooseSaver } from "../../../src/extras/archives/backups.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
+import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored, startMs } from "./archived-member.js";
 
@@ -42,7 +43,8 @@ function start(id: MemberId, options: { readonly of: readonly MemberId[]; readon
     { directory: options.path ?? directory.path, intervalMs: hourMs, kept: 2, name: `a/${id}` },
     {
       upkeep: log,
-      isStandby: () => false,
+      role: () => log.state.standby,
+      disk: localDisk,
       cluster: { leader: options.of.at(-1)!, members: () => members },
       log: {
         clusterId: log.clusterId,

@@ -13,6 +13,7 @@ import { encodeRaftRequest } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
 import { endOfLog } from "../../../src/extras/archives/cluster-backups.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
+import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { formatVersion } from "../../../src/storage/backups/piece-format.js";
 import { run } from "../../cli/fake-host.js";
@@ -38,7 +39,7 @@ function put(to: ArchivedMember, count: number): void {
 /** Goes on as a restarted member does, in a new file. */
 async function goOn(of: ArchivedMember): Promise<void> {
   await of.restart();
-  const end = await endOfLog(await listBackups(directory.path, member.nowMs));
+  const end = await endOfLog(await listBackups(directory.path, member.nowMs), localDisk);
   await of.archiver.begin(end!.backup, end!.last);
 }
 

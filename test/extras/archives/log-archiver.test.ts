@@ -5,6 +5,7 @@ import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { endOfLog } from "../../../src/extras/archives/cluster-backups.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
+import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored } from "./archived-member.js";
@@ -46,7 +47,7 @@ test("a quiet time can be restored if a quorum confirmed that nothing was writte
   await member.rest();
   await member.restart();
   await expect(restoreQuiet()).rejects.toThrow("is newer than the backups");
-  const end = await endOfLog(await listBackups(directory.path, member.nowMs));
+  const end = await endOfLog(await listBackups(directory.path, member.nowMs), localDisk);
   await member.archiver.begin(end!.backup, end!.last);
   member.catchUp = async () => {};
   await member.rest();

@@ -16,6 +16,7 @@ import {
   PutRequest,
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
+import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { runs } from "../../support/runs.js";
 import { makeTempDir } from "../../support/temp-dir.js";
@@ -154,7 +155,7 @@ async function take(member: ArchivedMember, step: Step, next: number): Promise<v
       return member.snapshot();
     case "restart": {
       await member.restart();
-      const end = await endOfLog(await listBackups(member.directory, member.nowMs));
+      const end = await endOfLog(await listBackups(member.directory, member.nowMs), localDisk);
       if (end !== undefined) await member.archiver.begin(end.backup, end.last);
     }
   }

@@ -1,0 +1,51 @@
+/** The file system of a backup directory. The simulator has its own. All methods fail with the errors of the system. */
+import { mkdir, open, readdir, rm } from "node:fs/promises";
+import { directoryMode } from "../directory.js";
+import { spaceOf } from "../disk-space.js";
+import type { FileBytes } from "../etcd/bbolt/reader.js";
+import { EtcdFile } from "../etcd/etcd-file.js";
+import { replaceFile } from "../replace-file.js";
+
+export interface ReadableFile {
+  stat(): Promise<{ readonly size: number }>;
+  read(
+    into: Uint8Array,
+    offset: number,
+    length: number,
+    position: number,
+  ): Promise<{ readonly bytesRead: number }>;
+  close(): Promise<void>;
+}
+
+export interface GrowingFile {
+  /** Appends. */
+  writeFile(bytes: Uint8Array): Promise<void>;
+  datasync(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface BackupDisk {
+  makeDirectory(directory: string): Promise<unknown>;
+  /** The names of the files. */
+  list(directory: string): Promise<string[]>;
+  space(directory: string): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>;
+  /** Truncates a file that exists. */
+  create(path: string): Promise<GrowingFile>;
+  /** Atomic and durable. */
+  replace(path: string, content: AsyncIterable<Uint8Array>): Promise<void>;
+  /** It is no error if the file is missing. */
+  remove(path: string): Promise<void>;
+  open(path: string): Promise<ReadableFile>;
+  openSnapshot(path: string): FileBytes & { close(): void };
+}
+
+export const localDisk: BackupDisk = {
+  makeDirectory: (directory) => mkdir(directory, { recursive: true, mode: directoryMode }),
+  list: (directory) => readdir(directory),
+  space: spaceOf,
+  create: (path) => open(path, "w", 0o600),
+  replace: replaceFile,
+  remove: (path) => rm(path, { force: true }),
+  open: (path) => open(path, "r"),
+  openSnapshot: (path) => new EtcdFile(path),
+};
