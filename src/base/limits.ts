@@ -39,6 +39,15 @@ export const limits = {
   inflightMessagesMax: 512,
   /** Bytes in flight to one follower. This bounds memory: one event loop cannot fill a 1 Gbit/s link for two seconds. */
   inflightBytesMax: 64 * mib,
+  /**
+   * Bytes of entries that a member's own disk may lack while it goes on receiving and applying them. Twenty puts of 1 KB a second
+   * reach this in 40 minutes.
+   */
+  unsyncedBytesMax: 64 * mib,
+  /** What an entry that waits for the disk takes beside its data: the objects of the entry, its append and its responses. */
+  unsyncedEntryOverheadBytes: 512,
+  /** Above this many appends that wait for the disk, neighbours without entries are merged. A healthy disk leaves a few waiting. */
+  logAppendsUnmergedMax: 64,
   /** Linearizable reads that wait on a leader. A member has one or two in flight, so this is enough for 1,000 members. */
   pendingReadsMax: 4_096,
   /**

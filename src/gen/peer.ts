@@ -65,6 +65,20 @@ export interface NextStoreResponse {
   isSent: boolean;
 }
 
+export interface VitalsRequest {
+}
+
+/** See src/core/health/vitals.ts. */
+export interface VitalsResponse {
+  syncMs: number;
+  cpuWaitMs?: number | undefined;
+  applied: bigint;
+  hasLeader: boolean;
+  /** A name of src/core/health/degradation.ts; empty for a healthy member. */
+  degradation: string;
+  wasDegraded: boolean;
+}
+
 export interface ClockRequest {
 }
 
@@ -469,6 +483,145 @@ export const NextStoreResponse: MessageFns<NextStoreResponse> = {
             }
 
             message.isSent = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseVitalsRequest(): VitalsRequest {
+  return {};
+}
+
+export const VitalsRequest: MessageFns<VitalsRequest> = {
+  encode(_: VitalsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VitalsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVitalsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseVitalsResponse(): VitalsResponse {
+  return { syncMs: 0, cpuWaitMs: undefined, applied: 0n, hasLeader: false, degradation: "", wasDegraded: false };
+}
+
+export const VitalsResponse: MessageFns<VitalsResponse> = {
+  encode(message: VitalsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.syncMs !== 0) {
+      writer.uint32(8).uint32(message.syncMs);
+    }
+    if (message.cpuWaitMs !== undefined) {
+      writer.uint32(16).uint32(message.cpuWaitMs);
+    }
+    if (message.applied !== 0n) {
+      if (BigInt.asIntN(64, message.applied) !== message.applied) {
+        throw new globalThis.Error("value provided for field message.applied of type int64 too large");
+      }
+      writer.uint32(24).int64(message.applied);
+    }
+    if (message.hasLeader !== false) {
+      writer.uint32(32).bool(message.hasLeader);
+    }
+    if (message.degradation !== "") {
+      writer.uint32(42).string(message.degradation);
+    }
+    if (message.wasDegraded !== false) {
+      writer.uint32(48).bool(message.wasDegraded);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VitalsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVitalsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.syncMs = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.cpuWaitMs = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.applied = reader.int64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.hasLeader = reader.bool();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.degradation = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.wasDegraded = reader.bool();
             continue;
           }
         }
@@ -1427,6 +1580,14 @@ export const PeersDefinition = {
       requestType: ClockRequest as typeof ClockRequest,
       requestStream: false,
       responseType: ClockResponse as typeof ClockResponse,
+      responseStream: false,
+      options: {},
+    },
+    vitals: {
+      name: "Vitals",
+      requestType: VitalsRequest as typeof VitalsRequest,
+      requestStream: false,
+      responseType: VitalsResponse as typeof VitalsResponse,
       responseStream: false,
       options: {},
     },

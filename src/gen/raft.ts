@@ -102,6 +102,7 @@ export interface Message {
   /** Not in etcd. Members of quorate send these to each other (src/core/raft/message-codec.ts). */
   decided?: bigint | undefined;
   isNotice?: boolean | undefined;
+  received?: bigint | undefined;
   announced?: bigint | undefined;
   commitsEarly?: boolean | undefined;
 }
@@ -372,6 +373,7 @@ function createBaseMessage(): Message {
     responses: [],
     decided: 0n,
     isNotice: false,
+    received: 0n,
     announced: 0n,
     commitsEarly: false,
   };
@@ -453,6 +455,12 @@ export const Message: MessageFns<Message> = {
     }
     if (message.isNotice !== undefined && message.isNotice !== false) {
       writer.uint32(808).bool(message.isNotice);
+    }
+    if (message.received !== undefined && message.received !== 0n) {
+      if (BigInt.asUintN(64, message.received) !== message.received) {
+        throw new globalThis.Error("value provided for field message.received of type uint64 too large");
+      }
+      writer.uint32(816).uint64(message.received);
     }
     if (message.announced !== undefined && message.announced !== 0n) {
       if (BigInt.asUintN(64, message.announced) !== message.announced) {
@@ -605,6 +613,14 @@ export const Message: MessageFns<Message> = {
             }
 
             message.isNotice = reader.bool();
+            continue;
+          }
+          case 102: {
+            if (tag !== 816) {
+              break;
+            }
+
+            message.received = reader.uint64() as bigint;
             continue;
           }
           case 110: {

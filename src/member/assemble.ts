@@ -16,6 +16,7 @@ import { ArrivedImages } from "./arrived-images.js";
 import { ChangeDecisions } from "./cluster/change-decisions.js";
 import { ClusterControl } from "./cluster/cluster-control.js";
 import { ClusterVersions, versionIntervalMs } from "./cluster/cluster-versions.js";
+import { EarlyElection } from "./cluster/early-election.js";
 import { LeaderWatch } from "./cluster/leader-watch.js";
 import { LearnerPlans, planIntervalMs } from "./cluster/learner-plans.js";
 import { MemberChanges } from "./cluster/member-changes.js";
@@ -25,10 +26,13 @@ import { Hashes } from "./corruption/hash.js";
 import { Driver } from "./driver.js";
 import { ApplyPause, withFailpoints } from "./failpoints.js";
 import type { Ground, MemberPeers } from "./ground.js";
+import { HealthMonitor } from "./health/health-monitor.js";
 import { MemberHealth } from "./health/member-health.js";
+import { PeerProbes } from "./health/peer-probes.js";
 import { LeaseRouter } from "./leases/lease-router.js";
 import { LocalAccess } from "./local-access.js";
 import { LocalKeys } from "./local-keys.js";
+import { LogBacklog } from "./log-backlog.js";
 import { LogCutter } from "./log-cutter.js";
 import { type MemberParts, RunningMember } from "./member.js";
 import { peerAnswers } from "./peer-answers.js";
@@ -75,9 +79,10 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // The store and the log.
   const joining = new Joining(core, acquaintances);
-  const keeper = new StoreKeeper(ports.store, { ...ground, joining, rebuild });
+  const backlog = new LogBacklog();
+  const keeper = new StoreKeeper(ports.store, { ...ground, backlog, joining, rebuild });
   const images = new ArrivedImages({ ...ground, keeper });
-  const output = new RaftOutput(own, { ...ground, ...withFailpoints({ ...ground, images }) });
+  const output = new RaftOutput(own, { ...ground, backlog, ...withFailpoints({ ...ground, images }) });
   const compactor = new Compactor({ ...ground, keeper });
   const stores = new StoreSwitch(own, { ...ground, keeper });
 
@@ -93,13 +98,18 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // The members of the cluster.
   const cluster = new ClusterControl(own, { ...ground, leaders });
-  const health = new MemberHealth(own, { requests });
   const decisions = new ChangeDecisions(own, { ...ground, cluster, requests, keeper });
   const changes = new MemberChanges(own, { ...ground, decisions, leaders });
   const plans = new LearnerPlans(own, { ...ground, decisions, requests });
   const versions = new ClusterVersions(own, { ...ground, requests });
   const programs = new MemberPrograms(own, { ...ground, requests });
   const publisher = new Publisher(own, { ...ground, requests });
+
+  // Degraded and dead members.
+  const health = new MemberHealth(own, { requests });
+  const probes = new PeerProbes({ timeoutMs: electionMs }, ground);
+  const monitor = new HealthMonitor(own, { ...ground, health, probes, backlog, output, requests, cluster });
+  const election = new EarlyElection(own, { ...ground, probes });
 
   // Upkeep.
   const warnings = new RaftWarnings(own, ground);
@@ -108,7 +118,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const backups = openBackups(identity, ports, { ...ground, keeper, requests, cluster });
   new LogCutter({ ...ground, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...ground, keeper, cluster, compactor, hashes, requests, backups });
-  const answers = peerAnswers(own, { ...ground, leases, decisions, hashes, backups, stores });
+  const answers = peerAnswers(own, { ...ground, leases, decisions, hashes, backups, stores, monitor });
 
   const parts = {
     ...{ core, driver, peers, keeper, images, output, compactor, stores, timelines },
@@ -118,7 +128,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   observer.assembled(parts);
   driver.on("behind", (effects) => observer.turned(effects));
   followMembers(identity, ground);
-  const stopTimers = startTimers(own, { ...ground, ...parts, plans, programs });
+  const stopTimers = startTimers(own, { ...ground, ...parts, plans, programs, monitor, election });
   return new RunningMember(identity, { parts, access, upkeep, publisher, stopTimers, log, fail });
 }
 
@@ -156,6 +166,7 @@ function connect<Peers extends MemberPeers>(
     events: {
       message: (message) => driver.push({ type: "message", message }),
       unreachable: (peer) => driver.push({ type: "unreachable", peer }),
+      gone: (peer) => driver.peerGone(peer),
       removed: ports.removed,
     },
   });
@@ -192,6 +203,8 @@ function openBackups(
 interface TimedParts extends MemberParts, Ground<"clock" | "logger" | "fail"> {
   readonly plans: LearnerPlans;
   readonly programs: MemberPrograms;
+  readonly monitor: HealthMonitor;
+  readonly election: EarlyElection;
 }
 
 /** Starts the tasks that repeat by the clock. Call the result to stop them. */
@@ -208,6 +221,8 @@ function startTimers(options: AssembleOptions & MemberIdentity, deps: TimedParts
     keepQuotaAlarm(options, deps),
     repeat(tidyIntervalMs, () => stores.tidy(), deps).stop,
     () => stores.close(),
+    () => deps.monitor.stop(),
+    () => deps.election.stop(),
   ];
   return () => {
     for (const stop of stops) stop();

@@ -2,6 +2,7 @@
  * The one loop of a member. It carries events into the core, and its effects to the parts that listen. Each turn of Node's event loop is
  * one turn of the core: whatever arrived in it is proposed, written and sent together.
  */
+import type { MemberId } from "../base/brand.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { CoreEvent, Effects } from "../core/member/events.js";
 import type { Clock } from "../core/ports/clock.js";
@@ -42,6 +43,8 @@ export class Driver {
   /** One list for each of `turnSteps`. */
   private readonly listeners: readonly TurnListener[][] = turnSteps.map(() => []);
   private readonly tickListeners: ((nowMs: number) => void)[] = [];
+  private readonly heartbeatListeners: ((from: MemberId) => void)[] = [];
+  private readonly goneListeners: ((peer: MemberId) => void)[] = [];
   private turnScheduled = false;
   /** Events came since the last turn. */
   private turnDue = false;
@@ -75,13 +78,34 @@ export class Driver {
     this.tickListeners.push(listener);
   }
 
+  /** Calls `listener` after the core has taken a heartbeat, or the response to one. */
+  onHeartbeat(listener: (from: MemberId) => void): void {
+    this.heartbeatListeners.push(listener);
+  }
+
+  onPeerGone(listener: (peer: MemberId) => void): void {
+    this.goneListeners.push(listener);
+  }
+
+  /** As `PeerEvents.gone`. */
+  peerGone(peer: MemberId): void {
+    if (!this.isStopped) for (const listener of this.goneListeners) listener(peer);
+  }
+
+  /** As `Ticks.stayAwake`. */
+  stayAwake(): void {
+    if (!this.isStopped) this.ticks.stayAwake();
+  }
+
   /** Gives the core an event. Its effects follow at the end of this turn of the event loop. */
   push(event: CoreEvent): void {
     if (this.state === "stopped") return;
     const isHeartbeat = event.type === "message" && heartbeatTypes.has(event.message.type);
     if (isHeartbeat) this.ticks.heartbeat();
+    else if (event.type === "propose" || event.type === "read") this.ticks.stayAwake();
     else this.ticks.wake();
     this.take(event);
+    if (isHeartbeat) for (const listener of this.heartbeatListeners) listener(event.message.from);
     // Most answers of other members need no turn.
     if (event.type !== "message" || this.deps.core.hasWork) this.schedule();
   }

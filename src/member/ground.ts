@@ -31,6 +31,8 @@ export interface Surroundings {
   /** The reason why the memory has no room for more keys; undefined if it has. Asked for each request that adds data. */
   readonly memoryShortage: () => string | undefined;
   readonly clock: Clock;
+  /** CPU time that this process has used, ms. */
+  readonly cpuTimeMs: () => number;
   /** Must give other numbers at each start. */
   readonly random: Random;
   readonly logger: Logger;

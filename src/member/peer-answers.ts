@@ -6,6 +6,7 @@ import type { PeerAnswers } from "../core/ports/peer-questions.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { Ground } from "./ground.js";
+import type { HealthMonitor } from "./health/health-monitor.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { Settings } from "./settings.js";
 import type { StoreSwitch } from "./switch-store.js";
@@ -19,6 +20,7 @@ export function peerAnswers(
     hashes,
     backups,
     stores,
+    monitor,
     clock,
   }: Ground<"core" | "clock"> & {
     readonly leases: LeaseRouter;
@@ -26,6 +28,7 @@ export function peerAnswers(
     readonly hashes: Hashes;
     readonly backups: MemberBackups;
     readonly stores: StoreSwitch;
+    readonly monitor: HealthMonitor;
   },
 ): PeerAnswers {
   return {
@@ -47,6 +50,7 @@ export function peerAnswers(
     },
     knows: (id) => core.state.membership.member(id) !== undefined,
     nextStore: ({ id, member }) => stores.sendSoon(id, member),
+    vitals: () => monitor.vitals(),
     clock: () => clock.nowMs(),
   };
 }

@@ -25,7 +25,7 @@ export interface OpenedLog {
 
 /** What the links report to this member, and what they ask it. */
 export interface PeerDeps {
-  readonly events: Pick<PeerEvents, "message" | "unreachable" | "removed">;
+  readonly events: Pick<PeerEvents, "message" | "unreachable" | "gone" | "removed">;
   readonly isRemoved: (member: MemberId) => boolean;
   /** What the log says about a member. */
   readonly member: (member: MemberId) => MemberRecord | undefined;

@@ -1,8 +1,8 @@
 /**
  * Does what raft asks for: sends its messages and writes its log.
  *
- * Durability, in order: an append is written and synced, then its responses go out. The store follows behind and is never ahead of the
- * member's own log.
+ * Durability, in order: an append is written and synced, then its responses go out. Entries that a quorum has committed are applied
+ * meanwhile; the store writes their effects only after this log has them (log-backlog.ts).
  */
 import type { Index } from "../base/brand.js";
 import type { PendingAppend } from "../core/member/events.js";
@@ -10,6 +10,7 @@ import type { DurableLog, LogMark } from "../core/ports/durable-log.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { Message } from "../core/raft/message.js";
 import type { Ground } from "./ground.js";
+import type { Batch, LogBacklog } from "./log-backlog.js";
 import type { Settings } from "./settings.js";
 
 export interface OutputPorts {
@@ -19,30 +20,26 @@ export interface OutputPorts {
   readonly images: { install(index: Index): Promise<void> };
 }
 
-export type RaftOutputDeps = OutputPorts & Ground<"core" | "driver" | "flush">;
-
-/** Appends that are written together. */
-interface Batch {
-  readonly appends: readonly PendingAppend[];
-  isDurable: boolean;
+export interface RaftOutputDeps extends OutputPorts, Ground<"core" | "driver" | "flush" | "clock"> {
+  readonly backlog: LogBacklog;
 }
 
 export class RaftOutput {
-  /** Appends to the log that wait. All of them are written together, while more gather. */
-  private readonly waiting: PendingAppend[] = [];
-  /** Batches that are not durable yet, oldest first: one, or two while the disk syncs the first. */
-  private readonly writing: Batch[] = [];
+  /** Set by `finished`. */
+  private isDraining = false;
+  private drained = (): void => {};
+  private readonly syncListeners: ((durationMs: number, nowMs: number) => void)[] = [];
 
   constructor(
     private readonly options: Settings<"memberId" | "fsync">,
     private readonly deps: RaftOutputDeps,
   ) {
-    const { driver, peers } = deps;
+    const { driver, peers, backlog } = deps;
     driver.on("send", ({ messages }) => {
       if (messages.length > 0) peers.send(messages);
     });
     driver.on("save", ({ appends }) => {
-      this.waiting.push(...appends);
+      for (const append of appends) backlog.add(append);
       this.pump({ idle: false });
     });
     driver.on("behind", ({ notices }) => {
@@ -52,38 +49,55 @@ export class RaftOutput {
   }
 
   get isWriting(): boolean {
-    return this.writing.length > 0;
+    return this.deps.backlog.writing.length > 0;
+  }
+
+  /** Calls `listener` after each write that needed a sync. */
+  onSynced(listener: (durationMs: number, nowMs: number) => void): void {
+    this.syncListeners.push(listener);
   }
 
   /** Resolves when the log has the mark durably. */
   writeMark(mark: LogMark): Promise<void> {
     return new Promise((durable) => {
       const append = { entries: [], mark };
-      this.waiting.push({ append, mustSync: true, snapshot: undefined, responses: [], durable });
+      this.deps.backlog.add({ append, mustSync: true, snapshot: undefined, responses: [], durable });
       this.pump({ idle: false });
     });
   }
 
-  /** Resolves when the writes have ended that began before the driver was stopped. */
-  async finished(): Promise<void> {
-    while (this.isWriting) await new Promise<void>((resolve) => setImmediate(resolve));
+  /** To be called after the driver was stopped. Writes the appends that wait, so that the store can flush all that is applied. */
+  finished(): Promise<void> {
+    const { backlog } = this.deps;
+    const snapshotAt = backlog.waiting.findIndex(({ snapshot }) => snapshot !== undefined);
+    // Nothing after a snapshot is applied.
+    if (snapshotAt >= 0) backlog.waiting.length = snapshotAt;
+    this.isDraining = true;
+    return new Promise((resolve) => {
+      this.drained = resolve;
+      this.pump({ idle: true });
+    });
   }
 
   /** Starts the next write, if there should be one now. `isNext`: it directly follows another one. */
   private pump(options: { readonly idle: boolean; readonly isNext?: boolean }): void {
-    if (this.deps.driver.isStopped) return;
+    const { driver, backlog } = this.deps;
+    if (driver.isStopped && !this.isDraining) return;
     this.answerDurable();
     const batch = this.nextBatch(options.idle);
-    if (batch === undefined) return;
-    this.writing.push(batch);
+    if (batch === undefined) {
+      if (!this.isWriting) this.drained();
+      return;
+    }
     const failed = (error: unknown): void => {
-      this.writing.length = 0;
-      this.deps.driver.break(error);
+      backlog.fail();
+      driver.break(error);
+      this.drained();
     };
     const written = (): void => {
       batch.isDurable = true;
       try {
-        if (this.writing[0] === batch) this.endWrite(batch);
+        if (backlog.writing[0] === batch) this.endWrite(batch);
       } catch (error) {
         failed(error);
       }
@@ -104,19 +118,19 @@ export class RaftOutput {
    * waits for the next append, or until the member is `idle`, because nothing is lost without it.
    */
   private nextBatch(idle: boolean): Batch | undefined {
-    const { waiting } = this;
-    if (waiting.length === 0 || (this.writing.length > 0 && !this.mayOverlap())) return undefined;
+    const { backlog, clock } = this.deps;
+    const { waiting } = backlog;
+    if (waiting.length === 0 || backlog.hasFailed || (this.isWriting && !this.mayOverlap())) return undefined;
     if (!idle && !waiting.some(({ mustSync }) => mustSync)) return undefined;
     const snapshotAt = waiting.findIndex(({ snapshot }) => snapshot !== undefined);
-    const appends = waiting.splice(0, snapshotAt < 0 ? waiting.length : Math.max(snapshotAt, 1));
-    return { appends, isDurable: false };
+    return backlog.begin(snapshotAt < 0 ? waiting.length : Math.max(snapshotAt, 1), clock.monotonicMs());
   }
 
   /** True if the next batch may be written while the disk syncs the one before. A much smaller one would only delay those after it. */
   private mayOverlap(): boolean {
-    const { waiting, writing } = this;
+    const { waiting, waitingEntries, writing } = this.deps.backlog;
     if (writing.length > 1 || !this.deps.log.isSyncing || waiting[0]!.snapshot !== undefined) return false;
-    return 2 * entriesIn(waiting) >= entriesIn(writing[0]!.appends);
+    return 2 * waitingEntries >= writing[0]!.entryCount;
   }
 
   /**
@@ -124,13 +138,14 @@ export class RaftOutput {
    * acknowledges a commit at once.
    */
   private answerDurable(): void {
-    if (this.writing.length > 0) return;
+    if (this.isWriting || this.isDraining) return;
+    const { waiting } = this.deps.backlog;
     const answered: Message[] = [];
-    for (const [at, append] of this.waiting.entries()) {
+    for (const [at, append] of waiting.entries()) {
       if (append.mustSync) break;
       if (append.responses.length === 0) continue;
       answered.push(...append.responses);
-      this.waiting[at] = { ...append, responses: [] };
+      waiting[at] = { ...append, responses: [] };
     }
     if (answered.length === 0) return;
     this.deliver(answered);
@@ -145,11 +160,11 @@ export class RaftOutput {
 
   private save(batch: readonly PendingAppend[]): Promise<void> | undefined {
     const mustSync = this.options.fsync && batch.some((pending) => pending.mustSync);
-    // A sync may block the event loop. Send the entries first, so that the followers write them at the same time.
+    // Send the entries first, so that the followers write them at the same time.
     if (mustSync) this.deps.flush();
     return this.deps.log.append(
       batch.map((pending) => pending.append),
-      { mustSync },
+      { mustSync, mayBlock: this.deps.core.raft.state.tracker.isSingleton },
     );
   }
 
@@ -164,17 +179,22 @@ export class RaftOutput {
    * The oldest batch is durable. If there is work for a turn, it runs at once, so that entries which the write made committed are
    * answered without another round of the event loop.
    */
-  private endWrite({ appends }: Batch): void {
+  private endWrite({ appends, isTimed, startedMs }: Batch): void {
+    const { backlog, clock } = this.deps;
+    if (isTimed) {
+      const nowMs = clock.monotonicMs();
+      for (const listener of this.syncListeners) listener(nowMs - startedMs, nowMs);
+    }
     try {
       // For a snapshot, `saveSnapshot` has sent the responses.
       if (appends[0]!.snapshot === undefined) this.answer(appends);
       this.deps.driver.turnNow();
     } finally {
-      this.writing.shift();
+      backlog.end();
     }
     this.pump({ idle: false, isNext: true });
     // Its end may have been reported before that of this one.
-    const next = this.writing[0];
+    const next = backlog.writing[0];
     if (next?.isDurable) this.endWrite(next);
   }
 
@@ -195,8 +215,4 @@ export class RaftOutput {
     if (own.length > 0) this.deps.driver.take({ type: "persisted", responses: own });
     if (own.length < responses.length) this.deps.peers.send(responses.filter(({ to }) => to !== memberId));
   }
-}
-
-function entriesIn(appends: readonly PendingAppend[]): number {
-  return appends.reduce((sum, { append }) => sum + append.entries.length, 0);
 }

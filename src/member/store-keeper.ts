@@ -1,8 +1,8 @@
 /**
  * Keeps the durable store in step with the log, from behind: flushes applied entries, and sends and installs images of the store.
  *
- * Invariant: what the store holds durably is never ahead of the member's own durable log, because only entries that are durable there are
- * applied.
+ * Invariant: the store on disk is never ahead of the member's own log on disk. The store in memory may be, so each flush waits for the
+ * log. Snapshots, backups, hashes and both kinds of compaction read only what was flushed.
  */
 import type { Index } from "../base/brand.js";
 import { DamageError, isStoreError, StoreError } from "../base/etcd/errors.js";
@@ -14,6 +14,7 @@ import type { RevisionStore, StoreImage, StoreView } from "../core/ports/revisio
 import type { ReceivedImage } from "../core/ports/snapshot-store.js";
 import type { Message } from "../core/raft/message.js";
 import type { Ground } from "./ground.js";
+import type { LogBacklog } from "./log-backlog.js";
 import type { Joining } from "./start/joining.js";
 
 const caller = "member/store";
@@ -31,6 +32,7 @@ const copiesWritten = 2;
 const dropUnreadTicks = 120;
 
 export interface StoreKeeperDeps extends Ground<"core" | "driver" | "peers" | "logger" | "room" | "fail"> {
+  readonly backlog: Pick<LogBacklog, "whenDurable">;
   readonly joining: Pick<Joining, "obstacle">;
   /** Builds the state in memory over a store that was just installed. */
   readonly rebuild: (store: RevisionStore) => Promise<ReplicatedState>;
@@ -191,7 +193,10 @@ export class StoreKeeper {
   /** Flushes everything that the log has, to stable storage, and closes the store. */
   async close(): Promise<void> {
     this.closed = true;
-    await this.flush();
+    await this.flush().catch((error: unknown) => {
+      // The log has failed, and the next start applies again what it has.
+      if (!isStoreError(error, "Stopped")) throw error;
+    });
     await this.current.close();
   }
 
@@ -237,7 +242,7 @@ export class StoreKeeper {
     // Not even the reserve suffices. The log has the changes, and callers wait for a flush that a later heartbeat starts.
     if (!this.deps.room.fits(copiesWritten * this.current.pendingBytes, "used")) return Promise.resolve();
     const flush = this.deps.room
-      .lend(() => this.current.flush())
+      .lend(() => this.current.flush((index) => this.deps.backlog.whenDurable(index)))
       .finally(() => {
         this.flushing = undefined;
       });

@@ -8,6 +8,8 @@ import type { Clock } from "../core/ports/clock.js";
 
 /** Intervals without a request before a member without a leader rests. By then the store has flushed the last changes. */
 const quietTicks = 30;
+/** Intervals after a request in which a follower does not rest. */
+const awakeTicks = 5;
 
 export interface TicksOptions {
   readonly intervalMs: number;
@@ -28,6 +30,7 @@ export interface TicksDeps {
 export class Ticks {
   private isResting = false;
   private quiet = 0;
+  private awake = 0;
   /** When the last interval that was counted ended. */
   private countedMs = 0;
   private stopTimer: () => void;
@@ -48,6 +51,13 @@ export class Ticks {
     if (this.isResting && !this.deps.hearsLeader()) this.endRest();
   }
 
+  /** As `wake`, where clients wait: they must not wait for the slow timer if the leader falls silent. */
+  stayAwake(): void {
+    this.quiet = 0;
+    this.awake = awakeTicks;
+    if (this.isResting) this.endRest();
+  }
+
   /** To be called before a heartbeat, or the answer to one. */
   heartbeat(): void {
     if (this.isResting) this.countPassed();
@@ -61,7 +71,8 @@ export class Ticks {
     return this.deps.clock.every(this.options.intervalMs, () => {
       this.deps.tick();
       const isQuiet = ++this.quiet >= quietTicks && this.deps.mayRest();
-      if (isQuiet || this.deps.hearsLeader()) this.rest();
+      if (this.awake > 0) this.awake--;
+      else if (isQuiet || this.deps.hearsLeader()) this.rest();
     });
   }
 
@@ -71,15 +82,15 @@ export class Ticks {
     this.countedMs = this.deps.clock.monotonicMs();
     this.stopTimer = this.deps.clock.every(this.restTicks * this.options.intervalMs, () => {
       this.countPassed();
-      if (!this.deps.mayRest()) this.endRest();
+      if (this.isResting && !this.deps.mayRest()) this.endRest();
     });
   }
 
   private endRest(): void {
-    this.countPassed();
     this.isResting = false;
     this.stopTimer();
     this.stopTimer = this.startTimer();
+    this.countPassed();
   }
 
   private countPassed(): void {

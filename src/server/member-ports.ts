@@ -65,6 +65,10 @@ export function memberPorts(
         },
       ),
     clock,
+    cpuTimeMs: () => {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1_000;
+    },
     random,
     logger,
     flush: flushNow,

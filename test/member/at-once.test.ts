@@ -83,7 +83,8 @@ describe("one of three voters", () => {
     renew(cluster, 7n);
     for (let count = 0; count < 20; count++) {
       expect(cluster.leader.core.renewAtOnce(7n, cluster.nowMs, originMs)).toBe(60);
-      cluster.pass(tickMs);
+      cluster.nowMs += 30;
+      cluster.settle();
     }
   });
 

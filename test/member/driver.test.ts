@@ -13,6 +13,7 @@ import type { DurableLog } from "../../src/core/ports/durable-log.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
 import { Driver } from "../../src/member/driver.js";
 import { withFailpoints } from "../../src/member/failpoints.js";
+import { LogBacklog } from "../../src/member/log-backlog.js";
 import { RaftOutput } from "../../src/member/raft-output.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import type { Parts } from "./fakes.js";
@@ -36,7 +37,15 @@ function drive(
   const clock = { monotonicMs: () => 0, every: () => () => {} } as unknown as Parts["clock"];
   const options = { memberId: cluster.leader.id, heartbeatMs: 100, fsync: true };
   const driver = new Driver(options, { core, clock, fail: (error) => failures.push(error) });
-  const ground = { core, driver, log, peers: { send: () => {} }, flush } as unknown as Parts;
+  const ground = {
+    core,
+    driver,
+    log,
+    clock,
+    backlog: new LogBacklog(),
+    peers: { send: () => {} },
+    flush,
+  } as unknown as Parts;
   new RaftOutput(options, { ...ground, ...withFailpoints(ground) });
   driver.on("answers", (effects) => turns.push(effects));
   cluster.leader.applyPause.onEnd(() => driver.schedule());

@@ -9,6 +9,7 @@ import { ampleRoom } from "../../src/core/ports/disk-room.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import { withFailpoints } from "../../src/member/failpoints.js";
 import { LeaseRouter } from "../../src/member/leases/lease-router.js";
+import { LogBacklog } from "../../src/member/log-backlog.js";
 import { LogCutter } from "../../src/member/log-cutter.js";
 import { noBackups } from "../../src/member/ports.js";
 import { RaftOutput } from "../../src/member/raft-output.js";
@@ -219,6 +220,8 @@ test("a member that cuts its own log reaches no failpoint of a received snapshot
       core,
       driver,
       log,
+      clock: { monotonicMs: () => 0 },
+      backlog: new LogBacklog(),
       flush: () => {},
       logger: silentLogger,
       room: ampleRoom,

@@ -202,6 +202,8 @@ export class MemberProcess implements Process {
       random: Dice.of(deps.options.seed, `member ${this.name} ${this.life}`).random,
       logger: this.logger(),
       flush: () => {},
+      // An event takes no simulated time.
+      cpuTimeMs: () => 0,
       hashPassword: String,
       observer: this.observer(store, opened.recovered),
       // The machines see in `observed` that a member was removed, and switch it off.

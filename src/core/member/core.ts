@@ -238,6 +238,9 @@ export class MemberCore {
       case "snapshotSent":
         raft.reportSnapshot(event.peer, event.arrived);
         return;
+      case "forgetLeader":
+        raft.forgetLeader();
+        return;
       case "campaign":
         raft.campaign();
         return;

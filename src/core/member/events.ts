@@ -36,7 +36,9 @@ export type CoreEvent =
   | { readonly type: "unreachable"; readonly peer: MemberId }
   | { readonly type: "snapshotSent"; readonly peer: MemberId; readonly arrived: boolean }
   | { readonly type: "transferLeadership"; readonly target: MemberId }
-  /** Stand for election now; for a lone member. */
+  /** The leader has ended: vote for another one without waiting for the election timeout. */
+  | { readonly type: "forgetLeader" }
+  /** Stand for election now. */
   | { readonly type: "campaign" };
 
 /** One step of the log that must become durable. */

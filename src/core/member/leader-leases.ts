@@ -10,7 +10,8 @@
  *    elected a new one ends nothing.
  *  - A keep-alive waits for a confirmation after its arrival, so that no deposed leader confirms one. But most find a
  *    confirmation that is a moment old (`sureMs`), and are answered at once. Voters that hear their leader elect no other
- *    for an election timeout, so nobody else leads yet. Even if somebody did, each lease would live as long as promised,
+ *    for an election timeout, or for `forgetLeaderMs` if it seems dead, so nobody else leads yet.
+ *    Even if somebody did, each lease would live as long as promised,
  *    because a new leader adds an election timeout to it.
  *
  * An etcd member in front of a client sends the keep-alives of a stream one by one, so each wait would add up there.
@@ -41,7 +42,12 @@ export interface LeaderLeasesOptions {
  * So long after a quorum was asked, its answer still shows that nobody else leads, ms. A voter that restarts forgets that it heard a
  * leader, but no process ends and starts in less time. Clocks may differ: never more than half an election timeout.
  */
-const sureMsMax = 200;
+const sureMsMax = 80;
+/**
+ * A voter with evidence that its leader has ended may elect another one this long after the last heartbeat, ms (early-election.ts). The
+ * evidence can be wrong, so this exceeds `sureMsMax`, by enough for clocks that are 15 % fast and slow.
+ */
+export const forgetLeaderMs = 110;
 
 export interface LeaderLeasesDeps {
   readonly raft: RaftNode;

@@ -96,7 +96,7 @@ export class LogCuts {
   trim(applied: Index, readers: LogReaders): void {
     this.bytesToTrim = 0;
     const retained = retainedFrom(applied, { catchUpEntries: applied }, { log: this.log, ...readers });
-    this.log.compact(Math.min(retained, this.last));
+    this.compact(Math.min(retained, this.last));
   }
 
   /** The log on disk was cut at `index`. Drops the entries from memory that nobody is likely to need. */
@@ -107,7 +107,12 @@ export class LogCuts {
       this.bytes = this.log.dataBytes(index, applied);
     }
     const retained = retainedFrom(index, this.options, { log: this.log, ...readers });
-    this.log.compact(Math.max(retained, Math.min(this.closedTo, index)));
+    this.compact(Math.max(retained, Math.min(this.closedTo, index)));
+  }
+
+  /** Raft ignores the confirmation of a write from an earlier term, so it may not know yet that these entries are durable. */
+  private compact(index: Index): void {
+    this.log.compact(Math.min(index, this.log.durableIndex));
   }
 }
 

@@ -34,6 +34,11 @@ export interface RecoveredLog {
 export interface AppendOptions {
   /** False if only the commit index changed: the data is written but not synced. */
   readonly mustSync: boolean;
+  /**
+   * True if the write may run on the event loop, which is faster. Only for a member that can do nothing without its disk: a
+   * stalled disk would freeze it. Default: false.
+   */
+  readonly mayBlock?: boolean;
 }
 
 export interface DurableLog {

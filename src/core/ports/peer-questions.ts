@@ -3,6 +3,7 @@
  * question needs a row here, its codec, and its answer in `member/peer-answers.ts`.
  */
 import type { ClusterId, EpochMs, Index, LeaseId, MemberId, Revision } from "../../base/brand.js";
+import type { Vitals } from "../health/vitals.js";
 import type { RenewalOutcome } from "../lease/renewal.js";
 import type { ChangedMembers, ChangeRefusal, MemberChange } from "../membership/change.js";
 import type { MemberRecord } from "../membership/member-record.js";
@@ -22,6 +23,8 @@ export interface PeerQuestions {
   readonly knows: Question<MemberId, boolean>;
   /** Does the member send the asker this next store (`NextStores`)? */
   readonly nextStore: Question<{ readonly id: string; readonly member: MemberId }, boolean>;
+  /** How healthy the member is. */
+  readonly vitals: Question<undefined, Vitals>;
   /** The time at the member. Its round trip is measured too. */
   readonly clock: Question<undefined, EpochMs>;
 }

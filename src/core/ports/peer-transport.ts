@@ -17,6 +17,8 @@ export interface PeerEvents {
   snapshot(message: SnapshotMessage, image: ReceivedImage): Promise<void> | void;
   /** The link to `peer` broke, or its queue was full: raft probes it before it sends more. */
   unreachable(peer: MemberId): void;
+  /** The process of `peer` has probably ended: its connections closed, and its port refuses new ones. */
+  gone(peer: MemberId): void;
   /** Another member says that this one was removed from the cluster. */
   removed(): void;
 }

@@ -72,16 +72,18 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   allState(): readonly (readonly [key: string, value: string])[];
 
   /**
-   * Ends a unit: everything appended and set since the last `seal` is the effect of the log entries up to `applied`. The log must
-   * already hold these entries durably, because the store must never be ahead of its own log. Units become durable in order, each one
-   * completely.
+   * Ends a unit: everything appended and set since the last `seal` is the effect of the log entries up to `applied`. Units become
+   * durable in order, each one completely.
    */
   seal(applied: AppliedMark): void;
   /**
    * Writes all sealed units to stable storage. A large flush takes several atomic batches of whole units.
    * Only one flush may run at a time. A rejection means that the disk failed and the process must stop.
+   *
+   * Each batch first waits for `logHas` with its last entry, because the store on disk must never be ahead of its log. After that has
+   * rejected, it must reject for all later batches too. A store without a log needs none.
    */
-  flush(): Promise<void>;
+  flush(logHas?: (index: Index) => Promise<void> | undefined): Promise<void>;
 
   /**
    * All durable revisions in order, without long values: their pairs are heads (mvcc/key-value.ts). For the key index and for

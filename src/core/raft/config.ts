@@ -35,6 +35,11 @@ export interface RaftConfig {
   readonly appendMessageBytesMax: number;
   /** Bytes of committed entries that are handed out but not yet applied. */
   readonly committedBytesMax: number;
+  /**
+   * While the entries that this member's disk lacks take at most this much memory, it applies what is committed without waiting for
+   * its disk, and asks the leader for more. 0: it always waits, as etcd-raft does.
+   */
+  readonly unsyncedBytesMax: number;
   /** Payload bytes of a leader's uncommitted entries. Proposals beyond this limit are dropped. */
   readonly uncommittedBytesMax: number;
   /** Append messages in flight to one member. */

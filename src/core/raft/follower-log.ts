@@ -33,7 +33,8 @@ export function handleHeartbeat(state: RaftState, message: HeartbeatMessage): vo
   state.log.commitTo(message.commit);
   state.log.decideTo(message.decided ?? 0);
   const { from: to, context } = message;
-  state.send({ type: "MsgHeartbeatResp", to, from: state.id, term: state.term, context });
+  const { id: from, term } = state;
+  state.send({ type: "MsgHeartbeatResp", to, from, term, context, received: state.log.receivedIn(term) });
 }
 
 export function handleSnapshot(state: RaftState, message: SnapshotMessage): void {

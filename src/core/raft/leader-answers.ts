@@ -88,6 +88,8 @@ export function handleHeartbeatResponse(
 ): void {
   progress.recentActive = true;
   progress.appendPaused = false;
+  const { received = 0 } = message;
+  progress.noteReceived(state.log.term(received) === undefined ? 0 : received);
   // In state probe, this is the next probe. With a full window, the message is empty: its response reveals whether
   // all messages in the window were lost.
   if (progress.match < state.log.lastIndex() || progress.state === "probe") sendAppend(state, message.from);

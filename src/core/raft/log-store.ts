@@ -41,6 +41,8 @@ export class MemoryLog {
   /** Only this class writes it. */
   durableIndex: Index = 0;
   private handedOutIndex: Index = 0;
+  /** Memory of the entries above `durableIndex`. Only this class writes it. */
+  unsyncedBytes = 0;
 
   /** The state from which a member continues after a start. */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState } {
@@ -115,12 +117,14 @@ export class MemoryLog {
   add(added: readonly Entry[], start = 0): void {
     const kept = added[start]!.index - 1;
     assert(kept >= this.packedIndex && kept <= this.lastIndex(), "new entries follow one that is in the log");
+    this.unsyncedBytes -= this.memoryBytes(Math.max(kept, this.durableIndex), this.lastIndex());
     this.list.length = kept - this.packedIndex;
     this.durableIndex = Math.min(this.durableIndex, kept);
     this.handedOutIndex = Math.min(this.handedOutIndex, kept);
     for (let at = start; at < added.length; at++) {
       const entry = added[at]!;
       this.list.push(entry);
+      this.unsyncedBytes += entry.data.length + limits.unsyncedEntryOverheadBytes;
       // `compact` gives the memory back.
       if (staysInPlace(entry)) reusedMemory.share(entry.data);
     }
@@ -157,13 +161,20 @@ export class MemoryLog {
   /** The entries up to `index` are durable. No effect if the entry there was replaced meanwhile, and has another term. */
   noteDurable(index: Index, term: Term): void {
     if (index <= this.durableIndex || this.term(index) !== term) return;
+    this.unsyncedBytes -= this.memoryBytes(this.durableIndex, index);
+    assert(this.unsyncedBytes >= 0, "no more entries become durable than were added");
     this.durableIndex = index;
     this.handedOutIndex = Math.max(this.handedOutIndex, index);
   }
 
-  /** The entries up to `index` are applied. From now on, only followers that lag need them. */
+  private memoryBytes(after: Index, last: Index): number {
+    return this.dataBytes(after, last) + (last - after) * limits.unsyncedEntryOverheadBytes;
+  }
+
+  /** The entries up to `index` are applied. Once they are durable too, only followers that lag need them. */
   noteApplied(index: Index): void {
-    const count = index - this.packedIndex;
+    // `restore` frees the memory of packed entries, so no pending write may refer to it.
+    const count = Math.min(index, this.durableIndex) - this.packedIndex;
     if (count <= limits.logEntriesUnpacked) return;
     for (let at = 0; at < count; at++) this.packed.push(this.list[at]!);
     this.list = this.list.slice(count);
@@ -181,6 +192,7 @@ export class MemoryLog {
     this.isInstallHandedOut = false;
     this.packed.dropFirst(this.packed.length);
     this.list = [];
+    this.unsyncedBytes = 0;
     this.cutIndex = index;
     this.cutTerm = term;
     this.durableIndex = index;

@@ -17,6 +17,7 @@ const typesByNumber = new Map(
 /** These are not in etcd, whose numbers are far below. */
 const decidedField = 100;
 const noticeField = 101;
+const receivedField = 102;
 const announcedField = 110;
 const commitsEarlyField = 111;
 /** The context of a vote request that a leadership transfer caused. */
@@ -44,6 +45,7 @@ export function encodeParts(message: Message): MessageParts {
   small.boolField(10, fields.reject ?? false).int64Field(11, fields.rejectHint ?? 0);
   small.bytesField(12, context).int64Field(decidedField, fields.decided ?? 0);
   small.boolField(noticeField, fields.isNotice ?? false);
+  small.int64Field(receivedField, fields.received ?? 0);
   small.int64Field(announcedField, fields.announced ?? 0);
   small.boolField(commitsEarlyField, fields.commitsEarly ?? false);
   return parts.finish();
@@ -96,6 +98,7 @@ interface Fields {
   readonly commit: Index;
   readonly decided: Index;
   readonly isNotice: boolean;
+  readonly received: Index;
   readonly announced: Index;
   readonly commitsEarly: boolean;
   readonly snapshot: Snapshot | undefined;
@@ -125,6 +128,7 @@ const readFields = messageReader<Fields>({
   context: field.bytes(12),
   decided: count(decidedField),
   isNotice: field.bool(noticeField),
+  received: count(receivedField),
   announced: count(announcedField),
   commitsEarly: field.bool(commitsEarlyField),
 });
@@ -169,7 +173,7 @@ function toMessage(fields: Fields): Message {
     case "MsgHeartbeat":
       return { type, to, from, term, commit, context, decided };
     case "MsgHeartbeatResp":
-      return { type, to, from, term, context };
+      return { type, to, from, term, context, received: fields.received || undefined };
     case "MsgReadIndex":
       return { type, to, from, term, context: singleEntryData(fields) };
     case "MsgReadIndexResp":

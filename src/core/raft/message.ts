@@ -103,6 +103,11 @@ export interface HeartbeatMessage extends Addressed {
 
 export interface HeartbeatResponse extends Addressed {
   readonly type: "MsgHeartbeatResp";
+  /**
+   * The follower has the leader's entries up to here in memory, its disk lacks some, and it has room for more. This only controls
+   * the flow: it counts for no commit. Members of etcd pass over it.
+   */
+  readonly received?: Index | undefined;
   readonly context: Uint8Array;
 }
 

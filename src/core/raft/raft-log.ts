@@ -36,6 +36,7 @@ export class RaftLog {
   constructor(
     readonly memory: MemoryLog,
     private readonly applyingBytesMax: number,
+    private readonly unsyncedBytesMax: number,
   ) {
     this.committed = memory.firstIndex() - 1;
     this.applying = this.committed;
@@ -204,9 +205,22 @@ export class RaftLog {
     return this.memory.entries(this.applying + 1, high, this.applyingBytesMax - this.applyingBytes);
   }
 
-  /** The last index that may be applied: committed, and also durable here. */
+  /** A committed entry is durable on a quorum, so it need not be durable here. Only the bound on memory makes it wait. */
   private lastApplicableIndex(): Index {
-    return Math.min(this.committed, this.memory.durableIndex);
+    return this.mayOutrunDisk ? this.committed : Math.min(this.committed, this.memory.durableIndex);
+  }
+
+  private get mayOutrunDisk(): boolean {
+    return this.memory.unsyncedBytes <= this.unsyncedBytesMax;
+  }
+
+  /** At a follower in `term`: the value of `HeartbeatResponse.received`. */
+  receivedIn(term: Term): Index | undefined {
+    if (this.memory.unsyncedBytes === 0 || !this.mayOutrunDisk || this.memory.installing !== undefined)
+      return undefined;
+    // An entry of this term came from its leader, so the log matches the leader's up to there.
+    const last = this.last();
+    return last.term === term ? last.index : this.committed;
   }
 
   /** Replaces the whole log by `snapshot`. */

@@ -112,7 +112,7 @@ export class RaftState {
   readonly early: EarlyCommit = { announced: 0, isTermDurable: false };
 
   constructor(readonly config: RaftConfig) {
-    this.log = new RaftLog(config.log, config.committedBytesMax);
+    this.log = new RaftLog(config.log, config.committedBytesMax, config.unsyncedBytesMax);
     this.tracker = new ProgressTracker({
       messagesMax: config.inflightMessagesMax,
       bytesMax: config.inflightBytesMax,

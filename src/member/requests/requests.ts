@@ -94,6 +94,11 @@ export class MemberRequests implements Requests {
     return this.proposals.size;
   }
 
+  /** How long the oldest request has waited; 0 without one. */
+  longestWaitMs(nowMs: number): number {
+    return nowMs - Math.min(this.proposals.oldest?.startedMs ?? nowMs, this.reads.oldest?.startedMs ?? nowMs);
+  }
+
   propose<Field extends RequestField>(
     field: Field,
     body: Uint8Array,

@@ -57,6 +57,11 @@ export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
     if (item.untilMs < this.earliestMs) this.earliestMs = item.untilMs;
   }
 
+  /** The waiter that came first. */
+  get oldest(): Item | undefined {
+    return this.get(this.first);
+  }
+
   /** Returns undefined if no waiter has `ticket` any more. */
   get(ticket: WaitTicket): Item | undefined {
     const isInRing = ticket >= this.first && ticket < this.next;

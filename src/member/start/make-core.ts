@@ -27,6 +27,7 @@ export function makeCore(
     readOnlyOption: "safe",
     appendMessageBytesMax: limits.appendMessageBytesMax,
     committedBytesMax: limits.applyBatchBytesMax,
+    unsyncedBytesMax: limits.unsyncedBytesMax,
     uncommittedBytesMax: limits.uncommittedBytesMax,
     inflightMessagesMax: limits.inflightMessagesMax,
     inflightBytesMax: limits.inflightBytesMax,

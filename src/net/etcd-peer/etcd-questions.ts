@@ -102,6 +102,9 @@ const questions: {
   nextStore: async () => {
     throw storeError("NotCapable");
   },
+  vitals: async () => {
+    throw storeError("NotCapable");
+  },
   clock: async (_request, asking) => {
     const answer = await get(etcdPaths.probing, asking);
     if (answer.status !== 200) throw refused(etcdPaths.probing, answer);

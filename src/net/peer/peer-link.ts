@@ -14,6 +14,7 @@ import type { ConnectPeer, PeerCall } from "./lane.js";
 import type { Link, LinkDeps, LinkEvents, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
 import { PeerClock } from "./peer-clock.js";
+import { isPortClosed } from "./refusal-status.js";
 
 const caller = "transport/peer";
 
@@ -24,6 +25,8 @@ export interface PeerLinkDeps<Other extends Link>
   readonly events: Pick<LinkEvents, "message" | "unreachable" | "removed">;
   /** The peer has ended its last call to this member. */
   readonly left: () => void;
+  /** As `PeerEvents.gone`. Called once for each time that the link was up. */
+  readonly gone: () => void;
   /** The peer refuses this member. */
   readonly refused: (reason: string) => void;
 }
@@ -38,6 +41,8 @@ export class PeerLink<Other extends Link> {
   private heardUrls: readonly string[] = [];
   private urlTurn = 0;
   private wasCalled = false;
+  /** "refused": its port has refused a connection since the link was last up. "gone": that was reported, or the link was never up. */
+  private life: "up" | "refused" | "gone" = "gone";
   /** Since when the link stands, on the monotonic clock; undefined while it does not. */
   private sinceMs: number | undefined;
   /** Of the last attempt; undefined while the peer is active. */
@@ -176,6 +181,10 @@ export class PeerLink<Other extends Link> {
     if (active !== (this.sinceMs !== undefined)) this.noteChange(active);
     if (this.wasCalled && !isCalled) deps.left();
     this.wasCalled = isCalled;
+    if (this.life === "refused" && !isCalled && !active) {
+      this.life = "gone";
+      deps.gone();
+    }
     deps.metrics.active(peer.id).set(active ? 1 : 0);
   }
 
@@ -185,6 +194,7 @@ export class PeerLink<Other extends Link> {
     this.sinceMs = isActive ? clock.monotonicMs() : undefined;
     const fields = { "peer-id": id.toString(16) };
     if (isActive) {
+      this.life = "up";
       this.problem = undefined;
       this.reasons.forget();
       logger.info(caller, "peer became active", fields);
@@ -194,7 +204,9 @@ export class PeerLink<Other extends Link> {
     }
   }
 
-  private noteFailure(url: string, { message }: Error, isRefusal: boolean): void {
+  private noteFailure(url: string, error: Error, isRefusal: boolean): void {
+    const { message } = error;
+    if (this.life === "up" && isPortClosed(error)) this.life = "refused";
     if (isRefusal) this.deps.refused(message);
     if (!this.active) this.problem = { reason: message, isRefusal };
     if (!this.reasons.isNew(message)) return;

@@ -54,7 +54,7 @@ export interface PeerLinksDeps<Other extends Link> {
   readonly logLevel: () => number;
   /** True while this member follows or is a leader. */
   readonly hasQuorum: () => boolean;
-  readonly events: Pick<PeerEvents, "message" | "unreachable" | "removed">;
+  readonly events: Pick<PeerEvents, "message" | "unreachable" | "gone" | "removed">;
 }
 
 export class PeerLinks<Other extends Link = Link> implements PeerTransport, PeerAsker, CalledLinks {
@@ -233,6 +233,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
         this.deps.acquaintances.refusal = reason;
       },
       events: { ...events, unreachable: () => events.unreachable(peer.id) },
+      gone: () => events.gone(peer.id),
       // A visitor leaves with its last call.
       left: () => {
         if (this.links.get(peer.id) === link && !this.listed.has(peer.id)) this.drop(peer.id);

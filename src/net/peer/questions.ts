@@ -2,6 +2,7 @@
  * The messages of each question in `ports/peer-questions.ts`. The service in proto/peer.proto has a call with the same name for each.
  */
 import { ProtoError } from "../../base/protowire.js";
+import { degradations } from "../../core/health/degradation.js";
 import type { RenewalOutcome } from "../../core/lease/renewal.js";
 import { changeRefusals, type MemberChange } from "../../core/membership/change.js";
 import { fromStoredMember, toStoredMember } from "../../core/membership/member-record.js";
@@ -180,6 +181,28 @@ const forms: {
     toAnswer: (isSent) => ({ isSent }),
     fromAnswer: ({ isSent }) => isSent,
   },
+  vitals: {
+    asker: "member",
+    toRequest: () => ({}),
+    fromRequest: () => undefined,
+    toAnswer: ({ syncMs, cpuWaitMs, applied, degradation = "", ...rest }) => ({
+      ...rest,
+      syncMs: wholeMs(syncMs),
+      cpuWaitMs: cpuWaitMs === undefined ? undefined : wholeMs(cpuWaitMs),
+      applied: BigInt(applied),
+      degradation,
+    }),
+    fromAnswer: ({ cpuWaitMs, applied, degradation, ...rest }) => ({
+      ...rest,
+      cpuWaitMs,
+      applied: Number(applied),
+      // A degradation of a later release counts as the worst.
+      degradation:
+        degradation === ""
+          ? undefined
+          : (degradations.find((known) => known === degradation) ?? degradations[0]),
+    }),
+  },
   clock: {
     asker: "member",
     toRequest: () => ({}),
@@ -245,6 +268,11 @@ function readChange({
     default:
       throw new Refusal("newer", "an unknown change of the members");
   }
+}
+
+/** For a field of 32 bits. */
+function wholeMs(ms: number): number {
+  return Math.min(Math.round(ms), 0xffff_ffff);
 }
 
 /** The TTL by which a member says that it is not the leader. */

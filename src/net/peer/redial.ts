@@ -7,10 +7,17 @@ import type { Clock } from "../../core/ports/clock.js";
 
 /** Keeps the power of two small. The longest pause is reached long before. */
 const doublingsMax = 10;
+/**
+ * A process that dies may close a connection before its port, so that the first new call is reset and not refused. One more call
+ * follows this soon, because a refusal starts an election (`PeerEvents.gone`).
+ */
+const secondCallMs = 10;
 
 export class Redial {
   private dialedMs = 0;
   private failures = 0;
+  /** When the call ended that stood for long. */
+  private lostMs = Number.NEGATIVE_INFINITY;
   private isWaiting = false;
   private isOver = false;
   private cancel: () => void = () => {};
@@ -35,7 +42,14 @@ export class Redial {
     this.isWaiting = true;
     const doubledMs = limits.peerRetryMsMin * 2 ** Math.min(this.failures, doublingsMax);
     const pauseMs = Math.max(pauseMsMin, Math.min(doubledMs, limits.peerRetryMsMax));
-    const leftMs = Math.max(0, this.dialedMs + pauseMs - this.clock.monotonicMs());
+    const nowMs = this.clock.monotonicMs();
+    const leftMs = Math.max(0, this.dialedMs + pauseMs - nowMs);
+    if (this.failures === 0 && leftMs === 0) this.lostMs = nowMs;
+    else if (this.failures === 1 && pauseMsMin === 0 && nowMs - this.lostMs < limits.peerRetryMsMin) {
+      this.lostMs = Number.NEGATIVE_INFINITY;
+      this.cancel = this.clock.after(secondCallMs, () => this.now());
+      return;
+    }
     this.cancel = this.clock.after(leftMs, () => this.now());
     this.failures += pauseMsMin > 0 ? 2 : 1;
   }

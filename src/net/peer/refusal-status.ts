@@ -28,6 +28,12 @@ export function saysRemoved(error: unknown): boolean {
   return error instanceof RpcStatus && error.code === codes.removed && error.message === removedText;
 }
 
+/** True if the host answers that nothing listens at the port. A host with several addresses must say so for all. */
+export function isPortClosed(error: unknown): boolean {
+  if (error instanceof AggregateError) return error.errors.every(isPortClosed);
+  return (error as NodeJS.ErrnoException).code === "ECONNREFUSED";
+}
+
 /** True if a server is there that does not have this service. A connection that just breaks says nothing. */
 export function speaksOtherProtocol(error: unknown): boolean {
   if (error instanceof HandshakeError) return error.stage === "http2";

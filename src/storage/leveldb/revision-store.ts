@@ -9,12 +9,12 @@
  * Writers take turns (write-turns.ts): a flush, one slice of a compaction, the opening of an image or of a scan.
  * Reads see a batch all at once, after it is durable. Until then they still find the blocks that it deletes.
  *
- * The store may lag behind the Raft log but is never ahead of it. The caller guarantees three things: an entry is durable in the
- * log before it is applied; the log is cut only after a flush; the process ends after a failed flush.
+ * On disk, the store may lag behind the Raft log but is never ahead of it. The caller guarantees three things: it tells `flush` when
+ * the log has an entry; the log is cut only after a flush; the process ends after a failed flush.
  */
 
 import { assert } from "../../base/assert.js";
-import type { Revision } from "../../base/brand.js";
+import type { Index, Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import type { RevisionId, RevisionRecord, RevisionSlice } from "../../core/mvcc/contract.js";
@@ -166,14 +166,18 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   /** See the port. It takes several batches if much is pending, so that no single step blocks the event loop for long. */
-  async flush(): Promise<void> {
+  async flush(logHas?: (index: Index) => Promise<void> | undefined): Promise<void> {
     assert(!this.flushing, "one flush at a time");
     this.turns.check();
     const startedMs = this.deps.clock.monotonicMs();
     this.flushing = true;
     try {
-      for (let left = this.pending.batchCount; left > 0; left--)
-        await this.turns.write(() => this.writeBatch());
+      for (let left = this.pending.batchCount; left > 0; left--) {
+        // Units that are sealed from now on join a later batch, so the wait ends although the log never catches up.
+        const batch = this.pending.nextBatch();
+        await logHas?.(batch.applied.index);
+        await this.turns.write(() => this.writeBatch(batch));
+      }
       this.deps.observer.flushed(this.sinceMs(startedMs));
     } finally {
       this.flushing = false;
@@ -239,8 +243,7 @@ export class LevelRevisionStore implements RevisionStore {
     return this.deps.clock.monotonicMs() - startedMs;
   }
 
-  private async writeBatch(): Promise<void> {
-    const batch = this.pending.nextBatch();
+  private async writeBatch(batch: PendingBatch): Promise<void> {
     await sleepAt("beforeStartDBTxn");
     const splices = await this.spliceOf(batch);
     await sleepAt("afterStartDBTxn");

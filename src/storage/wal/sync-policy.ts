@@ -1,5 +1,6 @@
 /**
- * Decides whether a write and its fdatasync run on the event loop or in the thread pool.
+ * Decides whether a write and its fdatasync run on the event loop or in the thread pool. It is asked only at a lone voter.
+ * With several voters, a member must serve while its disk is stalled, so it always uses the pool.
  *
  * The event loop is faster for small batches. Measured on ext4 over a virtual NVMe disk, two cores, 400-byte appends
  * into allocated space: write + fdatasync take 105 to 115 µs on the loop and 170 to 230 µs in the pool, because of

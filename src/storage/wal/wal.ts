@@ -3,7 +3,7 @@
  * record.ts (the bytes), tail.ts (what a crash can leave), replay.ts (reading), log-writer.ts (what is written
  * where).
  *
- * Each `append` is one write and one fdatasync, on the event loop or in the thread pool (sync-policy.ts). While the disk syncs a large
+ * Each `append` is one write and one fdatasync, in the thread pool. A lone voter may use the event loop (sync-policy.ts). While the disk syncs a large
  * one, the next is written: otherwise the disk would wait for a copy of megabytes. After a
  * failed write or sync the content of the disk is unknown, and a second fsync would not reveal it. The log then
  * refuses all further calls, and the process is expected to stop. There is one exception: a write that finds the disk
@@ -142,7 +142,8 @@ export class Wal implements DurableLog {
     const wasSynced = this.writer.synced;
     const planned = this.writer.plan(appends);
     if (planned?.opens !== undefined) return this.begin(planned, planned.opens, wasSynced);
-    if (planned !== undefined && !this.writeOnLoop(planned)) return this.writeInPool(planned, options);
+    if (planned !== undefined && !this.writeOnLoop(planned, options))
+      return this.writeInPool(planned, options);
     return this.sync(planned?.lengthBytes ?? 0, options);
   }
 
@@ -153,7 +154,7 @@ export class Wal implements DurableLog {
     this.overlaps++;
     const planned = this.writer.plan(appends);
     const opens = planned?.opens;
-    if (planned !== undefined && opens === undefined && !this.writeOnLoop(planned))
+    if (planned !== undefined && opens === undefined && !this.writeOnLoop(planned, options))
       await this.writePlanned(planned);
     await syncing;
     if (planned !== undefined && opens !== undefined) await this.begin(planned, opens, false);
@@ -171,8 +172,9 @@ export class Wal implements DurableLog {
     }
   }
 
-  /** False if the write must run in the thread pool, because the disk is slow or full. */
-  private writeOnLoop({ parts, lengthBytes, offsetBytes }: PlannedWrite): boolean {
+  /** False if the write must run in the thread pool: it must not block, or the disk is slow or full. */
+  private writeOnLoop({ parts, lengthBytes, offsetBytes }: PlannedWrite, options: AppendOptions): boolean {
+    if (options.mayBlock !== true) return false;
     const { clock, observer } = this.deps;
     const start = clock.monotonicMs();
     if (!this.policy.writesOnLoop(lengthBytes, start)) return false;
@@ -206,6 +208,7 @@ export class Wal implements DurableLog {
     if (!options.mustSync || this.writer.synced) return undefined;
     const sleep = sleepAt("walBeforeSync");
     if (sleep !== undefined) return sleep.then(() => this.syncInPool(sizeBytes));
+    if (options.mayBlock !== true) return this.syncInPool(sizeBytes);
     const start = this.deps.clock.monotonicMs();
     if (!this.policy.syncsOnLoop(sizeBytes, start)) return this.syncInPool(sizeBytes);
     this.processorWait.begin(start);

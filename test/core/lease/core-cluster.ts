@@ -6,6 +6,7 @@
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import type { StoreError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
+import { limits } from "../../../src/base/limits.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
@@ -109,6 +110,7 @@ export class TestMember {
       inflightBytesMax: 1 << 26,
       bindForwardedProposals: true,
       quietNotices: true,
+      unsyncedBytesMax: limits.unsyncedBytesMax,
       earlyCommit: true,
       disableConfChangeValidation: false,
       random: seededRandom(id),

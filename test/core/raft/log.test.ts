@@ -15,7 +15,7 @@ const ids = (entries: readonly Entry[] | undefined): string[] | undefined =>
   entries?.map(({ term, index }) => `${term}/${index}`);
 
 function raftLogOf(terms: readonly number[], applyingBytesMax = noLimit): RaftLog {
-  return new RaftLog(logOf(members, terms), applyingBytesMax);
+  return new RaftLog(logOf(members, terms), applyingBytesMax, 0);
 }
 
 describe("the entries in memory", () => {
@@ -169,7 +169,7 @@ describe("the log", () => {
     const stable = new MemoryLog();
     stable.applySnapshot(snapshotAt(5, 3, members));
     stable.append([entry(7, 6)]);
-    expect(new RaftLog(stable, noLimit).findConflictByTerm({ term: 2, index: 6 })).toEqual({
+    expect(new RaftLog(stable, noLimit, 0).findConflictByTerm({ term: 2, index: 6 })).toEqual({
       term: 0,
       index: 4,
     });
@@ -282,7 +282,7 @@ describe("the log", () => {
     fc.assert(
       fc.property(fc.array(action, { maxLength: 30 }), (actions) => {
         const stable = logOf(members);
-        const log = new RaftLog(stable, noLimit);
+        const log = new RaftLog(stable, noLimit, 0);
         let model: number[] = [];
         let cut = 0;
         for (const [at, { do: kind, at: position, count }] of actions.entries()) {

@@ -31,6 +31,7 @@ export const plainConfig: Omit<RaftConfig, "id" | "log"> = {
   inflightBytesMax: Number.POSITIVE_INFINITY,
   bindForwardedProposals: true,
   quietNotices: true,
+  unsyncedBytesMax: 0,
   earlyCommit: false,
   disableConfChangeValidation: false,
   random: seededRandom(1),

@@ -99,6 +99,7 @@ export class Member {
   readonly messages = new Mailbox<Message>();
   readonly snapshots = new Mailbox<{ message: SnapshotMessage; bytes: Buffer }>();
   readonly unreachable = new Mailbox<MemberId>();
+  readonly gone = new Mailbox<MemberId>();
   /** One for each time that another member called this one removed. */
   readonly removals = new Mailbox<undefined>();
   /** From its log: why it refuses others, and why others refuse it. */
@@ -242,6 +243,7 @@ export class Member {
         events: {
           message: (message) => this.messages.put(message),
           unreachable: (peer) => this.unreachable.put(peer),
+          gone: (peer) => this.gone.put(peer),
           removed: () => this.removals.put(undefined),
         },
       },
@@ -317,6 +319,14 @@ export class Member {
       }),
       knows: (id) => this.members.has(id),
       nextStore: async () => false,
+      vitals: () => ({
+        syncMs: 2,
+        cpuWaitMs: undefined,
+        applied: 7,
+        hasLeader: true,
+        degradation: "slowDisk",
+        wasDegraded: true,
+      }),
       clock: () => 1_234,
     };
   }

@@ -49,7 +49,7 @@ afterEach(async () => {
 });
 
 const put = (index: number) => [{ entries: [entry(1, index)] }];
-const synced = { mustSync: true };
+const synced = { mustSync: true, mayBlock: true };
 
 test("a write that finds the disk full is repeated with the space of the reserve, and nothing is lost", async () => {
   const directory = join(parent.path, "wal");

@@ -68,7 +68,7 @@ function put(first: number, last = first, bytesEach = 100): LogAppend {
   return { entries, hardState: { term: 1, vote: 1n, commit: first - 1 } };
 }
 
-const synced = { mustSync: true };
+const synced = { mustSync: true, mayBlock: true };
 const segments = async () => (await readdir(directory)).filter((name) => name.endsWith(".wal")).sort();
 
 describe("a log on disk", () => {

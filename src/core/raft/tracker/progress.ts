@@ -9,6 +9,9 @@
  *   snapshot.
  *
  * Entries between `match` and `next` (both exclusive) are in flight. Invariant: match < next.
+ *
+ * A member whose disk is stalled acknowledges nothing, but says in its heartbeat responses what it has `received`. That ends a probe
+ * and frees the window for more messages, so the member keeps up in memory.
  */
 import { assert } from "../../../base/assert.js";
 import type { Index } from "../../../base/brand.js";
@@ -17,6 +20,8 @@ export type ProgressState = "probe" | "replicate" | "snapshot";
 
 export class Progress {
   match: Index = 0;
+  /** As in the last `HeartbeatResponse`; 0 without it. A crash of the member can take it back. */
+  private received: Index = 0;
   state: ProgressState = "probe";
   /** Index of the snapshot that was sent; 0 in all states but snapshot. */
   pendingSnapshot: Index = 0;
@@ -72,13 +77,20 @@ export class Progress {
     // The member may already have the snapshot, so start to probe after it.
     const base = this.state === "snapshot" ? Math.max(this.match, this.pendingSnapshot) : this.match;
     this.enter("probe");
-    this.next = base + 1;
+    this.next = Math.max(base, this.received) + 1;
     this.sentCommit = Math.min(this.sentCommit, this.next - 1);
   }
 
   becomeReplicate(): void {
     this.enter("replicate");
-    this.next = this.match + 1;
+    this.next = Math.max(this.match, this.received) + 1;
+  }
+
+  noteReceived(index: Index): void {
+    this.received = index;
+    if (index <= this.match) return;
+    if (this.state === "probe") this.becomeReplicate();
+    else this.inflights.noteReceived(index);
   }
 
   becomeSnapshot(index: Index): void {
@@ -136,10 +148,12 @@ export class Progress {
   retreat(rejected: Index, hint: Index): boolean {
     if (this.state === "replicate") {
       if (rejected <= this.match) return false;
+      this.received = Math.min(this.received, hint);
       this.next = this.match + 1;
     } else {
       // Only one probe is in flight at a time, so a current rejection is about the entry before `next`.
       if (this.next - 1 !== rejected) return false;
+      this.received = Math.min(this.received, hint);
       this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
       this.appendPaused = false;
     }
@@ -159,12 +173,14 @@ export interface InflightLimits {
  * bytes is soft: the last message may exceed it.
  *
  * Example with at most 3 messages: after add 5, add 9 and add 12 the window is full. An acknowledgement of 9 frees the
- * first two.
+ * first two. A message that the follower has received and not yet synced counts only with its bytes.
  */
 export class Inflights {
   /** In ascending order. */
   private sent: { readonly index: Index; readonly bytes: number }[] = [];
   private usedBytes = 0;
+  /** How many of the first messages the follower has received. */
+  private receivedCount = 0;
 
   constructor(private readonly limits: InflightLimits) {}
 
@@ -177,7 +193,10 @@ export class Inflights {
   }
 
   get full(): boolean {
-    return this.sent.length >= this.limits.messagesMax || this.usedBytes >= this.limits.bytesMax;
+    return (
+      this.sent.length - this.receivedCount >= this.limits.messagesMax ||
+      this.usedBytes >= this.limits.bytesMax
+    );
   }
 
   /** Adds a sent message with entries up to `index` and `bytes` of data. Call it with ascending indexes. */
@@ -189,12 +208,23 @@ export class Inflights {
 
   /** Removes the messages up to `index`, because their entries were acknowledged. */
   freeUpTo(index: Index): void {
-    while (this.sent[0] !== undefined && this.sent[0].index <= index)
-      this.usedBytes -= this.sent.shift()!.bytes;
+    const { sent } = this;
+    let count = 0;
+    while (count < sent.length && sent[count]!.index <= index) this.usedBytes -= sent[count++]!.bytes;
+    this.receivedCount = Math.max(0, this.receivedCount - count);
+    sent.copyWithin(0, count);
+    sent.length -= count;
+  }
+
+  /** The follower has the entries up to `index` in memory. */
+  noteReceived(index: Index): void {
+    const { sent } = this;
+    while (this.receivedCount < sent.length && sent[this.receivedCount]!.index <= index) this.receivedCount++;
   }
 
   reset(): void {
     this.sent = [];
     this.usedBytes = 0;
+    this.receivedCount = 0;
   }
 }

@@ -56,6 +56,7 @@ export const defaultConfig = {
   inflightBytesMax: Number.POSITIVE_INFINITY,
   bindForwardedProposals: false,
   quietNotices: false,
+  unsyncedBytesMax: 0,
   earlyCommit: false,
   disableConfChangeValidation: false,
 } as const satisfies MemberConfig;

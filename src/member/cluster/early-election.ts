@@ -1,0 +1,98 @@
+/**
+ * Replaces a leader whose process has ended, without waiting for the election timeout. The evidence is that its connections closed
+ * and its port refuses new ones (`PeerEvents.gone`). Silence is no evidence.
+ *
+ * Wrong evidence, such as a firewall that rejects, does no harm. Voters that still hear the leader ignore the pre-vote. And a voter
+ * forgets its leader only when no lease can be renewed on the strength of its last heartbeat response (leader-leases.ts).
+ *
+ * The voters campaign one after the other, in the order of their ids, so that they do not split the vote.
+ */
+import type { MemberId, Term } from "../../base/brand.js";
+import { forgetLeaderMs } from "../../core/member/leader-leases.js";
+import { noMember } from "../../core/raft/message.js";
+import { jointVoterIds } from "../../core/raft/quorum.js";
+import type { Ground } from "../ground.js";
+import type { PeerProbes } from "../health/peer-probes.js";
+import type { Settings } from "../settings.js";
+
+/** As `forgetLeaderMs`, for a leader that reports no vitals: such releases rely on a heartbeat response for 200 ms. */
+const forgetOlderLeaderMs = 275;
+/** The first campaign waits this long, because the other voters forget the leader at about the same time. */
+const firstCampaignMs = 5;
+/** Campaigns of each voter. The first can come before the others have their evidence. After the last, the election timeout applies. */
+const campaignsMax = 3;
+
+export class EarlyElection {
+  private heartbeatAtMs = 0;
+  /** The term whose leader has reported vitals. */
+  private reportedTerm: Term = 0;
+  private cancel: (() => void) | undefined;
+
+  constructor(
+    private readonly options: Settings<"memberId" | "heartbeatMs" | "preVote" | "degradedMitigation">,
+    private readonly deps: Ground<"core" | "driver" | "clock" | "logger"> & { readonly probes: PeerProbes },
+  ) {
+    const { core, driver, clock } = deps;
+    driver.onHeartbeat((from) => {
+      if (from !== core.raft.state.leader) return;
+      this.heartbeatAtMs = clock.monotonicMs();
+      this.stop();
+    });
+    driver.on("behind", ({ leaderChanged }) => {
+      if (leaderChanged) this.meetLeader();
+    });
+    // Without pre-vote, wrong evidence would depose a live leader.
+    if (options.preVote && options.degradedMitigation) driver.onPeerGone((peer) => this.gone(peer));
+  }
+
+  stop(): void {
+    this.cancel?.();
+    this.cancel = undefined;
+  }
+
+  private meetLeader(): void {
+    const { core, clock, probes } = this.deps;
+    const { leader, term } = core.raft.state;
+    if (leader === noMember || leader === this.options.memberId) return;
+    this.heartbeatAtMs = clock.monotonicMs();
+    this.stop();
+    probes.ask(leader).then(
+      (vitals) => {
+        if (vitals !== undefined) this.reportedTerm = term;
+      },
+      // The longer wait applies.
+      () => {},
+    );
+  }
+
+  private gone(peer: MemberId): void {
+    const { core, driver, clock, logger } = this.deps;
+    const { leader, term, tracker } = core.raft.state;
+    if (peer !== leader || this.cancel !== undefined) return;
+    const waitMs = this.reportedTerm === term ? forgetLeaderMs : forgetOlderLeaderMs;
+    this.cancel = clock.after(Math.max(0, this.heartbeatAtMs + waitMs - clock.monotonicMs()), () => {
+      this.cancel = undefined;
+      if (core.raft.state.term !== term) return;
+      logger.info("member/election", "the leader has exited; starting an election early", {
+        "leader-id": peer.toString(16),
+      });
+      driver.push({ type: "forgetLeader" });
+      const voters = jointVoterIds(tracker.config).filter((id) => id !== peer);
+      const rank = voters.indexOf(this.options.memberId);
+      // An election takes two round trips and two syncs. Operators set the heartbeat interval to more than a round trip.
+      const slotMs = this.options.heartbeatMs / 3;
+      if (rank >= 0)
+        this.campaign(term, firstCampaignMs + rank * slotMs, voters.length * slotMs, campaignsMax);
+    });
+  }
+
+  private campaign(term: Term, delayMs: number, roundMs: number, left: number): void {
+    const { core, driver, clock } = this.deps;
+    this.cancel = clock.after(delayMs, () => {
+      this.cancel = undefined;
+      if (core.raft.state.term !== term || core.raft.state.leader !== noMember) return;
+      driver.push({ type: "campaign" });
+      if (left > 1) this.campaign(term, roundMs, roundMs, left - 1);
+    });
+  }
+}

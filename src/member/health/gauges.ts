@@ -1,0 +1,72 @@
+/** Measures this member's disk and CPU for the health detector. */
+import type { Ground } from "../ground.js";
+
+/** Samples that a figure is made of. One outlier changes neither their median nor their minimum. */
+const sampleCount = 5;
+/** Older samples say nothing about now. */
+const sampleAgeMsMax = 5_000;
+/** Delays of the timer that measures the wait for a CPU, in turn. A CPU quota has a period of 100 ms, like the heartbeat: they must not. */
+const delaysMs = [13, 37, 23, 31, 17];
+
+/** The last few values of a figure. */
+export class RecentSamples {
+  private readonly values: number[] = [];
+  private next = 0;
+  private newestMs = Number.NEGATIVE_INFINITY;
+
+  add(value: number, nowMs: number): void {
+    if (nowMs - this.newestMs > sampleAgeMsMax) this.values.length = this.next = 0;
+    this.values[this.next] = value;
+    this.next = (this.next + 1) % sampleCount;
+    this.newestMs = nowMs;
+  }
+
+  /** Undefined while there are too few recent samples. */
+  min(nowMs: number): number | undefined {
+    return this.isComplete(nowMs) ? Math.min(...this.values) : undefined;
+  }
+
+  /** Undefined while there are too few recent samples. */
+  median(nowMs: number): number | undefined {
+    return this.isComplete(nowMs) ? this.values.toSorted((a, b) => a - b)[sampleCount >> 1] : undefined;
+  }
+
+  /** The newest value, however old; 0 without any. */
+  get last(): number {
+    return this.values.at(this.next - 1) ?? 0;
+  }
+
+  private isComplete(nowMs: number): boolean {
+    return this.values.length === sampleCount && nowMs - this.newestMs <= sampleAgeMsMax;
+  }
+}
+
+/**
+ * Measures how late a timer fires, less the CPU time that the process used meanwhile. A member that is busy with its own work is
+ * not starved: another leader would be as busy.
+ */
+export class CpuWaitGauge {
+  readonly waitsMs = new RecentSamples();
+  private cancel: (() => void) | undefined;
+  private count = 0;
+
+  constructor(private readonly deps: Ground<"clock" | "cpuTimeMs">) {}
+
+  /** Takes one sample, unless one is under way. */
+  sample(): void {
+    if (this.cancel !== undefined) return;
+    const { clock, cpuTimeMs } = this.deps;
+    const delayMs = delaysMs[this.count++ % delaysMs.length]!;
+    const dueMs = clock.monotonicMs() + delayMs;
+    const usedMs = cpuTimeMs();
+    this.cancel = clock.after(delayMs, () => {
+      this.cancel = undefined;
+      const nowMs = clock.monotonicMs();
+      this.waitsMs.add(Math.max(0, nowMs - dueMs - (cpuTimeMs() - usedMs)), nowMs);
+    });
+  }
+
+  stop(): void {
+    this.cancel?.();
+  }
+}

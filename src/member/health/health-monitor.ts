@@ -1,0 +1,157 @@
+/**
+ * Feeds the health detector (core/health/detector.ts) on the member's ticks, publishes its verdict, and transfers leadership off a
+ * degraded leader. An idle, healthy member runs no timer and sends no message for this.
+ */
+import type { Index, MemberId } from "../../base/brand.js";
+import { HealthDetector, healthFigures, isSilent, type Symptoms } from "../../core/health/detector.js";
+import type { Vitals } from "../../core/health/vitals.js";
+import { noMember } from "../../core/raft/message.js";
+import { jointVoterIds } from "../../core/raft/quorum.js";
+import type { ClusterControl } from "../cluster/cluster-control.js";
+import type { Ground } from "../ground.js";
+import type { LogBacklog } from "../log-backlog.js";
+import type { RaftOutput } from "../raft-output.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings } from "../settings.js";
+import { CpuWaitGauge, RecentSamples } from "./gauges.js";
+import type { MemberHealth } from "./member-health.js";
+import type { PeerProbes } from "./peer-probes.js";
+
+/** A peer is out of contact when this many steps have ended without a heartbeat or a response to one. */
+const contactSteps = 2;
+/** A member that starts may look for its first leader for this many steps without being called cut off. */
+const startSteps = 30;
+/** The wait for a CPU is measured for this many steps after work, or after a probe of another member. */
+const busySteps = 10;
+/** Steps between two attempts to transfer leadership. Writes wait during each. */
+const transferPauseSteps = 100;
+
+export interface HealthMonitorDeps
+  extends Ground<"core" | "driver" | "clock" | "cpuTimeMs" | "logger" | "fail"> {
+  readonly health: MemberHealth;
+  readonly probes: PeerProbes;
+  readonly backlog: LogBacklog;
+  readonly output: RaftOutput;
+  readonly requests: MemberRequests;
+  readonly cluster: ClusterControl;
+}
+
+export class HealthMonitor {
+  private readonly detector = new HealthDetector();
+  private readonly syncsMs = new RecentSamples();
+  private readonly cpu: CpuWaitGauge;
+  private readonly stepMs: number;
+  private steppedMs = 0;
+  /** Counts the steps. The fields below name steps by it. */
+  private now = 0;
+  private readonly heardAt = new Map<MemberId, number>();
+  private readonly until = { starting: startSteps, busy: 0, transferPaused: 0 };
+  /** A commit index that is not applied yet, and the step in which it was seen. */
+  private unapplied: { readonly index: Index; readonly at: number } | undefined;
+
+  constructor(
+    private readonly options: Settings<"memberId" | "heartbeatMs" | "degradedMitigation">,
+    private readonly deps: HealthMonitorDeps,
+  ) {
+    const { driver, output } = deps;
+    this.stepMs = Math.max(options.heartbeatMs, healthFigures.stepMsMin);
+    this.cpu = new CpuWaitGauge(deps);
+    output.onSynced((durationMs, nowMs) => this.syncsMs.add(durationMs, nowMs));
+    driver.onHeartbeat((from) => this.heardAt.set(from, this.now));
+    driver.on("behind", ({ applied, reads, renewals }) => {
+      if (applied.length + reads.length + renewals.length > 0) this.until.busy = this.now + busySteps;
+    });
+    driver.onTick((nowMs) => {
+      // After a pause of the process, several ticks come at once. They are one step, so that the peers get time to answer.
+      if (nowMs - this.steppedMs < this.stepMs - options.heartbeatMs / 2) return;
+      this.steppedMs = nowMs;
+      this.step(nowMs);
+    });
+  }
+
+  /** Answers the probe of another member. */
+  vitals(): Vitals {
+    const { core, driver, clock, probes } = this.deps;
+    // A follower that rests has not counted the ticks since its last heartbeat.
+    driver.stayAwake();
+    this.until.busy = this.now + busySteps;
+    const nowMs = clock.monotonicMs();
+    const leader = probes.peer(core.raft.state.leader);
+    return {
+      syncMs: Math.max(this.syncsMs.median(nowMs) ?? this.syncsMs.last, this.writeAgeMs(nowMs)),
+      cpuWaitMs: this.cpu.waitsMs.median(nowMs),
+      applied: core.applied,
+      hasLeader: this.hasContact && !(leader?.isCallable === true && isSilent(leader)),
+      degradation: this.detector.degradation,
+      wasDegraded: this.detector.wasDegraded,
+    };
+  }
+
+  stop(): void {
+    this.cpu.stop();
+  }
+
+  private step(nowMs: number): void {
+    const { detector, until } = this;
+    const { core, driver, probes, health } = this.deps;
+    const { tracker } = core.raft.state;
+    if (tracker.progress.size <= 1 && detector.degradation === undefined) return;
+    const own = this.symptoms(nowMs);
+    if (own.hasContact) until.starting = 0;
+    const isProbing = this.now >= until.starting && detector.wantsProbes(own);
+    const voters = isProbing ? jointVoterIds(tracker.config) : [];
+    detector.step(own, probes.step(voters.filter((id) => id !== this.options.memberId)));
+    if (this.now++ < until.busy) this.cpu.sample();
+    if (isProbing) driver.stayAwake();
+    if (detector.degradation === undefined && health.degradation === undefined) return;
+    // A tick can come in the middle of a request or a turn (ticks.ts).
+    queueMicrotask(() => driver.guard(() => this.act()));
+  }
+
+  private act(): void {
+    const { core, driver, health, cluster, logger, fail } = this.deps;
+    const { degradation, healthyPeers, successors } = this.detector;
+    if (driver.isStopped) return;
+    health.update(degradation, healthyPeers);
+    if (!this.options.degradedMitigation || successors.length === 0) return;
+    if (this.now < this.until.transferPaused || core.raft.state.leadership.transferee !== noMember) return;
+    this.until.transferPaused = this.now + transferPauseSteps;
+    logger.warn("member/health", "transferring leadership off this degraded member", { cause: degradation });
+    cluster.handOver((id) => successors.includes(id)).catch(fail);
+  }
+
+  private symptoms(nowMs: number): Symptoms {
+    const { core, requests } = this.deps;
+    const { role, leader, tracker, log } = core.raft.state;
+    const { applied } = core;
+    if (this.unapplied === undefined || this.unapplied.index <= applied)
+      this.unapplied = applied < log.committed ? { index: log.committed, at: this.now } : undefined;
+    const applySteps = this.now - (this.unapplied?.at ?? this.now);
+    return {
+      isLeader: role === "leader",
+      isVoter: tracker.progress.get(this.options.memberId)?.isLearner === false,
+      leader,
+      hasContact: this.hasContact,
+      syncMs: this.syncsMs.min(nowMs) ?? 0,
+      writeAgeMs: this.writeAgeMs(nowMs),
+      cpuWaitMs: this.cpu.waitsMs.median(nowMs) ?? 0,
+      waitSteps: Math.max(applySteps, requests.longestWaitMs(nowMs) / this.stepMs),
+      applied,
+    };
+  }
+
+  private get hasContact(): boolean {
+    const { role, leader, tracker } = this.deps.core.raft.state;
+    const isHeard = (id: MemberId): boolean =>
+      id === this.options.memberId ||
+      this.now - (this.heardAt.get(id) ?? Number.NEGATIVE_INFINITY) < contactSteps;
+    if (role !== "leader") return leader !== noMember && isHeard(leader);
+    const { voters } = tracker.config;
+    return 2 * voters.filter(isHeard).length > voters.length;
+  }
+
+  private writeAgeMs(nowMs: number): number {
+    const batch = this.deps.backlog.writing[0];
+    return batch?.isTimed === true ? nowMs - batch.startedMs : 0;
+  }
+}

@@ -1,0 +1,106 @@
+/**
+ * The appends to the Raft log that are not durable yet. RaftOutput writes them. A member applies committed entries without waiting for
+ * them, so the store asks here before it writes their effects.
+ */
+import type { Index } from "../base/brand.js";
+import { storeError } from "../base/etcd/errors.js";
+import { limits } from "../base/limits.js";
+import type { PendingAppend } from "../core/member/events.js";
+import type { Message } from "../core/raft/message.js";
+
+/** Appends that are written together. */
+export interface Batch {
+  readonly appends: readonly PendingAppend[];
+  readonly entryCount: number;
+  /** When its write began, on the monotonic clock. */
+  readonly startedMs: number;
+  /** True if its duration is that of one sync. A snapshot takes longer, and a commit index needs none. */
+  readonly isTimed: boolean;
+  isDurable: boolean;
+}
+
+interface Waiter {
+  readonly index: Index;
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export class LogBacklog {
+  /** Appends whose write has not begun, oldest first. */
+  readonly waiting: PendingAppend[] = [];
+  waitingEntries = 0;
+  /** Batches that are being written, oldest first: one, or two while the disk syncs the first. */
+  readonly writing: Batch[] = [];
+  private waiters: Waiter[] = [];
+  /** Only `fail` sets it. */
+  hasFailed = false;
+
+  add(pending: PendingAppend): void {
+    const { waiting } = this;
+    const last = waiting.length >= limits.logAppendsUnmergedMax ? waiting.at(-1)! : undefined;
+    // Each heartbeat causes such an append, for as long as the disk is stalled.
+    if (last !== undefined && isStateOnly(last) && isStateOnly(pending))
+      waiting[waiting.length - 1] = merged(last, pending);
+    else waiting.push(pending);
+    this.waitingEntries += pending.append.entries.length;
+  }
+
+  /** Begins a batch of the `count` oldest waiting appends. */
+  begin(count: number, nowMs: number): Batch {
+    const appends = this.waiting.splice(0, count);
+    const entryCount = appends.reduce((sum, { append }) => sum + append.entries.length, 0);
+    this.waitingEntries -= entryCount;
+    const isTimed = appends[0]!.snapshot === undefined && appends.some(({ mustSync }) => mustSync);
+    const batch = { appends, entryCount, startedMs: nowMs, isTimed, isDurable: false };
+    this.writing.push(batch);
+    return batch;
+  }
+
+  /** The oldest batch is durable. */
+  end(): void {
+    this.writing.shift();
+    if (this.waiters.length === 0) return;
+    const { waiters } = this;
+    this.waiters = [];
+    for (const waiter of waiters) {
+      if (this.isDurable(waiter.index)) waiter.resolve();
+      else this.waiters.push(waiter);
+    }
+  }
+
+  /** A write has failed. Nothing becomes durable any more. */
+  fail(): void {
+    this.hasFailed = true;
+    this.writing.length = 0;
+    for (const { reject } of this.waiters.splice(0)) reject(storeError("Stopped"));
+  }
+
+  /** Resolves when the log on disk has the applied entries up to `index`; undefined if it has them now. Errors: Stopped. */
+  whenDurable(index: Index): Promise<void> | undefined {
+    if (this.hasFailed) return Promise.reject(storeError("Stopped"));
+    if (this.isDurable(index)) return undefined;
+    return new Promise((resolve, reject) => this.waiters.push({ index, resolve, reject }));
+  }
+
+  /** The last index on disk would not do: the entries there may be those of a deposed leader, which a pending append replaces. */
+  private isDurable(index: Index): boolean {
+    const isLater = ({ append }: PendingAppend): boolean => (append.entries[0]?.index ?? index + 1) > index;
+    return this.writing.every(({ appends }) => appends.every(isLater)) && this.waiting.every(isLater);
+  }
+}
+
+function isStateOnly({ append }: PendingAppend): boolean {
+  return append.entries.length === 0 && append.mark === undefined;
+}
+
+/** Keeps the newest response of each type for each member. It repeats the older ones, and Raft tolerates their loss. */
+function merged(older: PendingAppend, newer: PendingAppend): PendingAppend {
+  const isRepeated = ({ type, to }: Message): boolean =>
+    newer.responses.some((response) => response.type === type && response.to === to);
+  return {
+    append: { entries: [], hardState: newer.append.hardState ?? older.append.hardState },
+    mustSync: older.mustSync || newer.mustSync,
+    snapshot: undefined,
+    responses: [...older.responses.filter((response) => !isRepeated(response)), ...newer.responses],
+  };
+}
