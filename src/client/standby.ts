@@ -1,4 +1,4 @@
-/** A cluster that follows another one, and the calls by which it does. An etcd answers Unimplemented. */
+/** Failover and switchover, and the calls by which a standby replicates its primary. etcd answers Unimplemented. */
 import {
   StandbyBeginRequest,
   StandbyBeginResponse,
@@ -19,6 +19,7 @@ import {
 } from "../gen/quorate.js";
 import type { IntegerLike } from "./bytes.js";
 import type { Connection } from "./connection.js";
+import { GrpcCode, unsent } from "./errors.js";
 import { clientMethod } from "./method.js";
 import type { CallOptions, EndpointCallOptions } from "./options.js";
 
@@ -40,14 +41,21 @@ const methods = {
 };
 
 export interface HandOverOptions extends CallOptions {
-  /** Of one planned change: the hand-over ends by itself, unless it comes again with `isFinal`. Default: it stays. */
+  /** Of one switchover: writes resume by themselves, unless the call is repeated with `isFinal`. Default: they stay rejected. */
   readonly id?: string | undefined;
   readonly isFinal?: boolean | undefined;
+  /** Resume writes although the other cluster says that it is a primary. Both then accept writes. */
+  readonly force?: boolean | undefined;
+}
+
+export interface WaitOptions extends CallOptions {
+  /** A client URL that the standby advertises. Default: any standby that is no drill. */
+  readonly standby?: string | undefined;
 }
 
 export interface PromoteOptions {
   readonly afterLastWrite?: boolean;
-  /** The standby is a copy that somebody practises with, and no other cluster has anything to do with it afterwards. */
+  /** The standby is a copy for a drill. It becomes a standalone cluster, and the primary forgets it. */
   readonly isPractice?: boolean;
 }
 
@@ -60,7 +68,7 @@ export class StandbyCalls {
     return this.connection.unary(methods.status, {}, options);
   }
 
-  /** Makes a standby a cluster of its own. With `afterLastWrite`, it first ends the writes of the first cluster, and nothing is lost. */
+  /** Makes a standby the primary: a failover. With `afterLastWrite` it is a switchover, which stops the primary's writes first and loses none. */
   promote(
     { afterLastWrite = false, isPractice = false }: PromoteOptions = {},
     options: CallOptions = {},
@@ -68,28 +76,42 @@ export class StandbyCalls {
     return this.connection.unary(methods.promote, { afterLastWrite, isPractice }, options);
   }
 
-  /** Ends the writes of this cluster, because clients find another one at `successors`. Without them, it takes writes again. */
+  /** Demotes this cluster and sends its clients to `successors`. Without any, it resumes writes, unless the other cluster is a primary. */
   handOver(
     successors: readonly string[],
-    { id = "", isFinal = false, ...options }: HandOverOptions = {},
+    { id = "", isFinal = false, force, ...options }: HandOverOptions = {},
   ): Promise<StandbyHandOverResponse> {
-    return this.connection.unary(methods.handOver, { successors: [...successors], id, isFinal }, options);
+    return this.connection.unary(
+      methods.handOver,
+      { successors: [...successors], id, isFinal, force },
+      options,
+    );
   }
 
   /**
-   * Makes this cluster a standby of the one at `endpoints`, which must have a part of its history, or this one no data. Writes that only
-   * this cluster has are saved in a file of each member.
+   * Makes this cluster a standby of the one at `endpoints`, which must share a timeline with it, unless this one is empty. Each member
+   * saves its diverged writes in a file.
    */
   begin(endpoints: readonly string[], options: CallOptions = {}): Promise<StandbyBeginResponse> {
     return this.connection.unary(methods.begin, { endpoints: [...endpoints] }, options);
   }
 
   /**
-   * Resolves when a standby has a revision on its disks. Default: the newest one. For writes that must survive the loss of this place.
-   * Errors: Unavailable if no standby reads from any of the members.
+   * Resolves when a standby has a revision on its disks. Default: the newest one. For writes that must survive the loss of this site.
+   * Errors: Unavailable if no standby replicates from any of the members; DataLoss for a write that a failover has lost.
    */
-  wait(revision: IntegerLike = 0, options: CallOptions = {}): Promise<StandbyWaitResponse> {
-    return this.connection.unary(methods.wait, { revision: BigInt(revision) }, options);
+  async wait(
+    revision: IntegerLike = 0,
+    { standby = "", ...options }: WaitOptions = {},
+  ): Promise<StandbyWaitResponse> {
+    const response = await this.connection.unary(
+      methods.wait,
+      { revision: BigInt(revision), standby },
+      options,
+    );
+    if (response.standby !== standby)
+      throw unsent(GrpcCode.Unimplemented, "this release of the primary cannot wait for a named standby");
+    return response;
   }
 
   /** A standby says what it has on its disks. */

@@ -253,6 +253,8 @@ export interface StandbyFollowRequest {
   term: bigint;
   /** Where its clients can reach the standby. */
   endpoints: string[];
+  /** A copy for a drill: the primary does not remember it, and no wait counts on it. */
+  isPractice?: boolean | undefined;
 }
 
 export interface StandbyFollowResponse {
@@ -271,6 +273,12 @@ export interface StandbyTakeRequest {
   revision: bigint;
   /** Where its clients can reach the standby. */
   endpoints: string[];
+  /** The newest revision of that store. It is above `revision` if the standby has diverged writes. */
+  lastRevision?:
+    | bigint
+    | undefined;
+  /** As in StandbyFollowRequest. */
+  isPractice?: boolean | undefined;
 }
 
 /** The first answer has a head, the last one `is_last`. */
@@ -323,6 +331,8 @@ export interface StandbyHandOverRequest {
   /** Random, for one planned change. A hand-over with an id ends by itself, unless the same one comes again as final. Empty: it stays. */
   id: string;
   isFinal: boolean;
+  /** Resume writes although the other cluster says that it is a primary. */
+  force?: boolean | undefined;
 }
 
 export interface StandbyHandOverResponse {
@@ -367,6 +377,10 @@ export interface StandbyStatusResponse {
     | undefined;
   /** Where another cluster with a part of this history takes writes too. */
   rivals: string[];
+  /** The member's wall clock, in ms of Unix time. 0: an earlier release, which does not report its quota either. */
+  nowMs: bigint;
+  /** --quota-backend-bytes of the member; 0 if it has none. */
+  quotaBytes: bigint;
 }
 
 /** Writes that only one cluster had when it began to follow another one. Each member has saved them in a file. */
@@ -421,6 +435,12 @@ export interface StandbyConfirmRequest {
   revision: bigint;
   /** Not empty: the standby that had these client URLs follows this cluster no more, and nobody misses it. */
   left: string[];
+  /** The standby that confirms. */
+  standby?:
+    | FollowedCluster
+    | undefined;
+  /** The sender is about to give up diverged writes up to this revision. The primary continues above it. */
+  divergedRevision?: bigint | undefined;
 }
 
 export interface StandbyConfirmResponse {
@@ -429,6 +449,8 @@ export interface StandbyConfirmResponse {
 export interface StandbyWaitRequest {
   /** 0: the newest one. */
   revision: bigint;
+  /** A client URL of the standby that must have the revision. Empty: any standby that is no drill. */
+  standby: string;
 }
 
 export interface StandbyWaitResponse {
@@ -437,6 +459,8 @@ export interface StandbyWaitResponse {
     | undefined;
   /** What the standby has. */
   revision: bigint;
+  /** As in the request. An earlier release ignores the name, and leaves this empty. */
+  standby: string;
 }
 
 /** An entry of the log of a cluster that is a standby or has one. */
@@ -2403,7 +2427,7 @@ export const StoreHistory: MessageFns<StoreHistory> = {
 };
 
 function createBaseStandbyFollowRequest(): StandbyFollowRequest {
-  return { history: "", index: 0n, term: 0n, endpoints: [] };
+  return { history: "", index: 0n, term: 0n, endpoints: [], isPractice: undefined };
 }
 
 export const StandbyFollowRequest: MessageFns<StandbyFollowRequest> = {
@@ -2425,6 +2449,9 @@ export const StandbyFollowRequest: MessageFns<StandbyFollowRequest> = {
     }
     for (const v of message.endpoints) {
       writer.uint32(34).string(v!);
+    }
+    if (message.isPractice !== undefined) {
+      writer.uint32(40).bool(message.isPractice);
     }
     return writer;
   },
@@ -2472,6 +2499,14 @@ export const StandbyFollowRequest: MessageFns<StandbyFollowRequest> = {
             }
 
             message.endpoints.push(reader.string());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isPractice = reader.bool();
             continue;
           }
         }
@@ -2573,7 +2608,7 @@ export const StandbyFollowResponse: MessageFns<StandbyFollowResponse> = {
 };
 
 function createBaseStandbyTakeRequest(): StandbyTakeRequest {
-  return { history: "", revision: 0n, endpoints: [] };
+  return { history: "", revision: 0n, endpoints: [], lastRevision: undefined, isPractice: undefined };
 }
 
 export const StandbyTakeRequest: MessageFns<StandbyTakeRequest> = {
@@ -2589,6 +2624,15 @@ export const StandbyTakeRequest: MessageFns<StandbyTakeRequest> = {
     }
     for (const v of message.endpoints) {
       writer.uint32(26).string(v!);
+    }
+    if (message.lastRevision !== undefined) {
+      if (BigInt.asIntN(64, message.lastRevision) !== message.lastRevision) {
+        throw new globalThis.Error("value provided for field message.lastRevision of type int64 too large");
+      }
+      writer.uint32(32).int64(message.lastRevision);
+    }
+    if (message.isPractice !== undefined) {
+      writer.uint32(40).bool(message.isPractice);
     }
     return writer;
   },
@@ -2628,6 +2672,22 @@ export const StandbyTakeRequest: MessageFns<StandbyTakeRequest> = {
             }
 
             message.endpoints.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.lastRevision = reader.int64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isPractice = reader.bool();
             continue;
           }
         }
@@ -3066,7 +3126,7 @@ export const StoreRevision: MessageFns<StoreRevision> = {
 };
 
 function createBaseStandbyHandOverRequest(): StandbyHandOverRequest {
-  return { successors: [], id: "", isFinal: false };
+  return { successors: [], id: "", isFinal: false, force: undefined };
 }
 
 export const StandbyHandOverRequest: MessageFns<StandbyHandOverRequest> = {
@@ -3079,6 +3139,9 @@ export const StandbyHandOverRequest: MessageFns<StandbyHandOverRequest> = {
     }
     if (message.isFinal !== false) {
       writer.uint32(24).bool(message.isFinal);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(32).bool(message.force);
     }
     return writer;
   },
@@ -3118,6 +3181,14 @@ export const StandbyHandOverRequest: MessageFns<StandbyHandOverRequest> = {
             }
 
             message.isFinal = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.force = reader.bool();
             continue;
           }
         }
@@ -3243,6 +3314,8 @@ function createBaseStandbyStatusResponse(): StandbyStatusResponse {
     wholeBytes: 0n,
     givenUp: undefined,
     rivals: [],
+    nowMs: 0n,
+    quotaBytes: 0n,
   };
 }
 
@@ -3301,6 +3374,18 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
     }
     for (const v of message.rivals) {
       writer.uint32(106).string(v!);
+    }
+    if (message.nowMs !== 0n) {
+      if (BigInt.asUintN(64, message.nowMs) !== message.nowMs) {
+        throw new globalThis.Error("value provided for field message.nowMs of type uint64 too large");
+      }
+      writer.uint32(112).uint64(message.nowMs);
+    }
+    if (message.quotaBytes !== 0n) {
+      if (BigInt.asUintN(64, message.quotaBytes) !== message.quotaBytes) {
+        throw new globalThis.Error("value provided for field message.quotaBytes of type uint64 too large");
+      }
+      writer.uint32(120).uint64(message.quotaBytes);
     }
     return writer;
   },
@@ -3420,6 +3505,22 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
             }
 
             message.rivals.push(reader.string());
+            continue;
+          }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.nowMs = reader.uint64() as bigint;
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.quotaBytes = reader.uint64() as bigint;
             continue;
           }
         }
@@ -3860,7 +3961,7 @@ export const StandbyBeginResponse: MessageFns<StandbyBeginResponse> = {
 };
 
 function createBaseStandbyConfirmRequest(): StandbyConfirmRequest {
-  return { history: "", revision: 0n, left: [] };
+  return { history: "", revision: 0n, left: [], standby: undefined, divergedRevision: undefined };
 }
 
 export const StandbyConfirmRequest: MessageFns<StandbyConfirmRequest> = {
@@ -3876,6 +3977,15 @@ export const StandbyConfirmRequest: MessageFns<StandbyConfirmRequest> = {
     }
     for (const v of message.left) {
       writer.uint32(26).string(v!);
+    }
+    if (message.standby !== undefined) {
+      FollowedCluster.encode(message.standby, writer.uint32(34).fork()).join();
+    }
+    if (message.divergedRevision !== undefined) {
+      if (BigInt.asIntN(64, message.divergedRevision) !== message.divergedRevision) {
+        throw new globalThis.Error("value provided for field message.divergedRevision of type int64 too large");
+      }
+      writer.uint32(40).int64(message.divergedRevision);
     }
     return writer;
   },
@@ -3915,6 +4025,22 @@ export const StandbyConfirmRequest: MessageFns<StandbyConfirmRequest> = {
             }
 
             message.left.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.standby = FollowedCluster.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.divergedRevision = reader.int64() as bigint;
             continue;
           }
         }
@@ -3966,7 +4092,7 @@ export const StandbyConfirmResponse: MessageFns<StandbyConfirmResponse> = {
 };
 
 function createBaseStandbyWaitRequest(): StandbyWaitRequest {
-  return { revision: 0n };
+  return { revision: 0n, standby: "" };
 }
 
 export const StandbyWaitRequest: MessageFns<StandbyWaitRequest> = {
@@ -3976,6 +4102,9 @@ export const StandbyWaitRequest: MessageFns<StandbyWaitRequest> = {
         throw new globalThis.Error("value provided for field message.revision of type int64 too large");
       }
       writer.uint32(8).int64(message.revision);
+    }
+    if (message.standby !== "") {
+      writer.uint32(18).string(message.standby);
     }
     return writer;
   },
@@ -4001,6 +4130,14 @@ export const StandbyWaitRequest: MessageFns<StandbyWaitRequest> = {
             message.revision = reader.int64() as bigint;
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.standby = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4015,7 +4152,7 @@ export const StandbyWaitRequest: MessageFns<StandbyWaitRequest> = {
 };
 
 function createBaseStandbyWaitResponse(): StandbyWaitResponse {
-  return { header: undefined, revision: 0n };
+  return { header: undefined, revision: 0n, standby: "" };
 }
 
 export const StandbyWaitResponse: MessageFns<StandbyWaitResponse> = {
@@ -4028,6 +4165,9 @@ export const StandbyWaitResponse: MessageFns<StandbyWaitResponse> = {
         throw new globalThis.Error("value provided for field message.revision of type int64 too large");
       }
       writer.uint32(16).int64(message.revision);
+    }
+    if (message.standby !== "") {
+      writer.uint32(26).string(message.standby);
     }
     return writer;
   },
@@ -4059,6 +4199,14 @@ export const StandbyWaitResponse: MessageFns<StandbyWaitResponse> = {
             }
 
             message.revision = reader.int64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.standby = reader.string();
             continue;
           }
         }

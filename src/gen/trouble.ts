@@ -40,6 +40,17 @@ export interface Trouble {
     | //
     /** A flag has no effect, for this reason. */
     { $case: "flag"; value: string }
+    | //
+    /** This primary rejects writes, because it cannot ask whether its standby was promoted, for this reason. */
+    { $case: "fenced"; value: string }
+    | //
+    /** A failover or a failback would fail: this member cannot reach the other site, or cannot log in there. */
+    { $case: "unreachable"; value: OtherPlace }
+    | { $case: "login"; value: OtherPlace }
+    | //
+    /** The same, because the clock there differs, or the quota of one site is too small for the store. */
+    { $case: "clock"; value: OtherPlace }
+    | { $case: "quota"; value: OtherPlace }
     | undefined;
 }
 
@@ -86,6 +97,21 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "flag":
         writer.uint32(66).string(message.kind.value);
+        break;
+      case "fenced":
+        writer.uint32(162).string(message.kind.value);
+        break;
+      case "unreachable":
+        OtherPlace.encode(message.kind.value, writer.uint32(170).fork()).join();
+        break;
+      case "login":
+        OtherPlace.encode(message.kind.value, writer.uint32(178).fork()).join();
+        break;
+      case "clock":
+        OtherPlace.encode(message.kind.value, writer.uint32(186).fork()).join();
+        break;
+      case "quota":
+        OtherPlace.encode(message.kind.value, writer.uint32(194).fork()).join();
         break;
     }
     return writer;
@@ -166,6 +192,46 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "flag", value: reader.string() };
+            continue;
+          }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.kind = { $case: "fenced", value: reader.string() };
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.kind = { $case: "unreachable", value: OtherPlace.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.kind = { $case: "login", value: OtherPlace.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 23: {
+            if (tag !== 186) {
+              break;
+            }
+
+            message.kind = { $case: "clock", value: OtherPlace.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 24: {
+            if (tag !== 194) {
+              break;
+            }
+
+            message.kind = { $case: "quota", value: OtherPlace.decode(reader, reader.uint32()) };
             continue;
           }
         }

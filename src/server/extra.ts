@@ -90,7 +90,7 @@ export interface Guest {
   /** Archives the log of the member. One extra at most does. */
   readonly backups?: MemberPorts["backups"];
   /** Called after each turn of the member, with the entries that it applied. */
-  turned?(effects: Effects, state: TurnState): void;
+  turned?(effects: Effects, state: () => TurnState): void;
   /** Called for each request that is applied, with the time that this took. */
   applied?(request: AppliedRequest, tookMs: number): void;
   /** Returns what the services and the extras use to read and write, so that the extra sees what they change. */

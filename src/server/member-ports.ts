@@ -113,7 +113,7 @@ function memberObserver({
     },
     turned: (effects) => {
       host.turned();
-      for (const guest of listeners) guest.turned!(effects, state());
+      for (const guest of listeners) guest.turned!(effects, state);
     },
     hashed: (what, durationMs) => hashes[what].observe(durationMs / 1_000),
     promotionRefused: (code) =>

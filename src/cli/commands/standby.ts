@@ -1,5 +1,5 @@
 /** `standby`: what a cluster is beside another one, and how its place changes. */
-import { switchFlag } from "../../base/go/flags.js";
+import { switchFlag, textFlag } from "../../base/go/flags.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { badArguments, CliFailure, ExitCode, failureText } from "../failure.js";
@@ -168,6 +168,9 @@ const waitCommand: Subcommand = {
 is lost, goes on only then. It fails after --command-timeout.
 
 $ quorate put payment/17 done && quorate standby wait`,
+  flags: [
+    textFlag("standby", "a client URL of the standby that must have it (default: any that is no drill)"),
+  ],
   async run(context) {
     const [text = "0", ...more] = context.positional;
     if (more.length > 0 || !/^\d{1,18}$/.test(text))
@@ -177,7 +180,9 @@ $ quorate put payment/17 done && quorate standby wait`,
     const urls = members.flatMap(({ clientURLs }) => clientURLs);
     // Only the member that the standby reads from can answer.
     const client = session.client([...new Set([...session.endpoints, ...urls])]);
-    const { revision } = await client.standby.wait(BigInt(text));
+    const { revision } = await client.standby.wait(BigInt(text), {
+      standby: context.flags.string("standby"),
+    });
     session.printer.print({
       kind: "rows",
       header: ["the standby has revision"],
@@ -190,11 +195,13 @@ $ quorate put payment/17 done && quorate standby wait`,
 const resumeCommand: Subcommand = {
   use: "resume",
   summary: "Lets a cluster take writes again after promote --after-last-write has ended them",
-  description: `Lets the first cluster take writes again. Use it only if the standby was not promoted: otherwise both take writes.`,
+  description: `Lets a demoted or fenced cluster accept writes again. It asks the other site first, and is refused if that one is a primary.
+If the other site does not answer, make sure yourself that it accepts no writes.`,
+  flags: [switchFlag("force", "resume although the other site is a primary; this causes a split brain")],
   async run(context) {
     if (context.positional.length > 0) throw badArguments("standby resume command requires no arguments");
     const session = await context.session();
-    const response = await session.client().standby.handOver([]);
+    const response = await session.client().standby.handOver([], { force: context.flags.bool("force") });
     session.printer.print({ kind: "done", text: "Writes resumed", response });
   },
 };

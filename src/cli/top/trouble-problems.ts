@@ -1,6 +1,6 @@
 /** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with a second place. */
 import { shell } from "../../base/printed-text.js";
-import type { Trouble } from "../../gen/trouble.js";
+import type { OtherPlace, Trouble } from "../../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
 
 type Kind = NonNullable<Trouble["kind"]> | { readonly $case: "unknown"; readonly value: string };
@@ -97,11 +97,53 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
         text: kind.value,
         advice: "Remove the flag, or start with empty data directories",
       };
+    case "fenced":
+      return {
+        about: "",
+        text: "This cluster refuses writes, because it cannot ask whether its standby was promoted",
+        advice: `If it was not: quorate standby resume. ${name} says: ${kind.value}`,
+      };
+    case "unreachable":
+    case "login":
+    case "clock":
+    case "quota":
+      return { about: "", ...failoverRisk(kind.$case, kind.value, name) };
     case "unknown":
       return {
         about: kind.value,
         text: `${name} says: ${kind.value}`,
         advice: "It has a later release than this program, and the program of that release knows more",
+      };
+  }
+}
+
+/** What would make a failover or a failback fail. `name`: the member that reports it. */
+function failoverRisk(
+  kind: "unreachable" | "login" | "clock" | "quota",
+  { endpoints, state }: OtherPlace,
+  name: string,
+): Problem {
+  const other = endpoints.join(",");
+  switch (kind) {
+    case "unreachable":
+      return {
+        text: `${name} cannot reach the other site at ${other}: ${state}`,
+        advice: shell`Replication, a failback and the detection of split brain need this connection. If that site is gone for good: quorate standby forget ${other}`,
+      };
+    case "login":
+      return {
+        text: `${name} cannot log in to the other site at ${other}: ${state}`,
+        advice: "Give both sites the same --standby flags: after a failover, each one replicates the other",
+      };
+    case "clock":
+      return {
+        text: `The clock of the other site at ${other} is ${state}, seen from ${name}`,
+        advice: "Synchronize the clocks (NTP): the times that a failover reports depend on them",
+      };
+    case "quota":
+      return {
+        text: `The quota is too small for a failover between this cluster and ${other}: ${state}`,
+        advice: "Give both sites the same --quota-backend-bytes",
       };
   }
 }

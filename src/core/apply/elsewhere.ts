@@ -23,6 +23,6 @@ export function otherHandOver(isFinal: boolean): StoreError {
 
 /** `asked`: clusters that may have taken the place of this one. */
 export function notDecided(asked: readonly string[]): StoreError {
-  const text = `etcdserver: this member has just started, and asks ${asked.join(",")} who takes the writes`;
+  const text = `etcdserver: this member has just started or had no leader, and asks ${asked.join(",")} who takes the writes`;
   return new StoreError({ code: "Other", status: "Unavailable", text });
 }

@@ -61,12 +61,13 @@ const relativesMax = 8;
 const nowhere: FollowedPlace = { index: 0, term: 0, timeMs: 0 };
 
 export class Standby {
-  private record: StandbyRecord;
+  /** Replaced at each change, never modified. */
+  record: StandbyRecord;
   /** Set until another store has taken the place of this one (member/switch-store.ts). The next entries wait meanwhile. */
   replacement: Replacement | undefined;
   /**
-   * True once this member knows that the store says who takes the writes. After a start, another cluster may have taken the place of this one
-   * without its knowledge (extras/standby/opening.ts).
+   * True while this member knows that the stored role is current. After a start or a long time without a leader, the standby may have been
+   * promoted without its knowledge (extras/standby/verification.ts).
    */
   isSettled = false;
   /** Since the start of this member. */

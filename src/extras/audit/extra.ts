@@ -51,8 +51,8 @@ export const audit: Extra = {
         wrapRequests: (requests) => new AuditedRequests(requests, log),
         wrapMethod: (method) => auditedMethod(method, log),
         // Every member applies the end of a lease, and one line is enough.
-        turned: (effects, { isLeader }) => {
-          if (isLeader) logEndedLeases(log, effects);
+        turned: (effects, state) => {
+          if (state().isLeader) logEndedLeases(log, effects);
         },
       };
     };

@@ -25,8 +25,8 @@ import { importLimits } from "../../storage/etcd/restore-store.js";
 import { placeOf } from "../../storage/etcd/snapshot-place.js";
 import { standbyLimits } from "./limits.js";
 import { isUnfinished, LogTail } from "./log-tail.js";
+import { SnapshotFinder, type WholeSnapshot } from "./snapshot-finder.js";
 import { type Followed, LogGone, type Source } from "./source.js";
-import { SnapshotFinder, type WholeSnapshot } from "./whole-snapshot.js";
 
 /** The archive is written as often. */
 const lookMs = 100;
@@ -49,7 +49,7 @@ export class DirectorySource implements Source {
     this.names = [directory];
   }
 
-  async histories(): Promise<readonly StoreHistory[]> {
+  async timelines(): Promise<readonly StoreHistory[]> {
     const pieces = (await this.backups()).flatMap((backup) => backup.pieces);
     for (const { path } of pieces.reverse()) {
       try {
@@ -92,7 +92,7 @@ export class DirectorySource implements Source {
     const snapshot = await this.snapshots.open(backups.filter((files) => this.helps(files)));
     if (snapshot === undefined) throw new Error(`no backup in ${this.directory}`);
     try {
-      yield* this.answers(snapshot, [...(await this.histories())]);
+      yield* this.answers(snapshot, [...(await this.timelines())]);
     } finally {
       snapshot.file.close();
     }

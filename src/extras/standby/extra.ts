@@ -1,44 +1,40 @@
 /**
- * A second place: this cluster follows another one and can take its place (follower.ts), or it has such a standby (first-cluster.ts).
- * Both are members of quorate, and each can become the other.
+ * Replication between two sites. A standby replicates a primary (replicator.ts, primary.ts) and can replace it (commands.ts). Both are
+ * quorate clusters, and each can become the other. transition.ts is the state machine that says what a member does in each role.
  */
-import { gauge } from "../../base/etcd/metric-catalogue.js";
-import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import type { Standby } from "../../core/apply/standby.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { StatusResponse } from "../../gen/etcdserver.js";
 import type { ServiceMethod } from "../../net/api/service.js";
 import { type TroubleKind, withTroubles } from "../../net/api/troubles.js";
 import type { Extra, Guest, MemberGround } from "../../server/extra.js";
 import { CallGuard } from "./call-guard.js";
-import { StandbyControl } from "./control.js";
+import { StandbyCommands } from "./commands.js";
+import { Conditions } from "./conditions.js";
 import { DirectorySource } from "./directory-source.js";
-import { FirstCluster } from "./first-cluster.js";
-import { Follower } from "./follower.js";
 import { standbyLimits } from "./limits.js";
-import { Opening } from "./opening.js";
 import { type StandbyPorts, serverPorts } from "./ports.js";
-import { Rivals } from "./rivals.js";
+import { Primary } from "./primary.js";
+import { Probe } from "./probe.js";
+import { Replicator } from "./replicator.js";
+import { RoleMachine, type Tasks } from "./role-machine.js";
 import { readStandbySettings, standbyFlags } from "./settings.js";
 import { ClusterSource, type Remembered, type Source, type SourceSettings } from "./source.js";
-
-const metrics = {
-  quorate_standby_age_seconds: gauge("Age of the state of this standby; 0 if it follows no other cluster"),
-  quorate_standby_behind_revisions: gauge("Revisions that this standby lacks, as far as its leader knows"),
-  quorate_standby_readers: gauge("Standbys that read from this member"),
-};
-
-/** Streams end so long after the cluster has handed over, at most. */
-const guardLookMs = 50;
+import { StandbyStatus, standbyMetrics } from "./status.js";
+import { Switchover } from "./switchover.js";
+import type { Flag } from "./transition.js";
+import { Verification } from "./verification.js";
 
 export const standby: Extra = {
   flags: standbyFlags,
-  metrics,
+  metrics: standbyMetrics,
   configure: (values) => {
     const settings = readStandbySettings(values);
     return ({ clock }) => standbyGuest(settings, { ...serverPorts(settings), clock });
   },
 };
+
+/** The guard measures the silence itself, and must find it over when the timer of the role machine fires. */
+const timerSlackMs = 100;
 
 export function standbyGuest(
   settings: SourceSettings,
@@ -49,35 +45,41 @@ export function standbyGuest(
     if (parts?.member !== ground.member) parts = partsOf(settings, ground, ports);
     return parts;
   };
-  const state = (): Standby | undefined => parts?.member.access.standby;
   const guard = new CallGuard({
     clock: ports.clock,
-    standby: state,
-    awaited: () => parts?.opening.awaited,
-    // Files may come as rarely as somebody copies them.
-    silentMsMax: isDirectory(settings) ? Number.POSITIVE_INFINITY : standbyLimits.firstSilentMsMax,
+    standby: () => parts?.member.access.standby,
+    awaited: () => parts?.roles.awaited,
+    silentMsMax:
+      flagOf(settings) === "directory"
+        ? Number.POSITIVE_INFINITY
+        : standbyLimits.primarySilentMsMax - timerSlackMs,
   });
   return {
     refusal: () => guard.refusal?.message,
+    turned: () => {
+      parts?.roles.turned();
+      parts?.conditions.check();
+    },
     wrapRequests: (requests) => guard.wrapRequests(requests),
     wrapMethod: (method, member) =>
       method.path === "/etcdserverpb.Maintenance/Status"
-        ? saying(method, () => parts?.control.troubles() ?? [])
+        ? reporting(method, () => parts?.status.troubles() ?? [])
         : guard.wrapMethod(method, member),
     methods: (ground) => {
-      const { first, control } = partsOn(ground);
-      return [...first.methods, ...control.methods];
+      const { primary, status, commands } = partsOn(ground);
+      return [...primary.methods, status.method, ...commands.methods];
     },
     join: (ground) => {
-      const { first, control, follower, opening, rivals, source } = partsOn(ground);
-      const tasks = [first, follower, opening, rivals];
-      for (const task of tasks) void task.run();
-      const stopLooks = ground.clock.every(guardLookMs, () => guard.look());
+      const joined = partsOn(ground);
+      const { roles, status, switchover, conditions, source } = joined;
+      roles.onChange(() => guard.look());
+      roles.start(tasksOf(joined));
       return {
-        refreshMetrics: () => showMetrics(ground.registry.with(metrics), { first, control }),
+        refreshMetrics: () => status.showMetrics(ground.registry.with(standbyMetrics)),
         close: async () => {
-          stopLooks();
-          for (const part of [...tasks, control]) part.close();
+          roles.stop();
+          switchover.close();
+          conditions.close();
           await source.close?.();
         },
       };
@@ -85,8 +87,8 @@ export function standbyGuest(
   };
 }
 
-/** Each status says how old a standby is. */
-function saying(method: ServiceMethod, troubles: () => readonly TroubleKind[]): ServiceMethod {
+/** Adds the troubles of replication to etcd's status. */
+function reporting(method: ServiceMethod, troubles: () => readonly TroubleKind[]): ServiceMethod {
   if (method.kind !== "unary") return method;
   return {
     ...method,
@@ -100,18 +102,40 @@ function saying(method: ServiceMethod, troubles: () => readonly TroubleKind[]): 
 type Parts = ReturnType<typeof partsOf>;
 
 function partsOf(settings: SourceSettings, ground: MemberGround, ports: StandbyPorts) {
-  const common = { ...ground, ...ports };
-  const first = new FirstCluster(ground);
+  const { urls } = settings;
+  const conditions = new Conditions(ground.clock);
   const source = sourceOf(settings, ground, ports);
-  const follower = new Follower({ ...common, source });
-  const rivals = new Rivals(common);
-  const opening = new Opening({ ...common, rivals, source, urls: settings.urls });
-  const control = new StandbyControl({ ...common, first, follower, opening, rivals, source });
-  return { member: ground.member, first, source, follower, rivals, opening, control };
+  const roles = new RoleMachine({ flag: flagOf(settings), urls }, { ...ground, conditions });
+  const common = { ...ground, ...ports, conditions, source, roles };
+  const primary = new Primary(common);
+  const replicator = new Replicator(common);
+  const verification = new Verification({ ...common, urls, hasStandby: () => primary.hasStandby });
+  const probe = new Probe(common);
+  const status = new StandbyStatus({ ...common, primary, replicator, verification, probe });
+  const switchover = new Switchover({ ...common, status, replicator });
+  const commands = new StandbyCommands(settings, { ...common, status, replicator, switchover });
+  return {
+    ...{ member: ground.member, conditions, source, roles },
+    ...{ primary, replicator, verification, probe, status, switchover, commands },
+  };
 }
 
-function isDirectory({ urls: [first = ""] }: SourceSettings): boolean {
-  return first.includes("/") && !first.includes("://");
+function tasksOf({ verification, replicator, switchover, probe }: Parts): Tasks {
+  return {
+    catchUp: (signal) => verification.catchUp(signal),
+    join: (signal) => verification.join(signal),
+    findSuccessor: (signal) => verification.findSuccessor(signal),
+    rejoin: (signal) => verification.rejoin(signal),
+    checkFlag: (signal) => verification.checkFlag(signal),
+    replicate: (signal) => replicator.run(signal),
+    abortSwitchover: (signal) => switchover.abort(signal),
+    probe: (signal) => probe.run(signal),
+  };
+}
+
+function flagOf({ urls: [first] }: SourceSettings): Flag {
+  if (first === undefined) return "nothing";
+  return first.includes("/") && !first.includes("://") ? "directory" : "urls";
 }
 
 function sourceOf(
@@ -119,20 +143,10 @@ function sourceOf(
   { clock, member }: MemberGround,
   { connect }: StandbyPorts,
 ): Source {
-  if (isDirectory(settings)) return new DirectorySource(settings.urls[0]!, clock);
+  if (flagOf(settings) === "directory") return new DirectorySource(settings.urls[0]!, clock);
   const remembered = (): Remembered => {
     const { follows, others, histories } = member.access.standby;
     return follows ? { urls: others, history: histories.at(-1)?.id ?? "" } : { urls: [], history: "" };
   };
   return new ClusterSource(settings, { remembered, connect, clock });
-}
-
-function showMetrics(
-  shown: MetricRegistry<typeof metrics>,
-  { first, control }: Pick<Parts, "first" | "control">,
-): void {
-  const { ageMs, behind } = control.lag();
-  shown.gauge("quorate_standby_age_seconds").set(ageMs / 1_000);
-  shown.gauge("quorate_standby_behind_revisions").set(behind);
-  shown.gauge("quorate_standby_readers").set(first.standbys().length);
 }

@@ -1,4 +1,4 @@
-/** Bounds of what a standby and its first cluster send, each with its reason. */
+/** Bounds of what a standby and its primary send, each with its reason. */
 const kib = 1024;
 
 export const standbyLimits = {
@@ -8,14 +8,17 @@ export const standbyLimits = {
   partBytes: 256 * kib,
   /** Records in one entry, such as leases, for the same reason. */
   partRecords: 4_096,
-  /** A standby that is further behind would keep the first cluster from writing for too long in a planned change. */
+  /** A standby that is further behind would keep the primary from writing for too long in a switchover. */
   nearMsMax: 3_000,
   nearRevisionsMax: 50_000,
-  /**
-   * A standby leaves a member of the first cluster that is silent for 5 s, and the next one may need a moment. If it then still hears
-   * nothing, ms, it has lost the first cluster.
-   */
-  firstSilentMsMax: 7_000,
+  /** A standby leaves a member of the primary after 5 s of silence, and the next one may need a moment. After this, the primary counts as lost. */
+  primarySilentMsMax: 7_000,
+  /** A primary without a leader for longer is fenced. An election takes less, and an operator who decides on a failover more. */
+  leaderlessMsMax: 2_000,
+  /** A primary resumes its writes after this time in a switchover. A standby that is near fetches the last write much faster. */
+  switchoverMsMax: 8_000,
+  /** A revision that another cluster reports is refused above this, so that revisions stay exact in JavaScript (2^53). */
+  reportedRevisionMax: 8e15,
   /** A client that always comes back here is sent away at most once in so many ms. It may use TLS, and a handshake is expensive. */
   sendAwayMsMin: 3_000,
   /**
@@ -25,7 +28,7 @@ export const standbyLimits = {
   keepAwayMs: 700,
   /**
    * Attempts of one call of Go's clientv3. It makes 100, and pauses between them, so at most half of them come to one of two endpoints. They are
-   * needed while no connection to the other one is there yet, or while both places refuse in a planned change.
+   * needed while no connection to the other one is there yet, or while both sites refuse in a switchover.
    */
   attemptsHereMax: 50,
   /** Connections whose refused calls are counted: more than people use at a time. */

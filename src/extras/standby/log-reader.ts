@@ -1,4 +1,4 @@
-/** Sends the log of the first cluster to a standby. It reads what is applied from memory, and nothing ever waits for it. */
+/** Sends the primary's log to a standby. It reads applied entries from memory, and nothing ever waits for it. */
 import type { EpochMs, Index, Revision, Term } from "../../base/brand.js";
 import { emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
@@ -10,6 +10,7 @@ import type { StandbyFollowRequest } from "../../gen/quorate.js";
 import type { CallContext, ResponseSink } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { pause } from "../../member/pause.js";
+import type { Conditions } from "./conditions.js";
 import { standbyLimits } from "./limits.js";
 
 /** Entries gather for so long. It bounds the cost for this member, and is a small part of the second that a standby may be behind. */
@@ -36,7 +37,7 @@ export interface SentEntries {
 
 const entryHeadBytesMax = 48;
 
-/** A StandbyFollowResponse. The generated codec takes several times as long, and the first cluster must not get slower. */
+/** A StandbyFollowResponse. The generated codec takes several times as long, and the primary must not get slower. */
 export function encodeEntries({ entries, revision, clientUrls, awaitedRevision }: SentEntries): Uint8Array {
   const bytes = entries.reduce((sum, { data }) => sum + data.length + entryHeadBytesMax, entryHeadBytesMax);
   const writer = new ProtoWriter(bytes);
@@ -59,7 +60,6 @@ export function encodeEntries({ entries, revision, clientUrls, awaitedRevision }
 export class LogReader {
   /** The last entry that was sent, or left out because it does not concern the store. */
   index: Index;
-  private toldMs = Number.NEGATIVE_INFINITY;
   private toldAwaited: Revision = 0;
   private sentUrls: readonly string[] = [];
 
@@ -68,6 +68,7 @@ export class LogReader {
     private readonly deps: {
       readonly member: Member;
       readonly clock: Clock;
+      readonly conditions: Conditions;
       /** Somebody waits until the standby has this revision; 0: nobody. */
       readonly awaited: () => Revision;
     },
@@ -80,20 +81,20 @@ export class LogReader {
     return this.deps.member.log.applied - this.index;
   }
 
-  /** Goes on until the call ends. Errors: OutOfRange if the log no longer has the next entry; those of `linearize`. */
+  /** Continues until the call ends. Errors: OutOfRange if the log no longer has the next entry; those of `linearize`. */
   async run(call: CallContext, sink: ResponseSink<SentEntries>): Promise<void> {
-    const { member, clock } = this.deps;
-    this.checkPlace();
-    for (; !call.cancelled; await pause(clock, gatherMs)) {
-      const awaitedRevision = this.deps.awaited();
-      const isIdle = this.behind === 0 && awaitedRevision <= this.toldAwaited;
-      if (isIdle && clock.monotonicMs() - this.toldMs < idleMs) continue;
+    const { member, clock, conditions, awaited } = this.deps;
+    const hasNews = (): boolean => call.cancelled || this.behind > 0 || awaited() > this.toldAwaited;
+    call.onCancel(() => conditions.check());
+    this.checkPosition();
+    while (!call.cancelled) {
+      const awaitedRevision = awaited();
       this.toldAwaited = awaitedRevision;
       const startedMs = clock.nowMs();
       // Otherwise a member that is cut off would call old entries the newest.
       await member.requests.linearize(ownServer);
-      // It has handed over, and takes writes again.
-      if (!this.isInHistory) throw gone(this.index);
+      // The primary has started a new timeline.
+      if (!this.isOnTimeline) throw gone(this.index);
       const { applied } = member.log;
       const { revision } = member.header();
       do {
@@ -101,7 +102,8 @@ export class LogReader {
         const sent = { entries, revision, clientUrls: this.newUrls(), awaitedRevision };
         if (!sink.write(sent)) await sink.drained();
       } while (this.index < applied);
-      this.toldMs = clock.monotonicMs();
+      await pause(clock, gatherMs);
+      await conditions.until(hasNews, { limitMs: idleMs - gatherMs });
     }
   }
 
@@ -114,15 +116,15 @@ export class LogReader {
     return urls;
   }
 
-  private get isInHistory(): boolean {
+  private get isOnTimeline(): boolean {
     return this.deps.member.access.standby.histories.at(-1)?.id === this.request.history;
   }
 
-  private checkPlace(): void {
-    const { member, request } = { ...this.deps, request: this.request };
-    const isKnown = this.isInHistory && this.index <= member.log.applied;
+  private checkPosition(): void {
+    const { member } = this.deps;
+    const isKnown = this.isOnTimeline && this.index <= member.log.applied;
     const term = isKnown ? member.log.appliedTermAt(this.index) : undefined;
-    if (term !== Number(request.term)) throw gone(this.index);
+    if (term !== Number(this.request.term)) throw gone(this.index);
   }
 
   /** The next entries up to `last`. With the last of them, the standby has all that was written until `timeMs`. */

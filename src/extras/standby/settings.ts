@@ -1,41 +1,48 @@
 /** The flags of a standby. */
 import { join } from "node:path";
 import { loadPem, readCertificates, readKeyPair } from "../../base/pem.js";
-import type { ConnectOptions, TlsOptions } from "../../client/options.js";
+import type { AuthOptions, TlsOptions } from "../../client/options.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { dataDirOf } from "../../server/flags/data-dir-flag.js";
 import { type FlagGroup, flag } from "../../server/flags/flag-spec.js";
 import type { FlagValues } from "../../server/flags/flag-values.js";
 
 export interface StandbySettings {
-  /** Where the members of the first cluster serve clients. Empty: this cluster follows none. */
+  /** Client URLs of the primary, or one directory with its backups. Empty without --standby-of. */
   readonly urls: readonly string[];
   readonly dataDir: string;
-  /** Keeps what comes while the whole store is on its way (ports.ts). */
+  /** A copy for a drill, which the primary neither waits for nor remembers. */
+  readonly isPractice: boolean;
+  /** Buffers the primary's log during a full resync (ports.ts). */
   readonly logFile: string;
-  /** Where the last release kept a whole store (last-release/left-store.ts). */
-  readonly leftStore: string;
-  readonly connect: Pick<ConnectOptions, "tls" | "auth">;
+  /** `tls` reads the files again for each connection, so certificates can be renewed. */
+  readonly connect: { readonly auth: AuthOptions | undefined; readonly tls: (() => TlsOptions) | undefined };
 }
 
 export const standbyFlags: FlagGroup = {
-  title: "A second place (not in etcd)",
+  title: "Standby and failover (not in etcd)",
   flags: [
     flag(
       "standby-of",
       "strings",
       "",
-      "Client URLs of a cluster to follow, to take its place when it is lost, or the directory with its backups.",
+      "Client URLs of the primary that this cluster replicates, or the directory with its backups.",
     ),
     flag(
       "standby-user",
       "string",
       "",
-      "Name and password (name:password) there, of a user with the role root.",
+      "Login (name:password) at the other site, of a user with the role root.",
     ),
-    flag("standby-trusted-ca-file", "string", "", "Certificate authorities that its members have."),
-    flag("standby-cert-file", "string", "", "Certificate for its members, if they want one."),
+    flag("standby-trusted-ca-file", "string", "", "CA bundle that verifies the other site's certificates."),
+    flag("standby-cert-file", "string", "", "Client certificate for the other site."),
     flag("standby-key-file", "string", "", "Key of that certificate."),
+    flag(
+      "standby-practice",
+      "bool",
+      "false",
+      "This standby is a copy for a drill: it does not count for 'standby wait', and the primary does not remember it.",
+    ),
   ],
 };
 
@@ -48,6 +55,8 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
   if (user !== "" && colon < 1)
     throw new ConfigError("--standby-user is a name and a password: name:password");
   const auth = user === "" ? undefined : { user: user.slice(0, colon), password: user.slice(colon + 1) };
+  const isPractice = values.bool("standby-practice");
+  if (isPractice && urls.length === 0) throw new ConfigError("--standby-practice needs --standby-of");
   const files = {
     ca: values.text("standby-trusted-ca-file"),
     cert: values.text("standby-cert-file"),
@@ -59,7 +68,7 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
     urls,
     dataDir,
     logFile: join(dataDir, "member", "standby-log"),
-    leftStore: join(dataDir, "member", "standby-store"),
+    isPractice,
     connect: { auth, tls: hasFiles ? () => readTls(files) : undefined },
   };
 }

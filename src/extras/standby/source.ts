@@ -1,4 +1,4 @@
-/** Where a standby gets the log and the store of the first cluster. */
+/** Where a standby gets the log and the store of the primary. */
 import type { Revision } from "../../base/brand.js";
 import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, QuorateClientError } from "../../client/errors.js";
@@ -13,20 +13,20 @@ import type {
 import type { StandbyPorts } from "./ports.js";
 import type { StandbySettings } from "./settings.js";
 
-/** The first cluster no longer has the next entry: `take`. */
+/** The primary no longer has the next entry: `take`. */
 export class LogGone extends Error {
   override readonly name = "LogGone";
 }
 
 export interface Followed {
   readonly entries: readonly FollowedEntry[];
-  /** Of the first cluster. */
+  /** Of the primary. */
   readonly revision: Revision;
   /** Somebody there waits until the standby has it: `confirm`. 0: nobody. */
   readonly awaitedRevision: Revision;
 }
 
-/** The first cluster as the store of the standby remembers it (core/apply/standby.ts). */
+/** The primary as the store of the standby remembers it (core/apply/standby.ts). */
 export interface Remembered {
   /** Where it was. */
   readonly urls: readonly string[];
@@ -39,16 +39,22 @@ export interface Source {
   readonly names: readonly string[];
   /** True if they are client URLs. */
   readonly hasUrls: boolean;
-  /** False: only the log of the standby says where the first cluster is, and not the flags of this member. */
+  /** False: only the log of the standby says where the primary is, and not the flags of this member. */
   readonly isConfigured: boolean;
-  histories(signal: AbortSignal): Promise<readonly StoreHistory[]>;
+  timelines(signal: AbortSignal): Promise<readonly StoreHistory[]>;
   /** Errors: LogGone, and those of the connection or the file system. */
   follow(
     from: FollowedPlace & { readonly history: string; readonly endpoints: readonly string[] },
     signal: AbortSignal,
   ): AsyncIterable<Followed>;
+  /** `revision`: the last one in common. `lastRevision`: of this store, if it has diverged writes after that. */
   take(
-    own: { readonly history: string; readonly revision: Revision; readonly endpoints: readonly string[] },
+    own: {
+      readonly history: string;
+      readonly revision: Revision;
+      readonly lastRevision?: Revision;
+      readonly endpoints: readonly string[];
+    },
     signal: AbortSignal,
   ): AsyncIterable<StandbyTakeResponse>;
   /** The standby has a revision on its disks, or leaves. */
@@ -58,7 +64,7 @@ export interface Source {
   close?(): Promise<void>;
 }
 
-export type SourceSettings = Pick<StandbySettings, "urls" | "connect">;
+export type SourceSettings = Pick<StandbySettings, "urls" | "connect" | "isPractice">;
 
 export interface ClusterSourceDeps extends Pick<StandbyPorts, "connect"> {
   readonly remembered: () => Remembered;
@@ -67,19 +73,20 @@ export interface ClusterSourceDeps extends Pick<StandbyPorts, "connect"> {
 
 /** It sends something twice a second. */
 const silentMsMax = 5_000;
-/** A member that does not answer in this time takes no part in a planned change. */
+/** A member that does not answer in this time takes no part in a switchover. */
 const lookMsMax = 1_000;
 
 /**
- * The members of the first cluster, as a client reaches them: at the URLs of --standby-of, and at those that the members have named
- * since. Another cluster may have got one of these addresses meanwhile. So whoever is found there must have the same history.
+ * The members of the primary, as a client reaches them: at the URLs of --standby-of, and at those that the members have named
+ * since. Another cluster may have got one of these addresses meanwhile. So whoever is found there must have the same timeline.
  */
 export class ClusterSource implements Source {
   readonly hasUrls = true;
-  /** As the first cluster has named them last. Undefined: not since the start of this member. */
+  /** As the primary has named them in the running stream. Afterwards the store has them, and `standby follow` may replace them there. */
   private named: readonly string[] | undefined;
   private client: { readonly endpoint: string; readonly calls: QuorateClient } | undefined;
   private failures = 0;
+  private isLeft = false;
 
   constructor(
     private readonly settings: SourceSettings,
@@ -91,7 +98,7 @@ export class ClusterSource implements Source {
   }
 
   /**
-   * The members may name URLs that only work in their own place, or none. Those of the flag stay. Without any data to compare, nothing
+   * The members may name URLs that only work at their own site, or none. Those of the flag stay. Without any data to compare, nothing
    * else shows that the right cluster answers.
    */
   get names(): readonly string[] {
@@ -105,11 +112,14 @@ export class ClusterSource implements Source {
   /** Passwords and data that go out with TLS never go to a member that names a URL without it. */
   private get allowsPlain(): boolean {
     const { urls, connect: options } = this.settings;
-    if (urls.length === 0) return options.tls === undefined && options.auth === undefined;
-    return urls.some((url) => url.startsWith("http:") || (!url.includes("://") && options.tls === undefined));
+    // Without the flag, the store has the URLs that an operator has typed.
+    const chosen = urls.length > 0 ? urls : this.deps.remembered().urls;
+    return chosen.some(
+      (url) => url.startsWith("http:") || (!url.includes("://") && options.tls === undefined),
+    );
   }
 
-  async histories(signal: AbortSignal): Promise<readonly StoreHistory[]> {
+  async timelines(signal: AbortSignal): Promise<readonly StoreHistory[]> {
     for await (const { histories, role, others } of this.atOne(({ standby }) =>
       only(standby.status({ signal })),
     )) {
@@ -126,7 +136,14 @@ export class ClusterSource implements Source {
     { history, index, term, endpoints }: Parameters<Source["follow"]>[0],
     signal: AbortSignal,
   ): AsyncGenerator<Followed> {
-    const request = { history, index: BigInt(index), term: BigInt(term), endpoints: [...endpoints] };
+    const { isPractice } = this.settings;
+    const request = {
+      history,
+      index: BigInt(index),
+      term: BigInt(term),
+      endpoints: [...endpoints],
+      isPractice,
+    };
     const silence = new AbortController();
     const either = AbortSignal.any([signal, silence.signal]);
     const listen = (): (() => void) => this.deps.clock.after(silentMsMax, () => silence.abort());
@@ -136,50 +153,55 @@ export class ClusterSource implements Source {
       for await (const { entries, revision, clientUrls, awaitedRevision } of answers) {
         stopListening();
         stopListening = listen();
-        if (clientUrls.length > 0) this.named = clientUrls;
+        // The URL in use may be the only one that works from here.
+        if (clientUrls.length > 0) this.named = [...new Set([...clientUrls, this.client!.endpoint])];
         yield { entries, revision: Number(revision), awaitedRevision: Number(awaitedRevision) };
       }
     } catch (error) {
-      if (silence.signal.aborted)
-        throw new Error(`the first cluster has been silent for ${silentMsMax / 1_000} s`);
+      if (silence.signal.aborted) throw new Error(`the primary has been silent for ${silentMsMax / 1_000} s`);
       throw error;
     } finally {
+      this.named = undefined;
       stopListening();
     }
   }
 
   take(
-    { history, revision, endpoints }: Parameters<Source["take"]>[0],
+    { history, revision, lastRevision = revision, endpoints }: Parameters<Source["take"]>[0],
     signal: AbortSignal,
   ): AsyncIterable<StandbyTakeResponse> {
-    const request = { history, revision: BigInt(revision), endpoints: [...endpoints] };
+    const { isPractice } = this.settings;
+    const revisions = { revision: BigInt(revision), lastRevision: BigInt(lastRevision) };
+    const request = { history, ...revisions, endpoints: [...endpoints], isPractice };
     return this.atOne(({ standby }) => standby.take(request, { signal }));
   }
 
   async confirm(request: StandbyConfirmRequest): Promise<void> {
+    // A drill says only that it leaves. So it counts for no wait, whatever release the primary has.
+    if (this.settings.isPractice && request.left.length === 0) return;
     await (await this.member()).standby.confirm(request);
   }
 
-  /** A client of the members of the first cluster that answer now. Errors: if none does. */
-  async openFirst(): Promise<QuorateClient> {
+  /** A client of the members of the primary that answer now. Errors: if none does. */
+  async openPrimary(): Promise<QuorateClient> {
     const { names } = this;
     const { connect } = this.deps;
     const { history } = this.deps.remembered();
-    const isOfFirst = async (endpoint: string): Promise<boolean> => {
+    const isOfPrimary = async (endpoint: string): Promise<boolean> => {
       await using one = connect([endpoint]);
       const { histories, role } = await one.standby.status({ timeoutMs: lookMsMax });
       return role !== "standby" && histories.at(-1)?.id === history;
     };
-    const looks = await Promise.all(names.map((name) => isOfFirst(name).catch(() => false)));
+    const looks = await Promise.all(names.map((name) => isOfPrimary(name).catch(() => false)));
     const endpoints = names.filter((_, at) => looks[at]);
-    if (endpoints.length === 0)
-      throw new Error(`no member of the first cluster answers at ${names.join(",")}`);
+    if (endpoints.length === 0) throw new Error(`no member of the primary answers at ${names.join(",")}`);
     return connect(endpoints);
   }
 
   /** The next call goes to the next member: this one may be cut off from the others, or belong to another cluster by now. */
   leave(): void {
     this.failures++;
+    this.isLeft = true;
   }
 
   private async *atOne<Answer>(
@@ -196,7 +218,9 @@ export class ClusterSource implements Source {
 
   private async member(): Promise<QuorateClient> {
     const { names } = this;
-    const endpoint = names[this.failures % names.length]!;
+    const used = this.isLeft ? undefined : names.find((name) => name === this.client?.endpoint);
+    const endpoint = used ?? names[this.failures % names.length]!;
+    this.isLeft = false;
     if (this.client?.endpoint !== endpoint) {
       await this.close();
       this.client = { endpoint, calls: this.deps.connect([endpoint]) };
@@ -216,7 +240,7 @@ async function* only<Answer>(answer: Promise<Answer>): AsyncGenerator<Answer> {
 function readable(error: unknown): unknown {
   const isUnknown = error instanceof QuorateClientError && error.code === GrpcCode.Unimplemented;
   if (!isUnknown) return error;
-  const who = error.endpoint ?? "the first cluster";
+  const who = error.endpoint ?? "the primary";
   return new Error(
     `${who} is no URL for clients (as of --advertise-client-urls), or belongs to etcd or an older release, which no standby can follow`,
   );

@@ -1,4 +1,4 @@
-/** Entries of the log about a standby and its first cluster. */
+/** Proposes the log entries that change the replication role. */
 import { StoreError } from "../../base/etcd/errors.js";
 import type { GrpcCode } from "../../base/grpc-code.js";
 import { RequestField } from "../../core/apply/raft-request.js";
@@ -16,13 +16,13 @@ export async function writeStep(member: Member, step: StandbyStep, caller: Calle
   await member.requests.propose(RequestField.Standby, StandbyEntry.encode({ step }).finish(), caller);
 }
 
-/** The same for entries that the last release does not know. Errors: also FailedPrecondition while a member runs it, or is away. */
-export async function writePlace(member: Member, step: PlaceStep | undefined, caller: Caller): Promise<void> {
+/** The same for entries of feature level 3. */
+export async function writePlace(member: Member, step: PlaceStep, caller: Caller): Promise<void> {
   await member.requests.propose(RequestField.Place, PlaceEntry.encode({ step }).finish(), caller);
 }
 
 /**
- * Makes this cluster follow the one at `endpoints`. `theirs`: its histories; undefined for a new standby without any data. Errors: as of
+ * Makes this cluster follow the one at `endpoints`. `theirs`: its timelines; undefined for a new standby without any data. Errors: as of
  * `writePlace`.
  */
 export async function beginToFollow(
@@ -30,7 +30,7 @@ export async function beginToFollow(
   { endpoints, theirs }: { readonly endpoints: readonly string[]; readonly theirs?: readonly StoreHistory[] },
   caller: Caller,
 ): Promise<void> {
-  const own = { timelines: member.access.standby.histories, revision: member.header().revision };
+  const own = member.timelines.history;
   const common = theirs && commonPosition(own, theirs);
   const ends = [...own.timelines, ...(theirs ?? [])].filter(({ id }) => id === common?.timeline);
   // It has nothing that was written there since the two parted. The age of its data begins with that.
@@ -47,5 +47,3 @@ export function clientUrlsOf({ cluster }: Member): string[] {
 export function refused(status: keyof typeof GrpcCode, reason: string): StoreError {
   return new StoreError({ code: "Other", status, text: `etcdserver: ${reason}` });
 }
-
-export { randomId as newId } from "../../member/timelines.js";

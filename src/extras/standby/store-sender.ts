@@ -1,4 +1,4 @@
-/** Sends a standby what it lacks of the store, at one place in the log. */
+/** Sends a standby what it lacks of the store, at one position in the log. */
 import type { EpochMs } from "../../base/brand.js";
 import { decodeStandbyRecord, standbyKey } from "../../core/apply/standby-record.js";
 import { takenPrefixes } from "../../core/apply/taken-store.js";

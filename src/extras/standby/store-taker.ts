@@ -35,7 +35,7 @@ export class StoreTaker {
       await this.write([{ $case: "taken", value: { ...head, firstPart: this.part } }]);
       return;
     }
-    throw new Error("the first cluster has not sent all of its store");
+    throw new Error("the primary has not sent all of its store");
   }
 
   /** A part ends with a whole revision: reads see it, and another attempt may go on from there. */

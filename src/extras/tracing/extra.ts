@@ -51,7 +51,7 @@ export const tracing: Extra = {
       return {
         wrapRequests: tracedReads,
         wrapMethod: (method) => tracer.method(method),
-        turned: (effects, state) => tracer.writes.turned(effects, state),
+        turned: (effects, state) => tracer.writes.turned(effects, state()),
         applied: ({ id }, tookMs) => tracer.writes.applied(id, tookMs),
         close: () => exporter.close(),
       };

@@ -31,5 +31,15 @@ function sentenceOf(kind: TroubleKind): string {
       return `gave up ${kind.value.count} writes: ${kind.value.file}`;
     case "flag":
       return kind.value;
+    case "fenced":
+      return `fenced: ${kind.value}`;
+    case "unreachable":
+      return `cannot reach the other site at ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
+    case "login":
+      return `cannot log in to the other site at ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
+    case "clock":
+      return `clock of the other site at ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
+    case "quota":
+      return `quota too small for a failover with ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
   }
 }

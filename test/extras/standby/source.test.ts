@@ -4,7 +4,7 @@ import { ClusterSource } from "../../../src/extras/standby/source.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 
 function namesOf(flag: string, remembered: readonly string[], history = "of the first"): readonly string[] {
-  const settings = { urls: [flag], connect: { auth: undefined, tls: undefined } };
+  const settings = { urls: [flag], connect: { auth: undefined, tls: undefined }, isPractice: false };
   const connect = (): never => {
     throw new Error("no name needs a connection");
   };

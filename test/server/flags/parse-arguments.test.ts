@@ -13,6 +13,7 @@ const ownFlagNames = [
   ...["cluster-version-max", "allow-untested-etcd"],
   ...["fleetlock-groups", "fleetlock-user", "fleetlock-machine-id", "listen-fleetlock-urls"],
   ...["standby-of", "standby-user", "standby-trusted-ca-file", "standby-cert-file", "standby-key-file"],
+  "standby-practice",
   ...["dns-listen", "dns-zones", "dns-prefix"],
   ...["audit-log", "audit-log-calls", "audit-log-key-bytes", "audit-log-file-bytes", "audit-log-keep"],
 ];

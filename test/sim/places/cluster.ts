@@ -166,7 +166,6 @@ export class SimulatedCluster {
         new QuorateClient(new SimulatedConnection(endpoints, seat, wires())),
       openLog: async () => new SimulatedKeptLog(),
       findFile: (file: string) => (process.machine.disk.files.names.has(file) ? file : undefined),
-      openLeftStore: () => undefined,
     };
     const { standbyOf, options } = this;
     const server = new MemberServer(process, {

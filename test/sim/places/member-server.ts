@@ -66,11 +66,15 @@ export class MemberServer {
       fail: deps.failed,
     };
     const connect = { tls: undefined, auth: undefined };
-    const guest = standbyGuest({ urls: deps.standbyOf, connect }, { ...deps.ports, clock });
+    const guest = standbyGuest(
+      { urls: deps.standbyOf, connect, isPractice: false },
+      { ...deps.ports, clock },
+    );
     const requests = guest.wrapRequests!(member.requests);
     const seen: Member = { ...member, requests, header: (revision) => member.header(revision) };
     const joined = { ...ground, member: seen };
     const offer = guest.join!(joined);
+    process.running!.driver.on("behind", (effects) => guest.turned!(effects, undefined as never));
     this.leave = "close" in offer ? offer.close : undefined;
     const declared = [
       ...kvMethods(seen, { txnOpsMax: 128 }, { clock, times, rangeTimes: times }),

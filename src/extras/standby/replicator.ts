@@ -1,6 +1,6 @@
 /**
- * Follows the first cluster while this member leads the standby. What it gets goes into the log of the standby, which decides what is
- * new (core/apply/standby.ts). So after a crash or a change of leader, the next one goes on from what is applied.
+ * Replicates the primary while this member leads the standby. What it receives goes into the standby's log, which decides what is new
+ * (core/apply/standby.ts). So after a crash or a leader change, the next leader continues from what is applied.
  */
 import type { Revision } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
@@ -12,7 +12,6 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import type { Standby } from "../../core/apply/standby.js";
 import { storeEntryKind } from "../../core/apply/store-entries.js";
 import { ownServer } from "../../core/auth/caller.js";
-import type { Clock } from "../../core/ports/clock.js";
 import { EntryType } from "../../core/raft/types.js";
 import { commonPosition } from "../../core/timeline/history.js";
 import {
@@ -22,73 +21,59 @@ import {
   type StandbyTakeResponse,
 } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
-import { pause } from "../../member/pause.js";
+import { randomId } from "../../member/timelines.js";
+import type { Conditions } from "./conditions.js";
+import { FullResync, type Progress } from "./full-resync.js";
+import { withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import { type Followed, LogGone, type Source } from "./source.js";
-import { clientUrlsOf, newId, type StandbyStep, writePlace } from "./steps.js";
+import { clientUrlsOf, type StandbyStep, writePlace } from "./steps.js";
 import { StoreTaker } from "./store-taker.js";
-import { type Progress, WholeStore } from "./whole-store.js";
 
 const caller = "extras/standby";
 const retryMs = 500;
-/** A member that does not lead looks this often whether it does. */
-const lookMs = 100;
 
-export interface FollowerDeps extends Pick<StandbyPorts, "openLog" | "openLeftStore"> {
+export interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {
   readonly member: Member;
-  readonly clock: Clock;
+  readonly conditions: Conditions;
   readonly random: Random;
   readonly logger: Logger;
   readonly source: Source;
 }
 
-export class Follower {
-  /** The newest revision of the first cluster; 0 while it is not known, as where another member follows it. */
-  firstRevision: Revision = 0;
-  /** Why the standby does not get on; "" if it does. */
+export class Replicator {
+  /** The primary's newest revision; 0 while it is not known, as on a member that does not lead. */
+  primaryRevision: Revision = 0;
+  /** Why replication makes no progress; "" if it does. */
   problem = "";
-  /** Of a whole store that is on its way. */
+  /** Of a full resync. */
   readonly progress: Progress = { takenBytes: 0, wholeBytes: 0 };
   /** Codes and texts of failures since the last success. */
   private readonly failures = new LoggedReasons();
   /** Of the next store. An attempt that failed gets the same id, so that its remains are replaced. */
   private nextId: string;
-  /** True once the log can say later that a promotion leaves revisions out. */
-  private isPrepared = false;
-  /** This member could not follow, and has passed the lead on. */
+  /** This member could not replicate, and has transferred its leadership. */
   private hasPassedOn = false;
-  private readonly ended = new AbortController();
 
-  constructor(private readonly deps: FollowerDeps) {
-    this.nextId = newId(deps.random);
+  constructor(private readonly deps: ReplicatorDeps) {
+    this.nextId = randomId(deps.random);
   }
 
-  /** Never rejects. */
-  async run(): Promise<void> {
-    const { clock, source } = this.deps;
-    while (!this.ended.signal.aborted) {
-      if (!this.isOnDuty) {
-        this.firstRevision = 0;
-        this.problem = "";
-        await pause(clock, lookMs);
-        continue;
-      }
-      const duty = this.beginDuty();
+  /** `signal` aborts with this leadership, with a promotion, and with the member. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { conditions, source } = this.deps;
+    while (!signal.aborted) {
       try {
-        await this.follow(duty.signal);
+        await this.follow(signal);
       } catch (error) {
-        if (this.ended.signal.aborted) return;
+        if (signal.aborted) break;
         source.leave?.();
-        if (this.isOnDuty) this.noteFailure(error);
-      } finally {
-        duty.end();
+        this.noteFailure(error);
+        await conditions.sleep(retryMs, signal);
       }
-      await pause(clock, retryMs);
     }
-  }
-
-  close(): void {
-    this.ended.abort();
+    this.primaryRevision = 0;
+    this.problem = "";
   }
 
   /** Another object after the store was replaced. */
@@ -96,29 +81,14 @@ export class Follower {
     return this.deps.member.access.standby;
   }
 
-  private get isOnDuty(): boolean {
-    const { cluster, memberId } = this.deps.member;
-    return cluster.leader === memberId && this.standby.follows;
-  }
-
   private get endpoints(): readonly string[] {
     return clientUrlsOf(this.deps.member);
-  }
-
-  /** The signal ends with this leadership, with a promotion, and with the member. */
-  private beginDuty(): { readonly signal: AbortSignal; readonly end: () => void } {
-    const over = new AbortController();
-    const stop = this.deps.clock.every(lookMs, () => {
-      if (!this.isOnDuty) over.abort();
-    });
-    return { signal: AbortSignal.any([over.signal, this.ended.signal]), end: stop };
   }
 
   private async follow(signal: AbortSignal): Promise<void> {
     const { member, source } = this.deps;
     await member.requests.linearize(ownServer);
-    if (!this.isOnDuty) return;
-    await this.takeLeftStore();
+    if (signal.aborted) return;
     if (this.standby.place.index === 0) await this.take(signal);
     await this.rememberNames();
     const { place, histories } = this.standby;
@@ -126,30 +96,17 @@ export class Follower {
     const { endpoints } = this;
     try {
       for await (const followed of source.follow({ ...place, history, endpoints }, signal)) {
-        if (!this.isOnDuty) return;
+        if (signal.aborted) return;
         await this.apply(followed.entries);
         await this.rememberNames();
         this.noteSuccess(followed.revision);
         await this.confirm(followed);
-        await this.prepare();
+        // The primary remembers these URLs, to ask later whether this cluster was promoted.
+        if (this.endpoints.join() !== endpoints.join()) return;
       }
     } catch (error) {
       if (!(error instanceof LogGone)) throw error;
       await this.take(signal);
-    }
-  }
-
-  /**
-   * A standby that was upgraded has a log of the last release. An empty entry of this one makes it sure that a promotion can leave revisions
-   * out, also on a day on which a member is away.
-   */
-  private async prepare(): Promise<void> {
-    if (this.isPrepared) return;
-    try {
-      await writePlace(this.deps.member, undefined, ownServer);
-      this.isPrepared = true;
-    } catch (error) {
-      ignoreAnswer(error);
     }
   }
 
@@ -161,33 +118,19 @@ export class Follower {
       await this.write([{ $case: "followedCluster", value: { endpoints: [...names] } }]);
   }
 
-  /** The last release was upgraded while it filled its store. */
-  private async takeLeftStore(): Promise<void> {
-    const { member, random, logger, openLeftStore } = this.deps;
-    const left = openLeftStore();
-    if (left === undefined) return;
-    if (this.standby.isPartial) {
-      const { head, rest } = await headOf(left.answers());
-      await this.write([{ $case: "storeCleared", value: {} }]);
-      await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
-      logger.info(caller, "took over the store that the last release has left", {
-        revision: member.header().revision,
-      });
-    }
-    await left.remove();
-  }
-
   /** Gets what the store lacks. Errors: those of the source, and if the two clusters are strangers. */
   private async take(signal: AbortSignal): Promise<void> {
     const { member, source, logger, random } = this.deps;
-    const own = { timelines: this.standby.histories, revision: member.header().revision };
-    const shared = commonPosition(own, await source.histories(signal));
+    const own = member.timelines.history;
+    const shared = commonPosition(own, await source.timelines(signal));
     if (shared === undefined && own.revision > 1) throw strangers(own.timelines.length === 0);
-    logger.info(caller, "taking over what is missing of the store", { of: source.names, ...shared });
+    logger.info(caller, "fetching what the store lacks", { of: source.names, ...shared });
     const { timeline: history = "", revision = own.revision } = shared ?? {};
     const { endpoints } = this;
-    const lacking = await headOf(source.take({ history, revision, endpoints }, signal));
-    // Both have compacted since their history parted. What this one has dropped, it needs as long as the first cluster has it.
+    const lacking = await headOf(
+      source.take({ history, revision, lastRevision: own.revision, endpoints }, signal),
+    );
+    // Both have compacted since their timelines diverged. What this one has dropped, it needs as long as the primary has it.
     const isUsable = this.standby.compactedRevision <= Number(lacking.head.compactRevision);
     if (!isUsable) await lacking.rest[Symbol.asyncIterator]().return?.();
     const { head, rest } = isUsable
@@ -198,7 +141,7 @@ export class Follower {
       await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
     else await this.switchTo(head, rest, signal);
     if (this.standby.place.index === 0) throw new Error("the store has changed meanwhile");
-    logger.info(caller, "took over the store", { revision: member.header().revision });
+    logger.info(caller, "the store has caught up", { revision: member.header().revision });
   }
 
   /** All members get the new store, and switch to it together. The old one serves until then. */
@@ -207,40 +150,40 @@ export class Follower {
     answers: AsyncIterable<StandbyTakeResponse>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { member, source, clock, random, openLog } = this.deps;
+    const { member, source, conditions, random, openLog } = this.deps;
     const { stores, upkeep } = member;
     const id = this.nextId;
-    const whole = new WholeStore({
+    const resync = new FullResync({
       ...{ source, openLog, endpoints: this.endpoints, progress: this.progress },
       openOld: () => upkeep.openStore(),
       pauseAfter: async (error) => {
         source.leave?.();
         this.noteFailure(error);
-        await pause(clock, retryMs);
+        await conditions.sleep(retryMs, signal);
       },
       noteArrival: () => {
         this.problem = "";
       },
     });
     try {
-      await stores.make(id, (store) => whole.fill(store, head, answers, signal));
+      await stores.make(id, (store) => resync.fill(store, head, answers, signal));
       await stores.offer(id);
       if (signal.aborted) return;
       await writePlace(
         member,
-        { $case: "storeSwitched", value: { id, head: whole.newest } },
+        { $case: "storeSwitched", value: { id, head: resync.newest } },
         ownServer,
       ).catch(ignoreAnswer);
       // The answer may come too late: a large store takes some seconds.
-      while (this.standby.switchedTo !== id && !signal.aborted) await pause(clock, lookMs);
-      this.nextId = newId(random);
-      whole.endProgress();
-      for await (const { entries } of whole.later()) {
+      await conditions.until(() => this.standby.switchedTo === id, { signal });
+      this.nextId = randomId(random);
+      resync.endProgress();
+      for await (const { entries } of resync.later()) {
         if (signal.aborted) return;
         await this.write(entries.map((value) => ({ $case: "followed", value })));
       }
     } finally {
-      await whole.close();
+      await resync.close();
     }
   }
 
@@ -256,7 +199,7 @@ export class Follower {
       throw new Error(`entry ${last.index} did not get into the log of the standby`);
   }
 
-  /** Resolves when all have an outcome. An error of the first cluster's log is one, too. */
+  /** Resolves when all have an outcome. An error of the primary's log is one, too. */
   private async write(steps: readonly StandbyStep[]): Promise<void> {
     const { requests } = this.deps.member;
     const outcomes = steps.map((step) =>
@@ -271,22 +214,23 @@ export class Follower {
     }
   }
 
-  /** Somebody at the first cluster waits until a revision is on the disks here. What is applied is on those of a majority. */
+  /** Somebody at the primary waits until a revision is on the disks here. What is applied is on those of a majority. */
   private async confirm({ awaitedRevision }: Followed): Promise<void> {
     const { revision } = this.deps.member.header();
     if (awaitedRevision === 0 || revision < awaitedRevision) return;
     const history = this.standby.histories.at(-1)!.id;
-    await this.deps.source.confirm?.({ history, revision: BigInt(revision), left: [] });
+    const standby = { endpoints: [...this.endpoints] };
+    await this.deps.source.confirm?.({ history, revision: BigInt(revision), left: [], standby });
   }
 
   /** Each attempt asks another member, and an outage may last for days. So the log has each kind of failure once. */
   private noteFailure(error: unknown): void {
     const { logger, source } = this.deps;
-    this.firstRevision = 0;
-    this.problem = error instanceof Error ? error.message : String(error);
+    this.primaryRevision = 0;
+    this.problem = error instanceof Error ? withRemedy(error) : String(error);
     const kind = error instanceof QuorateClientError ? `${error.code}` : this.problem;
     if (this.failures.isNew(kind))
-      logger.warn(caller, "cannot follow the first cluster", { of: source.names, error: this.problem });
+      logger.warn(caller, "cannot replicate the primary", { of: source.names, error: this.problem });
     if (
       !this.hasPassedOn &&
       (!source.isConfigured || error instanceof AuthError || error instanceof TlsError)
@@ -304,7 +248,7 @@ export class Follower {
     if (heir === undefined) return;
     this.hasPassedOn = true;
     const advice = "give all members of a standby the same --standby flags";
-    logger.warn(caller, "passes the lead on, because this member cannot follow the first cluster", {
+    logger.warn(caller, "transfers its leadership, because this member cannot replicate the primary", {
       to: heir.name,
       error: this.problem,
       advice,
@@ -313,12 +257,12 @@ export class Follower {
   }
 
   private noteSuccess(revision: Revision): void {
-    this.firstRevision = revision;
+    this.primaryRevision = revision;
     this.hasPassedOn = false;
     if (this.problem === "") return;
     this.problem = "";
     this.failures.forget();
-    this.deps.logger.info(caller, "follows the first cluster again", { of: this.deps.source.names });
+    this.deps.logger.info(caller, "replicates the primary again", { of: this.deps.source.names });
   }
 }
 
@@ -333,13 +277,13 @@ async function headOf(
   const iterator = answers[Symbol.asyncIterator]();
   const first = await iterator.next();
   const head = first.done === true ? undefined : first.value.head;
-  if (head === undefined) throw new Error("the first cluster has sent no store");
+  if (head === undefined) throw new Error("the primary has sent no store");
   return { head, rest: { [Symbol.asyncIterator]: () => iterator } };
 }
 
 /**
- * A first cluster that was founded again, for example after it has lost its disks, must not empty its standby. One that was restored from
- * a backup still knows its histories.
+ * A primary that was bootstrapped again, for example after it lost its disks, must not empty its standby. One that was restored from a
+ * backup still knows its timelines.
  */
 function strangers(isOwn: boolean): Error {
   const text = isOwn

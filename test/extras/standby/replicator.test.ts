@@ -1,10 +1,11 @@
-/** A standby without a line to its first cluster tries for hours. If this fails, its log has a line for each attempt. */
+/** A standby without a link to its primary tries for hours. If this fails, its log has a line for each attempt. */
 import { expect, test } from "vitest";
 import { type LogFields, type Logger, silentLogger } from "../../../src/base/logger.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { GrpcCode, QuorateClientError } from "../../../src/client/index.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
-import { Follower } from "../../../src/extras/standby/follower.js";
+import { Conditions } from "../../../src/extras/standby/conditions.js";
+import { Replicator } from "../../../src/extras/standby/replicator.js";
 import type { Followed, Source } from "../../../src/extras/standby/source.js";
 import type { Member } from "../../../src/member/contract.js";
 
@@ -13,8 +14,8 @@ const lost = (at: number): Error =>
 
 const names = ["http://10.0.0.1:2379"];
 
-/** A follower of `source` in a lone member with this state. Each wait takes no time. */
-function followerOf(standby: object, source: Partial<Source>, logger: Logger = silentLogger): Follower {
+/** A replicator of `source` in a lone member with this state. Each wait takes no time. */
+function replicatorOf(standby: object, source: Partial<Source>, logger: Logger = silentLogger): Replicator {
   const member = {
     memberId: 1n,
     cluster: { leader: 1n, members: () => [] },
@@ -31,14 +32,13 @@ function followerOf(standby: object, source: Partial<Source>, logger: Logger = s
       return () => clearImmediate(timer);
     },
   };
-  return new Follower({
+  return new Replicator({
     member,
-    clock,
+    conditions: new Conditions(clock),
     logger,
     random: seededRandom(1),
     source: { names, hasUrls: true, isConfigured: true, ...source } as unknown as Source,
     openLog: () => Promise.reject(new Error("no store is on its way")),
-    openLeftStore: () => undefined,
   });
 }
 
@@ -60,10 +60,10 @@ test("the log of a standby has each kind of failure once, and again after a succ
     lost(2),
     lost(3),
   ];
-  let follower: Follower;
+  const ended = new AbortController();
   const follow = async function* (): AsyncGenerator<Followed> {
     const outcome = outcomes.shift();
-    if (outcome === undefined) follower.close();
+    if (outcome === undefined) ended.abort();
     else if (outcome !== "works") throw outcome;
     yield { entries: [], revision: 5, awaitedRevision: 0 };
   };
@@ -72,7 +72,6 @@ test("the log of a standby has each kind of failure once, and again after a succ
     ...silentLogger,
     warn: (_caller: string, _message: string, fields?: LogFields) => logged.push(fields?.error),
   };
-  follower = followerOf(standby, { follow }, logger);
-  await follower.run();
+  await replicatorOf(standby, { follow }, logger).run(ended.signal);
   expect(logged).toEqual(["no connection to 10.0.0.1", "another cluster", "no connection to 10.0.0.2"]);
 });

@@ -1,9 +1,7 @@
 /**
- * Takes the whole store of the first cluster, while the members of the standby serve the old one. It goes into a next store
- * (member/switch-store.ts), and the log of the first cluster is kept meanwhile. So a cluster that cuts its log and compacts all the time
- * still gets its standby.
+ * A full resync: copies the primary's whole store into a new one (member/switch-store.ts), while the standby serves the old one. The
+ * primary's log is buffered meanwhile, so the resync also succeeds against a primary that truncates its log and compacts all the time.
  */
-
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
@@ -25,13 +23,13 @@ export interface Progress {
   wholeBytes: number;
 }
 
-export interface WholeStoreDeps extends Pick<StandbyPorts, "openLog"> {
+export interface FullResyncDeps extends Pick<StandbyPorts, "openLog"> {
   readonly source: Pick<Source, "follow" | "take">;
   /** What the standby has now. */
   readonly openOld: () => Promise<StoreView>;
   readonly endpoints: readonly string[];
   readonly progress: Progress;
-  /** The line broke. Resolves when it may work again. */
+  /** The link failed. Resolves when it may work again. */
   readonly pauseAfter: (error: unknown) => Promise<void>;
   /** Something has arrived. */
   readonly noteArrival: () => void;
@@ -40,8 +38,8 @@ export interface WholeStoreDeps extends Pick<StandbyPorts, "openLog"> {
 /** Before the first entry of a new store. */
 const begin = { index: 0, term: 0 };
 
-export class WholeStore {
-  /** The newest answer to the question for the store. */
+export class FullResync {
+  /** Of the newest response to `take`. */
   private head: StandbyTakeHead | undefined;
   private log: KeptLog | undefined;
   private stopLog: () => Promise<void> = async () => {};
@@ -51,11 +49,11 @@ export class WholeStore {
   private pending: StoreRevision[] = [];
   private revision: Revision = 0;
 
-  constructor(private readonly deps: WholeStoreDeps) {}
+  constructor(private readonly deps: FullResyncDeps) {}
 
   /**
    * Fills an empty store. `answers` begins with the answer after `head`. The revisions that the old store has already come from there. If
-   * the line breaks, it goes on where it was, as long as the first cluster still has all revisions after that. Errors: those of the source.
+   * the link fails, it continues where it was, as long as the primary still has all revisions after that. Errors: those of the source.
    */
   async fill(
     store: RevisionStore,
@@ -67,8 +65,7 @@ export class WholeStore {
     if (head.fromRevision > 0n) await this.copyOld(store, Number(head.fromRevision));
     let rest = answers;
     while (!(await this.takeAll(store, rest))) {
-      if (signal.aborted || this.revision === 0)
-        throw new Error("the line broke while the store was on its way");
+      if (signal.aborted || this.revision === 0) throw new Error("the link failed during the full resync");
       rest = this.takeRest(signal);
     }
     const { revision, compactRevision } = this.newest;
@@ -84,7 +81,7 @@ export class WholeStore {
     return this.head;
   }
 
-  /** What the log had meanwhile, from the place of the store on. */
+  /** What the log had meanwhile, from the position of the store on. */
   async *later(): AsyncGenerator<Followed> {
     for await (const part of this.log?.parts() ?? []) {
       const { entries, revision } = StandbyFollowResponse.decode(part);
@@ -133,7 +130,7 @@ export class WholeStore {
     };
   }
 
-  /** Never rejects: without this log, the standby looks for its place in that of the first cluster. */
+  /** Never rejects: without this log, the standby looks for its position in that of the primary. */
   private async keepLog(log: KeptLog, head: StandbyTakeHead, signal: AbortSignal): Promise<void> {
     const { source, endpoints } = this.deps;
     const history = head.histories.at(-1)!.id;
@@ -158,11 +155,11 @@ export class WholeStore {
     }
   }
 
-  /** Returns false if the line broke, after a pause. */
+  /** Returns false if the link failed, after a pause. */
   private async takeAll(store: RevisionStore, answers: AsyncIterable<StandbyTakeResponse>): Promise<boolean> {
     try {
       if (await this.takeSome(store, answers)) return true;
-      await this.deps.pauseAfter(new Error("the first cluster has ended its answer too early"));
+      await this.deps.pauseAfter(new Error("the primary has ended its answer too early"));
     } catch (error) {
       if (!(error instanceof QuorateClientError)) throw error;
       await this.deps.pauseAfter(error);
@@ -193,7 +190,7 @@ export class WholeStore {
     return false;
   }
 
-  /** Whole revisions go into the store, so that another attempt can go on behind them. */
+  /** Whole revisions go into the store, so that another attempt can continue after them. */
   private async add(store: RevisionStore, revisions: readonly StoreRevision[]): Promise<void> {
     if (revisions.length === 0) return;
     const all = [...this.pending, ...revisions];
@@ -219,10 +216,10 @@ export class WholeStore {
   }
 }
 
-/** The first cluster has compacted what this store still needs. */
+/** The primary has compacted what this store still needs. */
 class StoreChanged extends Error {
   override readonly name = "StoreChanged";
   constructor() {
-    super("the first cluster has compacted a part of its store that was still on its way");
+    super("the primary has compacted a part of its store that was still on its way");
   }
 }
