@@ -215,16 +215,18 @@ export interface ServerFlags {
   readonly backupInterval?: string | undefined;
   /** Number of snapshots to keep, with the log after them. Default: 7 */
   readonly backupKeep?: number | undefined;
-  /** Client URLs of a cluster to follow, to take its place when it is lost, or the directory with its backups. */
+  /** Client URLs of the primary that this cluster replicates, or the directory with its backups. */
   readonly standbyOf?: string | readonly string[] | undefined;
-  /** Name and password (name:password) there, of a user with the role root. */
+  /** Login (name:password) at the other site, of a user with the role root. */
   readonly standbyUser?: string | undefined;
-  /** Certificate authorities that its members have. */
+  /** CA bundle that verifies the other site's certificates. */
   readonly standbyTrustedCaFile?: string | undefined;
-  /** Certificate for its members, if they want one. */
+  /** Client certificate for the other site. */
   readonly standbyCertFile?: string | undefined;
   /** Key of that certificate. */
   readonly standbyKeyFile?: string | undefined;
+  /** This standby is a copy for a drill: it does not count for 'standby wait', and the primary does not remember it. Default: false */
+  readonly standbyPractice?: boolean | undefined;
   /** Groups of machines, with the number that may reboot at once: default=1,workers=2. */
   readonly fleetlockGroups?: string | readonly string[] | undefined;
   /** The user whose permissions FleetLock requests have. They are refused without one while authentication is on. */
