@@ -1,8 +1,9 @@
 /** A program far from the members that keeps a live copy, and compares it with what has really happened. */
 import { checkFreshReads } from "../../../cluster-test/mix/fresh-reads.js";
-import { type LiveCopy, QuorateClientError } from "../../../src/client/index.js";
+import { type LiveCopy, type QuorateClient, QuorateClientError } from "../../../src/client/index.js";
 import { Dice } from "../dice.js";
 import { clientIn, copied, type Ground, type Programs, untilAnswered } from "./ground.js";
+import { Meter } from "./meter.js";
 
 const lookUs = 300_000;
 const patientMs = 60_000;
@@ -34,6 +35,8 @@ export function copyPrograms(names: readonly string[], ground: Ground): Programs
 
 class CopyProgram {
   private readonly dice: Dice;
+  private readonly meter: Meter;
+  private readonly client: QuorateClient;
   private stopped = false;
   private copy: LiveCopy<string> | undefined;
   /** What the changes of the loop lead to. */
@@ -45,6 +48,8 @@ class CopyProgram {
     private readonly ground: Ground,
   ) {
     this.dice = Dice.of(ground.options.seed, `copy ${name}`);
+    this.meter = new Meter(name, ground);
+    this.client = clientIn("b", ground, this.meter);
   }
 
   stop(): void {
@@ -54,9 +59,8 @@ class CopyProgram {
   async run(): Promise<void> {
     const { world } = this.ground;
     await world.pause(this.dice.exponential(2_000_000));
-    const client = clientIn("b", this.ground);
     this.copy = await untilAnswered(world, () =>
-      client.live(copied, { timeoutMs: Number.POSITIVE_INFINITY }),
+      this.client.live(copied, { timeoutMs: Number.POSITIVE_INFINITY }),
     );
     for (const [key, value] of this.copy) this.followed.set(key, value);
     const firstLoopUs = this.dice.pick([0, 0, 3_000_000]);
@@ -83,6 +87,18 @@ class CopyProgram {
         "every change",
         `the changes that ${this.name} got lead to ${shown(followed)}, and not to ${shown(copy)}`,
       );
+    this.checkCost(copy);
+    copy.close();
+    await ground.world.pause(1_000_000);
+    this.meter.checkReleased([this.client], 0);
+  }
+
+  private checkCost(copy: LiveCopy<string>): void {
+    const { journal, options } = this.ground;
+    const stateBytes = [...copy].reduce((sum, [key, value]) => sum + key.length + value.length, 0);
+    // Without a proof of the timeline, each watch that begins anew costs a comparison.
+    const comparisons = options.faults.includes("etcd") ? 2 * this.meter.watches : 0;
+    this.meter.check(journal.changedBytes + stateBytes * (1 + journal.breaks + comparisons));
   }
 
   private async follow(copy: LiveCopy<string>): Promise<void> {
@@ -126,6 +142,7 @@ class CopyProgram {
     const { acknowledged, epoch } = journal;
     const startedMs = world.nowMs;
     try {
+      this.meter.calls++;
       await copy.fresh({ timeoutMs });
     } catch (error) {
       if (!(error instanceof QuorateClientError)) throw error;
@@ -161,6 +178,6 @@ function isSame(one: ReadonlyMap<string, string>, other: ReadonlyMap<string, str
 function shown(state: ReadonlyMap<string, string>): string {
   return [...state]
     .sort()
-    .map(([key, value]) => `${key}=${value}`)
+    .map(([key, value]) => `${key}=${value.slice(-10)}`)
     .join(" ");
 }

@@ -14,6 +14,9 @@ export const promises = {
   "one write": "a write is never executed twice",
   "true outcome":
     "a write that was answered is there, and one that failed without `mayHaveBeenApplied` is not",
+  "small cost":
+    "requests and bytes stay within a small multiple of what the programs asked for and what changed",
+  "nothing left": "a program that has released everything holds no watch, timer, key or map entry",
 } as const;
 
 export type Promised = keyof typeof promises;

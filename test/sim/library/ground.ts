@@ -6,6 +6,7 @@ import type { PlaceName } from "../places/line.js";
 import type { World } from "../places/world.js";
 import type { Promised } from "./findings.js";
 import type { Journal } from "./journal.js";
+import type { Meter } from "./meter.js";
 import type { LibraryOptions } from "./options.js";
 import { dialFrom } from "./transport.js";
 
@@ -13,6 +14,8 @@ export interface Ground {
   readonly world: World;
   readonly options: LibraryOptions;
   readonly journal: Journal;
+  /** All that `clientIn` has made. */
+  readonly clients: QuorateClient[];
   /** A promise is broken, which ends the run. */
   readonly broken: (promise: Promised, text: string) => void;
 }
@@ -27,10 +30,17 @@ export interface Programs {
 }
 
 /** A client in this place. It knows the members of each cluster that may take writes. */
-export function clientIn(place: PlaceName, { world, options }: Ground): QuorateClient {
+export function clientIn(
+  place: PlaceName,
+  { world, options, clients }: Ground,
+  meter?: Meter,
+): QuorateClient {
   const { a, b } = world.clusters;
   const endpoints = options.faults.includes("change") ? [...a.urls, ...b.urls] : a.urls;
-  return new QuorateClient(new GrpcConnection({ endpoints }, dialFrom(place, world.wires)));
+  const dial = dialFrom(place, world.wires, { isEtcd: options.faults.includes("etcd"), meter });
+  const client = new QuorateClient(new GrpcConnection({ endpoints }, dial));
+  clients.push(client);
+  return client;
 }
 
 /** All keys that the writers change begin with it. */

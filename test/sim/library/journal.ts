@@ -12,12 +12,20 @@ export interface Change {
   readonly value: string | undefined;
 }
 
+/** An event on the wire without its key and value, with the header of its answer. */
+const eventBytes = 60;
+
 export class Journal {
   private changes: Change[] = [];
   /** Incremented when the store was made again. */
   epoch = 0;
   /** The newest revision of an answered write. */
   acknowledged = 1;
+
+  /** Size of all changes as events, also of those in stores that were lost. */
+  changedBytes = 0;
+  /** How often a copy may have had to read all keys again: compactions and restores. */
+  breaks = 0;
 
   /** While the store is made again, nobody else writes. */
   isClosed = false;
@@ -36,6 +44,7 @@ export class Journal {
     for await (const { events } of this.watcher) {
       for (const { type, kv } of events) {
         const value = type === "put" ? utf8Text(kv.value) : undefined;
+        this.changedBytes += eventBytes + kv.key.length + kv.value.length;
         this.changes.push({ revision: Number(kv.modRevision), key: utf8Text(kv.key), value });
       }
     }
@@ -44,7 +53,12 @@ export class Journal {
   /** The store is lost. */
   lost(): void {
     this.epoch++;
+    this.breaks++;
     this.acknowledged = 1;
+    this.stop();
+  }
+
+  stop(): void {
     this.watcher?.close();
   }
 

@@ -2,18 +2,21 @@
 import { checkSightings, checkSuccessors } from "../../../cluster-test/mix/elections.js";
 import { checkHolds } from "../../../cluster-test/mix/locks.js";
 import { utf8Text } from "../../../src/base/bytes.js";
-import type { QuorateClient } from "../../../src/client/index.js";
-import { untilCompacted } from "../../../src/client/recipes/patient-reads.js";
+import { type QuorateClient, WatchCanceledError, type Watcher } from "../../../src/client/index.js";
 import { clientIn, type Ground, type Programs, untilAnswered } from "./ground.js";
-import { LockProgram, queueNames, sessionPrefix } from "./lock-program.js";
+import { burstName, LockProgram, queueNames, sessionPrefix } from "./lock-program.js";
 
 /** A program that has ended all its calls has left the queue after this time, or as soon as its cleaning gets an answer. */
 const leaveUsMax = 15_000_000;
+/** By then, a session no longer looks for keys that appear late. */
+const quietUs = 15_000_000;
 const lookUs = 500_000;
 
 export class LockJudge implements Programs {
   private readonly client: QuorateClient;
   private readonly programs: readonly LockProgram[];
+  private sessions: Watcher | undefined;
+  private isOver = false;
 
   constructor(
     names: readonly string[],
@@ -34,10 +37,13 @@ export class LockJudge implements Programs {
 
   /** When the key of a lease vanishes, its program must know that the lease is lost. */
   private async watchSessions(): Promise<void> {
-    for (;;) {
-      const sessions = this.client.watch(sessionPrefix, { prefix: true, without: "put" });
-      for await (const { events } of untilCompacted(sessions)) {
-        for (const { kv } of events) this.ended(utf8Text(kv.key));
+    while (!this.isOver) {
+      this.sessions = this.client.watch(sessionPrefix, { prefix: true, without: "put" });
+      try {
+        for await (const { events } of this.sessions)
+          for (const { kv } of events) this.ended(utf8Text(kv.key));
+      } catch (error) {
+        if (!(error instanceof WatchCanceledError)) throw error;
       }
     }
   }
@@ -56,10 +62,15 @@ export class LockJudge implements Programs {
       if (breach !== undefined) this.ground.broken("one holder", breach.what);
       await this.waitUntilFree(name);
     }
+    await this.waitUntilFree(burstName);
     const leads = this.programs.flatMap(({ holds }) => holds.election);
     const sightings = this.programs.flatMap(({ sightings }) => sightings);
     const [breach] = [...checkSightings(sightings), ...checkSuccessors(leads, sightings)];
     if (breach !== undefined) this.ground.broken("leaders in order", breach.what);
+    await this.ground.world.pause(quietUs);
+    for (const program of this.programs) program.finish(this.ground.journal.changedBytes);
+    this.isOver = true;
+    this.sessions?.close();
   }
 
   private async waitUntilFree(name: string): Promise<void> {

@@ -12,10 +12,17 @@ import {
   RecipeError,
   type Session,
 } from "../../../src/client/recipes/index.js";
+import { seatsOf } from "../../../src/client/recipes/seats.js";
 import { Dice } from "../dice.js";
 import { clientIn, type Ground, untilAnswered } from "./ground.js";
+import { Meter } from "./meter.js";
 
 export const queueNames = ["lock", "election"] as const;
+/** The names of the locks that many tasks ask for at once begin with it. */
+export const burstName = "burst";
+const burstTasks = 20;
+/** The lease with its stream, and the names that a session remembers (simulate-library.ts). */
+const sessionEntriesMax = 8;
 /** Each session has a key with this prefix, attached to its lease. */
 export const sessionPrefix = "session/";
 /** A leader counts in ticks, and so ends a lease a little late. Only the longer lease drifts by more than that. */
@@ -29,29 +36,43 @@ export class LockProgram {
   /** By the key that each of them has written. */
   readonly sessions = new Map<string, Session>();
   private readonly dice: Dice;
-  private stopped = false;
+  private readonly meter: Meter;
+  private readonly client: QuorateClient;
+  private readonly stopping = new AbortController();
+  private session: Session | undefined;
 
   constructor(
     readonly name: string,
     private readonly ground: Ground,
   ) {
     this.dice = Dice.of(ground.options.seed, `locks ${name}`);
+    this.meter = new Meter(name, ground);
+    this.client = clientIn("b", ground, this.meter);
   }
 
   stop(): void {
-    this.stopped = true;
+    this.stopping.abort();
+  }
+
+  /** All its calls have ended some time ago, and its session is still open. */
+  finish(changedBytes: number): void {
+    const { meter, client, session } = this;
+    // It observes the election, and reads a part of a queue for each change.
+    meter.check(2 * changedBytes);
+    const hasSession = session?.lost.aborted === false;
+    meter.checkReleased(hasSession ? [client, seatsOf(session)] : [client], sessionEntriesMax);
   }
 
   async run(): Promise<void> {
     const { world } = this.ground;
-    const client = clientIn("b", this.ground);
-    void untilAnswered(world, () => this.observe(client));
-    let session: Session | undefined;
-    while (!this.stopped) {
+    const { client, stopping } = this;
+    void untilAnswered(world, async () => stopping.signal.aborted || this.observe(client));
+    while (!stopping.signal.aborted) {
       await world.pause(this.dice.exponential(200_000));
       try {
-        if (session === undefined || session.lost.aborted) session = await this.open(client);
-        await this.use(client, session);
+        if (this.session?.lost.aborted !== false) this.session = await this.open(client);
+        if (this.dice.chance(0.04)) await this.burst(this.session);
+        else await this.use(client, this.session);
       } catch (error) {
         if (!(error instanceof QuorateClientError || error instanceof RecipeError)) throw error;
         world.trace.detail(`${this.name}: ${error.message}`);
@@ -61,7 +82,7 @@ export class LockProgram {
 
   private async observe(client: QuorateClient): Promise<void> {
     const { world } = this.ground;
-    for await (const { kv } of new Election(client, "election").observe()) {
+    for await (const { kv } of new Election(client, "election").observe({ signal: this.stopping.signal })) {
       const value = utf8Text(kv.value);
       const times = { client: this.name, startedMs: world.nowMs, endedMs: world.nowMs };
       const leader = { fence: kv.createRevision, revision: kv.modRevision, value };
@@ -80,9 +101,23 @@ export class LockProgram {
     return session;
   }
 
+  /** Many tasks ask at once, for one lock or for one each, and give up before an answer can come. */
+  private async burst(session: Session): Promise<void> {
+    const caller = new AbortController();
+    const isOneLock = this.dice.chance(0.5);
+    const tasks = Array.from({ length: burstTasks }, async (_, task) => {
+      const mutex = new Mutex(session, `${burstName}/${isOneLock ? "all" : task}`);
+      await (await mutex.tryLock({ signal: caller.signal }))?.unlock();
+    });
+    this.meter.calls += burstTasks;
+    void this.ground.world.pause(1_000).then(() => caller.abort());
+    await Promise.allSettled(tasks);
+  }
+
   private async use(client: QuorateClient, session: Session): Promise<void> {
     const { dice } = this;
     const { world } = this.ground;
+    this.meter.calls++;
     const caller = new AbortController();
     if (dice.chance(0.5))
       void world.pause(dice.exponential(dice.pick([10_000, 300_000]))).then(() => caller.abort());
@@ -114,6 +149,7 @@ export class LockProgram {
       for (let checks = this.dice.below(4); checks > 0; checks--) {
         await world.pause(this.dice.exponential(50_000));
         const askedMs = world.nowMs;
+        this.meter.calls++;
         if (!(await ask()).succeeded) break;
         confirmedMs = askedMs;
       }

@@ -5,12 +5,13 @@ import type { PlantedLibraryBug } from "./planted-bugs.js";
 
 /**
  * What happens to the members (nemesis.ts), and to the line, the history and the store (trouble.ts). With "change", a second cluster follows the
- * first, and they change places. With "drift", clocks run fast or slow (clocks.ts).
+ * first, and they change places. With "drift", clocks run fast or slow (clocks.ts). With "etcd", the members cannot prove
+ * their timeline.
  */
 const memberFaults = ["kill", "power", "pause", "partition", "slowDisk", "stop"] as const;
 export const troubles = ["cut", "outage", "reset", "compact", "restore"] as const;
 
-export const libraryFaults = [...memberFaults, ...troubles, "change", "drift"] as const;
+export const libraryFaults = [...memberFaults, ...troubles, "change", "drift", "etcd"] as const;
 export const subjects = ["copies", "locks", "writes"] as const;
 export type LibraryFault = (typeof libraryFaults)[number];
 export type TroubleKind = (typeof troubles)[number];

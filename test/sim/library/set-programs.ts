@@ -14,10 +14,12 @@ import {
 } from "../../../src/client/index.js";
 import { Dice } from "../dice.js";
 import { clientIn, type Ground, type Programs, untilAnswered } from "./ground.js";
+import { Meter } from "./meter.js";
 
 const thinkUs = 60_000;
 /** Then the programs go on to a new set, so that no read grows long. */
 const elementsPerSet = 20;
+const elementBytes = 40;
 
 export class SetPrograms implements Programs {
   /** Without the additions of which the library has said that they had no effect. */
@@ -56,12 +58,15 @@ export class SetPrograms implements Programs {
   private async run(name: string): Promise<void> {
     const { world, options } = this.ground;
     const dice = Dice.of(options.seed, `sets ${name}`);
-    const client = clientIn("b", this.ground);
+    const meter = new Meter(name, this.ground);
+    const client = clientIn("b", this.ground, meter);
     while (!this.stopped) {
       await world.pause(dice.exponential(thinkUs));
+      meter.calls++;
       if (dice.chance(0.2)) await outcomeOf(this.read(client, name, this.newestSet));
       else await this.add(client, name, dice);
     }
+    meter.check(meter.calls * elementsPerSet * elementBytes);
   }
 
   private async add(client: QuorateClient, name: string, dice: Dice): Promise<void> {

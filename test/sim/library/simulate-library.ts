@@ -42,7 +42,9 @@ const smallLimits = {
   clientFirstPageKeys: 2,
   clientPageBytes: 50,
 };
-const endingUsMax = 120_000_000;
+const endingUsMax = 180_000_000;
+/** A pause before an attempt to connect runs to its end. */
+const closingUs = 4_000_000;
 
 const programsOf: Record<LibraryOptions["subject"], (names: readonly string[], ground: Ground) => Programs> =
   {
@@ -74,13 +76,14 @@ function run(options: LibraryOptions): LibraryResult {
     world,
     options,
     journal,
+    clients: [],
     broken: (promise, text) => world.violated(broken(promise, text)),
   };
   const names = Array.from({ length: options.programs }, (_, at) => `p${at}`);
   const writer = new Writer(ground);
   const trouble = new Trouble(ground);
   const operator = options.faults.includes("change") ? operatorOf(ground, places) : undefined;
-  const act = (): void => {
+  const act = (timers: ReadonlySet<unknown>): void => {
     // In virtual time, because a new client draws its first endpoint.
     const programs = programsOf[options.subject](names, ground);
     let troubled: Promise<void> | undefined;
@@ -109,6 +112,11 @@ function run(options: LibraryOptions): LibraryResult {
       // The members elect a leader, and the programs end their calls.
       await world.pause(10_000_000);
       await programs.finish();
+      journal.stop();
+      await Promise.all(ground.clients.map((client) => client.close()));
+      await world.pause(closingUs);
+      if (timers.size > 0)
+        ground.broken("nothing left", `${timers.size} timers run after all clients were closed`);
       hasEnded = true;
     };
     scheduler.after(0, undefined, () => void end());

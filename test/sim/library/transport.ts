@@ -4,6 +4,7 @@
  */
 import { concatBytes } from "../../../src/base/bytes.js";
 import type { Dial, Transport } from "../../../src/client/endpoint-channel.js";
+import { WatchRequest } from "../../../src/gen/etcdserver.js";
 import {
   type CallEvents,
   type CallMetadata,
@@ -17,17 +18,25 @@ import type { MemberProcess } from "../member-process.js";
 import type { PlaceName } from "../places/line.js";
 import { type Seat, urlOf, type Wires } from "../places/wires.js";
 import { StreamCall, type StreamCallDeps } from "../stream-call.js";
+import type { Meter } from "./meter.js";
 
 const windowBytes = 65_536;
 
+export interface TransportOptions {
+  /** The members lack quorate's own calls. */
+  readonly isEtcd: boolean;
+  /** Undefined for the clients of the simulator itself. */
+  readonly meter: Meter | undefined;
+}
+
 /** For a program in this place. */
-export function dialFrom(place: PlaceName, wires: Wires): Dial {
+export function dialFrom(place: PlaceName, wires: Wires, transport: TransportOptions): Dial {
   return async (options) => {
     if ("path" in options) throw new TypeError("simulated members have no unix sockets");
     const seat: Seat = { place, process: undefined };
     const process = await wires.reach(seat, urlOf({ name: options.host }), options.connectTimeoutMs);
     if (process === undefined) throw new RpcStatus(StatusCode.Unavailable, "no connection");
-    return new SimulatedTransport(seat, process, wires);
+    return new SimulatedTransport(seat, process, wires, transport);
   };
 }
 
@@ -42,6 +51,7 @@ class SimulatedTransport implements Transport {
     private readonly seat: Seat,
     private readonly process: MemberProcess,
     private readonly wires: Wires,
+    private readonly options: TransportOptions,
   ) {
     // The wires report a broken connection to its calls. This call never starts, and so hears of it also while no other one runs.
     wires.open(this.callOf({ received: () => {}, ended: () => {} }), seat, (text) => {
@@ -56,28 +66,43 @@ class SimulatedTransport implements Transport {
 
   openStream(path: string, metadata: CallMetadata, events: CallEvents, timeoutMs?: number): GrpcClientStream {
     const { running, process, wires } = this;
+    const { meter, isEtcd } = this.options;
+    const watchStreams = path === "/etcdserverpb.Watch/Watch" ? 1 : 0;
     const end = (status: RpcStatus): void => {
       if (!running.delete(end)) return;
       call.leave();
+      clearTimeout(deadline);
+      if (meter !== undefined) {
+        meter.watchStreams -= watchStreams;
+        if (path === "/etcdserverpb.KV/Txn" && status.code === StatusCode.Ok) meter.transactions++;
+      }
       events.onEnd(status);
     };
     const call = this.callOf({
-      received: ({ bytes }) => events.onMessage(bytes),
+      received: ({ bytes }) => {
+        if (meter !== undefined) meter.receivedBytes += bytes.length;
+        events.onMessage(bytes);
+      },
       ended: (error) =>
         end(error === undefined ? new RpcStatus(StatusCode.Ok, "") : toRpcStatus(error, rethrow)),
     });
     Object.assign(call, { metadata: (name: string) => metadata[name] });
     running.add(end);
+    if (meter !== undefined) meter.watchStreams += watchStreams;
+    const served = isEtcd && path.startsWith("/quorate.") ? "/unknown" : path;
     if (this.closed) queueMicrotask(() => end(new RefusedStatus(StatusCode.Unavailable, "no connection")));
-    else call.start(() => wires.methodAt(process, path));
-    if (timeoutMs !== undefined)
-      setTimeout(
-        () => end(new RpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded")),
-        timeoutMs,
-      );
+    else call.start(() => wires.methodAt(process, served));
+    const expire = (): void => end(new RpcStatus(StatusCode.DeadlineExceeded, "context deadline exceeded"));
+    const deadline = timeoutMs === undefined ? undefined : setTimeout(expire, timeoutMs);
     return {
       write: (message) => {
-        if (running.has(end)) call.send(message instanceof Uint8Array ? message : concatBytes(message));
+        const bytes = message instanceof Uint8Array ? message : concatBytes(message);
+        if (meter !== undefined) {
+          meter.requests++;
+          if (watchStreams > 0 && WatchRequest.decode(bytes).requestUnion?.$case === "createRequest")
+            meter.watches++;
+        }
+        if (running.has(end)) call.send(bytes);
         return true;
       },
       end: () => {},

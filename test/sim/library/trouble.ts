@@ -51,6 +51,7 @@ export class Trouble {
 
   private async compact(): Promise<void> {
     const { journal } = this.ground;
+    journal.breaks++;
     await clientIn("a", this.ground).kv.compact(journal.revision, { timeoutMs: 1_000 }).catch(refused);
   }
 

@@ -5,7 +5,6 @@
 import type { Scheduler } from "../scheduler.js";
 
 interface VirtualTimer {
-  isOver: boolean;
   unref(): VirtualTimer;
   ref(): VirtualTimer;
 }
@@ -21,31 +20,34 @@ export interface ProgramMachine {
   readonly random: () => number;
 }
 
+/** `act` gets the timers that run. */
 export function inVirtualTime(
   scheduler: Scheduler,
   { wallMs, rate, random }: ProgramMachine,
-  act: () => void,
+  act: (timers: ReadonlySet<unknown>) => void,
 ): void {
   const usual = replaced.map((name) => [name, globalThis[name]] as const);
   const [usualNow, usualRandom] = [Date.now, Math.random];
+  const running = new Set<VirtualTimer>();
   const start = (fire: () => void, delayMs: number | undefined, repeats: boolean): VirtualTimer => {
-    const timer: VirtualTimer = { isOver: false, unref: () => timer, ref: () => timer };
+    const timer: VirtualTimer = { unref: () => timer, ref: () => timer };
     const next = (): void => {
       // As in Node.js, each timer needs at least a millisecond.
       const delayUs = (Math.max(1, delayMs ?? 0) * 1_000) / rate;
       // No owner: a program can go on in the event of a member, and its timer must not end with that member.
       scheduler.after(delayUs, undefined, () => {
-        if (timer.isOver) return;
-        timer.isOver = !repeats;
+        if (!running.has(timer)) return;
+        if (!repeats) running.delete(timer);
         fire();
         if (repeats) next();
       });
     };
+    running.add(timer);
     next();
     return timer;
   };
   const clear = (timer: VirtualTimer | undefined): void => {
-    if (timer !== undefined) timer.isOver = true;
+    if (timer !== undefined) running.delete(timer);
   };
   const nowMs = (): number => (scheduler.nowUs / 1_000) * rate;
   Object.assign(globalThis, {
@@ -58,7 +60,7 @@ export function inVirtualTime(
   Date.now = () => Math.floor(wallMs + nowMs());
   Math.random = random;
   try {
-    act();
+    act(running);
   } finally {
     Object.assign(globalThis, Object.fromEntries(usual));
     Reflect.deleteProperty(performance, "now");

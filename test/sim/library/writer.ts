@@ -4,6 +4,7 @@ import { Dice } from "../dice.js";
 import { clientIn, copied, type Ground } from "./ground.js";
 
 const keys = ["a", "b", "c", "d", "e", "f"];
+const largeBytes = 20_000;
 const thinkUs = 60_000;
 const timeoutMs = 1_000;
 
@@ -24,6 +25,7 @@ export class Writer {
   async run(): Promise<void> {
     const { world, journal } = this.ground;
     const client = clientIn("a", this.ground);
+    let rare = this.rareChanges();
     while (!this.stopped) {
       await world.pause(this.dice.exponential(thinkUs));
       if (journal.isClosed) continue;
@@ -31,9 +33,10 @@ export class Writer {
       try {
         const answer = await client
           .txn()
-          .then(...this.changes())
+          .then(...this.changes(), ...rare)
           .commit({ timeoutMs });
         this.answered++;
+        rare = [];
         journal.acknowledged = Math.max(journal.acknowledged, Number(answer.header!.revision));
       } catch (error) {
         if (!(error instanceof QuorateClientError)) throw error;
@@ -41,6 +44,12 @@ export class Writer {
         journal.isWriting = false;
       }
     }
+  }
+
+  /** In half of the runs with copies, most of the data never changes. So it shows if a copy reads it again. */
+  private rareChanges(): readonly RequestOp[] {
+    if (this.ground.options.subject !== "copies" || this.dice.chance(0.5)) return [];
+    return keys.map((key) => put(`${copied}${key}-large`, "v".repeat(largeBytes)));
   }
 
   /** One to all keys. The marker changes each time, so that each answered transaction has a revision. */
