@@ -1,7 +1,8 @@
 /**
- * The error classes of npm's `etcd3`. `error instanceof …` works as there, though each failed call throws the error of this package, which
- * says more.
+ * The error classes of npm's `etcd3`. A failed call throws the error of this package, which says more. Each class counts the errors of
+ * its kind as its instances, so `instanceof` and `toThrow` work as there.
  */
+import { closedText } from "../errors.js";
 import { GrpcCode, isClientError, LeaseLostError, QuorateClientError } from "../index.js";
 
 /** The lock is taken. */
@@ -13,7 +14,12 @@ export interface ErrorKind {
   [Symbol.hasInstance](error: unknown): error is QuorateClientError;
 }
 
+export interface ErrorClass extends ErrorKind {
+  new (message?: string): QuorateClientError;
+}
+
 const messages = {
+  closed: closedText,
   roleExists: "etcdserver: role name already exists",
   userExists: "etcdserver: user name already exists",
   roleNotGranted: "etcdserver: role is not granted to the user",
@@ -27,14 +33,25 @@ const messages = {
 
 const named: readonly string[] = Object.values(messages);
 
-function kind(isOfKind: (error: QuorateClientError) => boolean): ErrorKind {
-  const isInstance = (error: unknown): error is QuorateClientError =>
-    error instanceof QuorateClientError && isOfKind(error);
-  return { [Symbol.hasInstance]: isInstance };
+/** Returns the base of a class whose instances also are the errors for which `isOfKind` is true. */
+function kind(code: GrpcCode, isOfKind: (error: QuorateClientError) => boolean): ErrorClass {
+  return class Kind extends QuorateClientError {
+    constructor(message = "") {
+      super(code, message, false, undefined);
+    }
+
+    static override [Symbol.hasInstance](this: ErrorClass, error: unknown): error is QuorateClientError {
+      // biome-ignore-start lint/complexity/noThisInStatic: it is the subclass that is asked.
+      if (Function.prototype[Symbol.hasInstance].call(this, error)) return true;
+      // A program's own subclass has only its own instances.
+      return Object.getPrototypeOf(this) === Kind && error instanceof QuorateClientError && isOfKind(error);
+      // biome-ignore-end lint/complexity/noThisInStatic: as above.
+    }
+  };
 }
 
-function withMessage(message: string): ErrorKind {
-  return kind((error) => error.message === message);
+function withMessage(code: GrpcCode, message: string): ErrorClass {
+  return kind(code, (error) => error.message === message);
 }
 
 /** Errors with a class for their message are of no class for their code. */
@@ -42,47 +59,55 @@ function isGeneric(error: QuorateClientError): boolean {
   return error.code !== GrpcCode.PermissionDenied && !named.includes(error.message) && !isLostLease(error);
 }
 
-function withCode(code: GrpcCode): ErrorKind {
-  return kind((error) => error.code === code && isGeneric(error));
+function withCode(code: GrpcCode): ErrorClass {
+  return kind(code, (error) => error.code === code && isGeneric(error));
+}
+
+/** The calls of this package never throw these. */
+function unused(): ErrorClass {
+  return kind(GrpcCode.Unknown, () => false);
 }
 
 export function isLostLease(error: unknown): boolean {
   return error instanceof LeaseLostError || isClientError(error, GrpcCode.NotFound, messages.lease);
 }
 
-export const EtcdLeaseInvalidError = kind(isLostLease);
-export const EtcdPermissionDeniedError = kind(({ code }) => code === GrpcCode.PermissionDenied);
-export const EtcdAuthenticationFailedError = withMessage(messages.password);
-export const EtcdInvalidAuthTokenError = withMessage(messages.token);
-export const EtcdRoleExistsError = withMessage(messages.roleExists);
-export const EtcdRoleNotFoundError = withMessage(messages.role);
-export const EtcdRoleNotGrantedError = withMessage(messages.roleNotGranted);
-export const EtcdUserExistsError = withMessage(messages.userExists);
-export const EtcdUserNotFoundError = withMessage(messages.user);
+export class ClientClosedError extends withMessage(GrpcCode.Canceled, messages.closed) {}
+export class EtcdLeaseInvalidError extends kind(GrpcCode.NotFound, isLostLease) {}
+export class EtcdPermissionDeniedError extends kind(
+  GrpcCode.PermissionDenied,
+  ({ code }) => code === GrpcCode.PermissionDenied,
+) {}
+export class EtcdAuthenticationFailedError extends withMessage(GrpcCode.InvalidArgument, messages.password) {}
+export class EtcdInvalidAuthTokenError extends withMessage(GrpcCode.Unauthenticated, messages.token) {}
+export class EtcdRoleExistsError extends withMessage(GrpcCode.FailedPrecondition, messages.roleExists) {}
+export class EtcdRoleNotFoundError extends withMessage(GrpcCode.FailedPrecondition, messages.role) {}
+export class EtcdRoleNotGrantedError extends withMessage(
+  GrpcCode.FailedPrecondition,
+  messages.roleNotGranted,
+) {}
+export class EtcdUserExistsError extends withMessage(GrpcCode.FailedPrecondition, messages.userExists) {}
+export class EtcdUserNotFoundError extends withMessage(GrpcCode.FailedPrecondition, messages.user) {}
 /** All classes for a code. */
-export const GRPCGenericError = kind(isGeneric);
-export const GRPCAbortedError = withCode(GrpcCode.Aborted);
-export const GRPCAlreadyExistsError = withCode(GrpcCode.AlreadyExists);
-export const GRPCCancelledError = withCode(GrpcCode.Canceled);
-export const GRPCDataLossError = withCode(GrpcCode.DataLoss);
-export const GRPCDeadlineExceededError = withCode(GrpcCode.DeadlineExceeded);
-export const GRPCFailedPreconditionError = withCode(GrpcCode.FailedPrecondition);
-export const GRPCInternalError = withCode(GrpcCode.Internal);
-export const GRPCInvalidArgumentError = withCode(GrpcCode.InvalidArgument);
-export const GRPCNotFoundError = withCode(GrpcCode.NotFound);
-export const GRPCNotImplementedError = withCode(GrpcCode.Unimplemented);
-export const GRPCOutOfRangeError = withCode(GrpcCode.OutOfRange);
-export const GRPCResourceExhastedError = withCode(GrpcCode.ResourceExhausted);
-export const GRPCUnauthenticatedError = withCode(GrpcCode.Unauthenticated);
-export const GRPCUnavailableError = withCode(GrpcCode.Unavailable);
-export const GRPCUnknownError = withCode(GrpcCode.Unknown);
-
-/** The calls of this package never throw these. A program that asks for them gets the answer no. */
-const never = kind(() => false);
-export const ClientClosedError = never;
-export const ClientRuntimeError = never;
-export const EtcdError = never;
-export const EtcdWatchStreamEnded = never;
-export const GRPCProtocolError = never;
-export const NotCampaigningError = never;
-export const STMConflictError = never;
+export class GRPCGenericError extends kind(GrpcCode.Unknown, isGeneric) {}
+export class GRPCAbortedError extends withCode(GrpcCode.Aborted) {}
+export class GRPCAlreadyExistsError extends withCode(GrpcCode.AlreadyExists) {}
+export class GRPCCancelledError extends withCode(GrpcCode.Canceled) {}
+export class GRPCDataLossError extends withCode(GrpcCode.DataLoss) {}
+export class GRPCDeadlineExceededError extends withCode(GrpcCode.DeadlineExceeded) {}
+export class GRPCFailedPreconditionError extends withCode(GrpcCode.FailedPrecondition) {}
+export class GRPCInternalError extends withCode(GrpcCode.Internal) {}
+export class GRPCInvalidArgumentError extends withCode(GrpcCode.InvalidArgument) {}
+export class GRPCNotFoundError extends withCode(GrpcCode.NotFound) {}
+export class GRPCNotImplementedError extends withCode(GrpcCode.Unimplemented) {}
+export class GRPCOutOfRangeError extends withCode(GrpcCode.OutOfRange) {}
+export class GRPCResourceExhastedError extends withCode(GrpcCode.ResourceExhausted) {}
+export class GRPCUnauthenticatedError extends withCode(GrpcCode.Unauthenticated) {}
+export class GRPCUnavailableError extends withCode(GrpcCode.Unavailable) {}
+export class GRPCUnknownError extends withCode(GrpcCode.Unknown) {}
+export class ClientRuntimeError extends unused() {}
+export class EtcdError extends unused() {}
+export class EtcdWatchStreamEnded extends unused() {}
+export class GRPCProtocolError extends unused() {}
+export class NotCampaigningError extends unused() {}
+export class STMConflictError extends unused() {}
