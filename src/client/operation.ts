@@ -11,6 +11,7 @@ import {
   type RequestOp,
 } from "../gen/etcdserver.js";
 import { type BytesLike, type IntegerLike, type RangeOptions, toBytes, toKeyRange } from "./bytes.js";
+import { GrpcCode, unsent } from "./errors.js";
 
 export interface GetOptions extends RangeOptions {
   /**
@@ -71,9 +72,22 @@ const sortTargets = {
 } as const;
 
 const sortOrders = {
+  none: RangeRequest_SortOrder.NONE,
   ascend: RangeRequest_SortOrder.ASCEND,
   descend: RangeRequest_SortOrder.DESCEND,
 } as const;
+
+/** Also accepts the spellings of npm's `etcd3`: "Mod", "Descend", "==". Errors: `QuorateClientError` InvalidArgument. */
+function known<Word extends string>(what: string, words: Readonly<Record<Word, unknown>>, given: Word): Word {
+  if (Object.hasOwn(words, given)) return given;
+  const word = (given === "==" ? "=" : String(given).toLowerCase()) as Word;
+  if (Object.hasOwn(words, word)) return word;
+  const choices = Object.keys(words).map((one) => `"${one}"`);
+  throw unsent(
+    GrpcCode.InvalidArgument,
+    `${what} is one of ${choices.join(", ")}, and not "${String(given)}"`,
+  );
+}
 
 export function rangeRequest(key: BytesLike, options: GetOptions): RangeRequest {
   const big = (value: IntegerLike | undefined): bigint => BigInt(value ?? 0);
@@ -81,8 +95,8 @@ export function rangeRequest(key: BytesLike, options: GetOptions): RangeRequest 
     ...toKeyRange(key, options),
     limit: big(options.limit),
     revision: big(options.revision),
-    sortOrder: options.order === undefined ? RangeRequest_SortOrder.NONE : sortOrders[options.order],
-    sortTarget: sortTargets[options.sortBy ?? "key"],
+    sortOrder: sortOrders[known("order", sortOrders, options.order ?? "none")],
+    sortTarget: sortTargets[known("sortBy", sortTargets, options.sortBy ?? "key")],
     serializable: options.serializable === true,
     keysOnly: options.keysOnly === true,
     countOnly: options.countOnly === true,
@@ -132,6 +146,21 @@ const compareResults: Readonly<Record<CompareOperator, Compare_CompareResult>> =
   "<": Compare_CompareResult.LESS,
 };
 
+const compareTargets = {
+  version: Compare_CompareTarget.VERSION,
+  create: Compare_CompareTarget.CREATE,
+  mod: Compare_CompareTarget.MOD,
+  lease: Compare_CompareTarget.LEASE,
+  value: Compare_CompareTarget.VALUE,
+} as const;
+
+const integerCases = {
+  version: "version",
+  create: "createRevision",
+  mod: "modRevision",
+  lease: "lease",
+} as const;
+
 /**
  * A condition of a transaction. `version` counts the writes since the key was created; `create` and `mod` are
  * the revisions of its creation and last change. For a missing key these and `lease` are 0, and every
@@ -158,24 +187,10 @@ export function compare(
   expected: IntegerLike | BytesLike,
   options: RangeOptions = {},
 ): Compare {
-  const base = { ...toKeyRange(key, options), result: compareResults[operator] };
-  if (target === "value") {
-    const targetUnion = { $case: "value" as const, value: toBytes(expected as BytesLike) };
-    return { ...base, target: Compare_CompareTarget.VALUE, targetUnion };
-  }
-  const value = BigInt(expected as IntegerLike);
-  switch (target) {
-    case "version":
-      return { ...base, target: Compare_CompareTarget.VERSION, targetUnion: { $case: "version", value } };
-    case "create":
-      return {
-        ...base,
-        target: Compare_CompareTarget.CREATE,
-        targetUnion: { $case: "createRevision", value },
-      };
-    case "mod":
-      return { ...base, target: Compare_CompareTarget.MOD, targetUnion: { $case: "modRevision", value } };
-    case "lease":
-      return { ...base, target: Compare_CompareTarget.LEASE, targetUnion: { $case: "lease", value } };
-  }
+  const field = known("the target of a comparison", compareTargets, target);
+  const result = compareResults[known("the operator of a comparison", compareResults, operator)];
+  const base = { ...toKeyRange(key, options), result, target: compareTargets[field] };
+  if (field === "value")
+    return { ...base, targetUnion: { $case: "value", value: toBytes(expected as BytesLike) } };
+  return { ...base, targetUnion: { $case: integerCases[field], value: BigInt(expected as IntegerLike) } };
 }
