@@ -1,5 +1,7 @@
 /** Services by name: programs register where they are, others find them and follow the changes. */
-import type { CallOptions, ConnectionListener, KeyValue, LiveCopy, QuorateClient } from "../index.js";
+import { pause } from "../../base/timers.js";
+import type { CallOptions, ConnectionListener, KeyValue, QuorateClient } from "../index.js";
+import { CopyChanges } from "./copy-changes.js";
 import { readPatiently } from "./patient-reads.js";
 import type { WaitOptions } from "./queue-key.js";
 import { type RegisterOptions, Registration, ttlSecondsDefault } from "./registration.js";
@@ -40,6 +42,10 @@ interface Place extends KeyPlace {
 }
 
 const defaultFormats: readonly ServiceFormatName[] = ["grpc", "dns"];
+
+/** After a list that took longer than so many ms, `watch` rests for a multiple of that time. The program keeps most of its CPU time. */
+const cheapListMsMax = 2;
+const restsPerList = 9;
 
 /**
  * Registers and finds services.
@@ -86,7 +92,7 @@ export class Services {
   }
 
   /**
-   * Yields the addresses of a service, and again all of them after each change. It never ends by itself.
+   * Yields the addresses of a service, and again all of them after changes, once for all that wait. It never ends by itself.
    * Errors, thrown by the loop: `RecipeError` bad-name; `QuorateClientError`, with the code Canceled if `signal`
    * was aborted.
    */
@@ -109,19 +115,19 @@ export class Services {
         const { prefix, key: start } = places[from]!;
         if (entry === "unreadable") this.options.onUnreadable?.(prefix ? start + key : key);
       };
-      const changes = changesOf(copies);
       copies.forEach((copy, from) => {
         for (const [key, entry] of copy) report(from, key, entry);
       });
+      const changes = new CopyChanges<LiveEntry>(copies, report);
       for (let shown: string | undefined; ; ) {
-        const instances = merge(copies.flatMap((copy) => [...copy.values()]));
+        const startedMs = performance.now();
+        const instances = merge(changes.takeValues());
         const text = JSON.stringify(instances);
+        const usedMs = performance.now() - startedMs;
         if (text !== shown) yield instances;
         shown = text;
-        const next = await changes.next();
-        if (next.done === true) return;
-        const { from, change } = next.value;
-        report(from, change.key, change.newValue);
+        if (usedMs > cheapListMsMax) await pause(restsPerList * usedMs, signal);
+        if (!(await changes.next())) return;
       }
     } finally {
       for (const copy of opening) copy.then((open) => open.close()).catch(() => {});
@@ -142,7 +148,9 @@ export class Services {
         const name = format.nameOf(textOf(kv.key));
         // Other keys may begin with the same text, so one that cannot be read is no mistake here.
         const entry = name.startsWith(start) ? readEntry(format, kv, undefined) : undefined;
-        if (entry !== undefined) services.set(name, [...(services.get(name) ?? []), entry]);
+        if (entry === undefined) continue;
+        if (!services.has(name)) services.set(name, []);
+        services.get(name)!.push(entry);
       }
     }
     return [...services]
@@ -196,18 +204,4 @@ function merge(entries: Iterable<LiveEntry>): readonly ServiceInstance[] {
     byAddress.set(address, { ...byAddress.get(address), ...entry, address });
   }
   return [...byAddress.values()].sort((a, b) => (a.address < b.address ? -1 : 1));
-}
-
-/** Yields the changes of several copies as they come. `from` is the position of the copy. */
-async function* changesOf(copies: readonly LiveCopy<LiveEntry>[]) {
-  const loops = copies.map((copy) => copy[Symbol.asyncIterator]());
-  const ask = async (from: number) => ({ from, next: await loops[from]!.next() });
-  const waiting = loops.map((_, from) => ask(from));
-  for (;;) {
-    const { from, next } = await Promise.race(waiting);
-    if (next.done === true) return;
-    yield { from, change: next.value };
-    // Only now: while the reader is busy, nobody would handle an error of the next change.
-    waiting[from] = ask(from);
-  }
 }
