@@ -13,7 +13,7 @@ import { clientLimits } from "./limits.js";
 export function toQuorateError(error: unknown, method: { readonly repeatable: boolean }): QuorateClientError {
   if (error instanceof QuorateClientError) return error;
   const text = error instanceof Error ? error.message : String(error);
-  return new QuorateClientError(GrpcCode.Internal, text, !method.repeatable, undefined);
+  return new QuorateClientError(GrpcCode.Internal, text, !method.repeatable, undefined, error);
 }
 
 /** `requestBytes`: size of the encoded request. */
@@ -31,9 +31,16 @@ export function toClientError(
   const isRefused =
     (method.waits === true && message === "etcdserver: no leader") || refusingRole(message) !== undefined;
   const isUnknown = !method.repeatable && !isRefused && isOutcomeUnknown(status, requestBytes);
+  const cause = code === GrpcCode.Canceled && call.signal?.aborted === true ? call.signal.reason : status;
   return code === GrpcCode.Canceled && isOverdue(call)
-    ? new QuorateClientError(GrpcCode.DeadlineExceeded, "context deadline exceeded", isUnknown, endpoint)
-    : new QuorateClientError(code, message, isUnknown, endpoint);
+    ? new QuorateClientError(
+        GrpcCode.DeadlineExceeded,
+        "context deadline exceeded",
+        isUnknown,
+        endpoint,
+        cause,
+      )
+    : new QuorateClientError(code, message, isUnknown, endpoint, cause);
 }
 
 /**

@@ -7,7 +7,15 @@ import { RpcStatus, StatusCode } from "../http2/rpc.js";
 import { toClientError } from "./call-error.js";
 import type { CallTarget, SentCall } from "./call-target.js";
 import type { DuplexHandlers, DuplexStream } from "./connection.js";
-import { AuthError, authProblemOf, closedText, GrpcCode, QuorateClientError, unsent } from "./errors.js";
+import {
+  AuthError,
+  authProblemOf,
+  canceledBy,
+  closedText,
+  GrpcCode,
+  QuorateClientError,
+  unsent,
+} from "./errors.js";
 import { withJson } from "./json.js";
 import type { ClientMethod } from "./method.js";
 import type { CallOptions } from "./options.js";
@@ -19,21 +27,18 @@ export function deadlineAfter(timeoutMs: number): number {
   return performance.now() + timeoutMs;
 }
 
-/**
- * Resolves with the token of a call, or ends at the call's deadline or abort signal. Other calls may go on to wait
- * for the same token.
- */
-export function awaitToken(
-  token: Promise<string | undefined>,
+/** Settles as `shared`, or ends at the deadline or abort signal of one call. Other calls may continue to wait for it. */
+export function awaitWithin<Result>(
+  shared: Promise<Result>,
   deadlineMs: number,
   signal: CallOptions["signal"],
-): Promise<string | undefined> {
+): Promise<Result> {
   return new Promise((resolve, reject) => {
     const waitMs = Math.max(0, deadlineMs - performance.now());
     const onDeadline = (): void => reject(unsent(GrpcCode.DeadlineExceeded, "context deadline exceeded"));
     const timer = setTimeout(onDeadline, waitMs);
-    const stopListening = onAbort(signal, () => reject(unsent(GrpcCode.Canceled, "context canceled")));
-    token.then(resolve, reject).finally(() => {
+    const stopListening = onAbort(signal, () => reject(canceledBy(signal)));
+    shared.then(resolve, reject).finally(() => {
       clearTimeout(timer);
       stopListening();
     });
@@ -50,7 +55,7 @@ export async function sendUnary<Request, Response>(
   request: Request,
   { target, deadlineMs, signal, sendBytesMax }: SentCall & { readonly sendBytesMax: number },
 ): Promise<Response> {
-  if (signal?.aborted === true) throw unsent(GrpcCode.Canceled, "context canceled");
+  if (signal?.aborted === true) throw canceledBy(signal);
   const bytes = encoded(method, request);
   if (bytes.length > sendBytesMax) {
     const text = `trying to send message larger than max (${bytes.length} vs. ${sendBytesMax})`;
@@ -75,7 +80,7 @@ function encoded<Request>(
     return encode(request);
   } catch (error) {
     if (error instanceof QuorateClientError) throw error;
-    throw unsent(GrpcCode.Internal, `the request cannot be encoded: ${(error as Error).message}`);
+    throw unsent(GrpcCode.Internal, `the request cannot be encoded: ${(error as Error).message}`, error);
   }
 }
 

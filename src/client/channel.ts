@@ -63,6 +63,10 @@ export class ChannelSet {
     return this.channels[this.current] === channel;
   }
 
+  use(channel: EndpointChannel): void {
+    this.current = this.channels.indexOf(channel);
+  }
+
   /** Makes the home endpoint the current one. */
   returnHome(): void {
     this.current = this.home;
@@ -96,10 +100,10 @@ export class ChannelSet {
     const winner = await firstToConnect(candidates, untilMs, [signal, closing]);
     closing.throwIfAborted();
     if (winner === "refused") {
-      const { text, problem } = this.tlsFailure(only)!;
-      throw new TlsError(GrpcCode.Unavailable, text, problem, true);
+      const { text, problem, error } = this.tlsFailure(only)!;
+      throw new TlsError(GrpcCode.Unavailable, text, problem, true, error);
     }
-    if (winner !== undefined && only === undefined) this.current = this.channels.indexOf(winner);
+    if (winner !== undefined && only === undefined) this.use(winner);
     return winner;
   }
 
@@ -109,6 +113,12 @@ export class ChannelSet {
       isOfTls(failure) ? failure : [],
     );
     return failures.sort((a, b) => b.atMs - a.atMs)[0];
+  }
+
+  /** The error of the most recent attempt to connect to any endpoint, or to `only`. */
+  lastError(only: EndpointChannel | undefined): unknown {
+    const failures = (only === undefined ? this.channels : [only]).flatMap(({ failure }) => failure ?? []);
+    return failures.sort((a, b) => b.atMs - a.atMs)[0]?.error;
   }
 
   /** Says for each endpoint, or for `only`, why it takes no connection. */
@@ -126,7 +136,8 @@ export class ChannelSet {
     for (const channel of this.channels) channel.close();
   }
 
-  private inOrder(): EndpointChannel[] {
+  /** All channels, beginning with the current one. */
+  inOrder(): EndpointChannel[] {
     return [...this.channels.slice(this.current), ...this.channels.slice(0, this.current)];
   }
 }

@@ -16,6 +16,7 @@ import { Maintenance } from "./maintenance.js";
 import type { ConnectOptions } from "./options.js";
 import { KeyLists, Limits, Load, Records } from "./quorate-services.js";
 import { StandbyCalls } from "./standby.js";
+import { Timelines } from "./timelines.js";
 import type { TxnBuilder } from "./txn.js";
 import { Watches, type WatchOptions } from "./watch.js";
 import type { Watcher } from "./watcher.js";
@@ -31,6 +32,7 @@ export class QuorateClient implements AsyncDisposable {
   readonly maintenance: Maintenance;
   readonly records: Records;
   readonly standby: StandbyCalls;
+  readonly timelines: Timelines;
   readonly watches: Watches;
   readonly leases: Leases;
   /**
@@ -42,7 +44,11 @@ export class QuorateClient implements AsyncDisposable {
   readonly electionService: ElectionService;
   private readonly copies: LiveCopies;
 
-  constructor(private readonly connection: Connection) {
+  constructor(
+    private readonly connection: Connection,
+    /** As given to `connect`. */
+    readonly endpoints: readonly string[] = [],
+  ) {
     this.kv = new Kv(connection);
     this.keys = new KeyLists(connection);
     this.cluster = new Cluster(connection);
@@ -52,11 +58,12 @@ export class QuorateClient implements AsyncDisposable {
     this.maintenance = new Maintenance(connection);
     this.records = new Records(connection);
     this.standby = new StandbyCalls(connection);
+    this.timelines = new Timelines(connection);
     this.watches = new Watches(connection);
     this.leases = new Leases(connection);
     this.lockService = new LockService(connection);
     this.electionService = new ElectionService(connection);
-    this.copies = new LiveCopies(clientSource(this.kv, this.watches, this.maintenance));
+    this.copies = new LiveCopies(clientSource(this.kv, this.watches, this.maintenance, this.timelines));
   }
 
   /** Watches a key or a range of keys. Same as `watches.watch()`. */
@@ -103,8 +110,12 @@ export class QuorateClient implements AsyncDisposable {
  * unknown URL scheme, a timeout that is NaN, or a certificate, key or token that cannot be used.
  */
 export function connect(options: ConnectOptions): QuorateClient {
-  // A program without types may give the endpoint itself.
-  if (!Array.isArray(options?.endpoints))
-    throw unsent(GrpcCode.InvalidArgument, 'endpoints are missing: connect({ endpoints: ["host:2379"] })');
-  return new QuorateClient(new GrpcConnection(options, connectGrpc));
+  // A program without types may give one endpoint as a string, as npm's `etcd3` allows.
+  const endpoints: unknown = options?.endpoints;
+  if (!Array.isArray(endpoints) || endpoints.some((endpoint) => typeof endpoint !== "string")) {
+    const mistake =
+      endpoints === undefined ? "endpoints are missing" : "endpoints must be an array of strings";
+    throw unsent(GrpcCode.InvalidArgument, `${mistake}: connect({ endpoints: ["host:2379"] })`);
+  }
+  return new QuorateClient(new GrpcConnection(options, connectGrpc), [...options.endpoints]);
 }

@@ -16,6 +16,7 @@ export type Dial = (options: GrpcChannelOptions) => Promise<Transport>;
 
 export interface DatedFailure extends ConnectFailure {
   readonly atMs: number;
+  readonly error: unknown;
 }
 
 export class EndpointChannel {
@@ -93,7 +94,7 @@ export class EndpointChannel {
       const isLate = error instanceof RpcStatus && !(error instanceof HandshakeError);
       const hasCertificate = tls?.options.certPem !== undefined;
       const failure = connectFailure(name, error as Error, tls && { hasCertificate });
-      this.failure = isLate ? undefined : { ...failure, atMs: performance.now() };
+      this.failure = isLate ? undefined : { ...failure, atMs: performance.now(), error };
     }
   }
 }

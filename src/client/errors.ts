@@ -26,14 +26,21 @@ export class QuorateClientError extends Error {
     readonly mayHaveBeenApplied: boolean,
     /** The endpoint that the call was sent to. Undefined if the call was not sent. */
     readonly endpoint: string | undefined,
+    /** The error behind this one: that of a socket or of the program's own code, or the reason of an aborted signal. */
+    cause?: unknown,
   ) {
-    super(message);
+    super(message, cause === undefined ? undefined : { cause });
   }
 }
 
 /** The client's own error about a call that no server has seen. */
-export function unsent(code: GrpcCode, text: string): QuorateClientError {
-  return new QuorateClientError(code, text, false, undefined);
+export function unsent(code: GrpcCode, text: string, cause?: unknown): QuorateClientError {
+  return new QuorateClientError(code, text, false, undefined, cause);
+}
+
+/** The error of a call whose signal was aborted while no request of it was on its way. */
+export function canceledBy(signal: AbortSignal | undefined): QuorateClientError {
+  return unsent(GrpcCode.Canceled, "context canceled", signal?.reason);
 }
 
 /**
@@ -67,8 +74,9 @@ export class TlsError extends QuorateClientError {
      * then fails before its deadline, with the code `Unavailable`.
      */
     readonly isFinal: boolean,
+    cause?: unknown,
   ) {
-    super(code, message, false, undefined);
+    super(code, message, false, undefined, cause);
   }
 }
 

@@ -6,9 +6,10 @@
  * decide.
  */
 
+import { onAbort } from "../base/on-abort.js";
 import { AuthenticateRequest, AuthenticateResponse } from "../gen/etcdserver.js";
 import { Attempts } from "./attempts.js";
-import { awaitToken, deadlineAfter, openDuplex, openStream, sendUnary } from "./call.js";
+import { awaitWithin, deadlineAfter, openDuplex, openStream, sendUnary } from "./call.js";
 import { toQuorateError } from "./call-error.js";
 import type { CallTarget } from "./call-target.js";
 import { ChannelSet } from "./channel.js";
@@ -17,6 +18,7 @@ import type { Dial, EndpointChannel } from "./endpoint-channel.js";
 import {
   AuthError,
   type AuthProblem,
+  canceledBy,
   GrpcCode,
   isClientError,
   isTokenProblem,
@@ -31,6 +33,7 @@ import { HomeKeeper } from "./home-endpoint.js";
 import { clientLimits } from "./limits.js";
 import { type ClientMethod, clientMethod } from "./method.js";
 import type { ConnectOptions, EndpointCallOptions } from "./options.js";
+import { SilenceMonitor } from "./silence-monitor.js";
 import { noToken, TokenSource } from "./token.js";
 import { whileServing } from "./waiting-call.js";
 
@@ -44,10 +47,11 @@ const authenticateMethod = clientMethod(
 export class GrpcConnection implements Connection {
   private readonly channels: ChannelSet;
   private readonly home: HomeKeeper;
+  private readonly silence: SilenceMonitor;
   private readonly tokens: TokenSource;
   private readonly moveListeners: (() => void)[] = [];
-  /** The endpoint of each open bidirectional stream. */
-  private readonly duplexTargets = new Set<CallTarget>();
+  /** The endpoint of each open bidirectional stream, with a function that breaks the stream. */
+  private readonly duplexTargets = new Map<CallTarget, (error: QuorateClientError) => void>();
   /** For each open stream, a function that ends it. */
   private readonly openStreams = new Set<() => void>();
   readonly callMs: number;
@@ -66,12 +70,22 @@ export class GrpcConnection implements Connection {
     this.authMs = options.timeouts?.authMs ?? this.callMs;
     this.sendBytesMax = options.sendBytesMax ?? clientLimits.clientSendBytesMax;
     this.home = new HomeKeeper(this.channels, this, () => this.moveStreams());
+    this.silence = new SilenceMonitor({
+      channels: () => this.channels.inOrder(),
+      isInUse: (channel) =>
+        this.channels.isCurrent(channel) ||
+        [...this.duplexTargets.keys()].some((one) => one.channel === channel),
+      probe: ({ endpoint }, signal) => this.home.isHealthy(endpoint.name, signal),
+      replace: (silent, serving) => this.replace(silent, serving),
+    });
   }
 
+  /** `mayMove`: a read may be repeated elsewhere if its member is silent. Only once, or a read that stalls each member would visit all. */
   async unary<Request, Response>(
     method: ClientMethod<Request, Response>,
     request: Request,
     options: EndpointCallOptions,
+    mayMove = true,
   ): Promise<Response> {
     const deadlineMs = deadlineAfter(options.timeoutMs ?? this.callMs);
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
@@ -79,7 +93,20 @@ export class GrpcConnection implements Connection {
       try {
         const send = (signal: AbortSignal | undefined): Promise<Response> =>
           sendUnary(method, request, { target, deadlineMs, signal, sendBytesMax: this.sendBytesMax });
-        if (method.waits !== true || !target.hasOthers) return await send(options.signal);
+        if (!target.hasOthers) return await send(options.signal);
+        if (method.waits !== true) {
+          const repeat =
+            method.repeatable && mayMove
+              ? () =>
+                  this.unary(
+                    method,
+                    request,
+                    { ...options, timeoutMs: deadlineMs - performance.now() },
+                    false,
+                  )
+              : undefined;
+          return await this.silence.track(target.channel, send(options.signal), repeat);
+        }
         const { name } = target.channel.endpoint;
         const member = { endpoint: name, isServing: () => this.home.isHealthy(name) };
         return await whileServing(member, options.signal, send);
@@ -97,19 +124,34 @@ export class GrpcConnection implements Connection {
     const deadlineMs = deadlineAfter(options.timeoutMs ?? Infinity);
     for (const attempts = this.attempts(options, deadlineMs); ; await attempts.pause()) {
       const target = await this.prepare(method, options, deadlineMs);
-      let received = 0;
+      const over = new AbortController();
+      const stopListening = onAbort(options.signal, () => over.abort(options.signal?.reason));
+      const stream = openStream(
+        method,
+        request,
+        { target, deadlineMs, signal: over.signal },
+        this.openStreams,
+      );
+      let hasYielded = false;
       try {
-        const call = { target, deadlineMs, signal: options.signal };
-        const stream = openStream(method, request, call, this.openStreams);
-        for await (const response of stream) {
-          received++;
-          yield response;
-        }
-        return;
+        const mayMove =
+          target.hasOthers && method.repeatable && method.waits !== true && attempts.count === 1;
+        const giveUp = (): Promise<never> => Promise.reject(silenceOf(target.channel));
+        const first = await (mayMove
+          ? this.silence.track(target.channel, stream.next(), giveUp)
+          : stream.next());
+        if (first.done === true) return;
+        hasYielded = true;
+        yield first.value;
+        return yield* stream;
       } catch (error) {
         // Retry only if nothing was yielded yet: the caller would get the same responses twice.
-        const isOver = received > 0 || !(await this.mayRepeat(method, error, target, attempts));
+        const isOver = hasYielded || !(await this.mayRepeat(method, error, target, attempts));
         if (isOver) throw toQuorateError(error, method);
+      } finally {
+        stopListening();
+        over.abort();
+        void stream.return();
       }
     }
   }
@@ -119,23 +161,22 @@ export class GrpcConnection implements Connection {
     handlers: DuplexHandlers<Response>,
   ): Promise<DuplexStream<Request>> {
     const target = await this.prepare({ ...method, waits: true }, {}, Infinity);
-    const stream = openDuplex(method, target, this.openStreams, {
-      onMessage: handlers.onMessage,
-      onEnd: (error) => {
-        this.duplexTargets.delete(target);
-        // A member that is cut off has many words for it, such as "not a primary lessor". An identity is refused everywhere.
-        if (!(error instanceof AuthError)) this.leave(target.channel);
-        handlers.onEnd(error);
-      },
-    });
-    this.duplexTargets.add(target);
+    const onEnd = (error: QuorateClientError): void => {
+      cancel();
+      // A member that is cut off has many words for it, such as "not a primary lessor". An identity is refused everywhere.
+      if (!(error instanceof AuthError)) this.leave(target.channel);
+      handlers.onEnd(error);
+    };
+    const cancel = (): void => {
+      this.duplexTargets.delete(target);
+      stream.cancel();
+    };
+    const stream = openDuplex(method, target, this.openStreams, { onMessage: handlers.onMessage, onEnd });
+    this.duplexTargets.set(target, onEnd);
     return {
       ...stream,
-      cancel: () => {
-        this.duplexTargets.delete(target);
-        stream.cancel();
-      },
-      leaveEndpoint: () => this.leave(target.channel),
+      cancel,
+      leaveEndpoint: () => this.leaveUnanswered(target.channel),
       renewToken: (problem) => this.renewToken(problem, target),
     };
   }
@@ -150,13 +191,14 @@ export class GrpcConnection implements Connection {
 
   async close(): Promise<void> {
     this.home.stop();
+    this.silence.stop();
     this.channels.close();
     for (const end of [...this.openStreams]) end();
   }
 
   /** Calls can leave an endpoint while its streams stay. Those need not move when the calls return. */
   private moveStreams(): void {
-    if ([...this.duplexTargets].every(({ channel }) => this.channels.isCurrent(channel))) return;
+    if ([...this.duplexTargets.keys()].every(({ channel }) => this.channels.isCurrent(channel))) return;
     for (const listener of this.moveListeners) listener();
   }
 
@@ -170,14 +212,33 @@ export class GrpcConnection implements Connection {
     this.home.check();
   }
 
+  /** The member may hang, or be cut off from the others. The next call goes to another one. */
+  private leaveUnanswered(channel: EndpointChannel): void {
+    this.leave(channel);
+    this.silence.suspect(channel);
+  }
+
+  private replace(silent: EndpointChannel, serving: EndpointChannel): void {
+    this.channels.use(serving);
+    this.home.check();
+    for (const [{ channel }, end] of [...this.duplexTargets]) if (channel === silent) end(silenceOf(silent));
+  }
+
   private async prepare(
     method: ClientMethod<never, unknown> | ClientMethod<unknown, unknown>,
     options: EndpointCallOptions,
     deadlineMs: number,
   ): Promise<CallTarget> {
     const token = method.path === authenticateMethod.path ? noToken : this.tokens.get();
-    const tokenText = token === noToken ? undefined : await awaitToken(token, deadlineMs, options.signal);
-    const channel = await this.channelFor(options, deadlineMs);
+    const tokenText = token === noToken ? undefined : await awaitWithin(token, deadlineMs, options.signal);
+    let channel = await this.channelFor(options, deadlineMs);
+    const hasOthers = options.endpoint === undefined && this.channels.size > 1;
+    // A write cannot be repeated, so it is not sent to a member that may be silent.
+    const probed = hasOthers && !method.repeatable ? this.silence.probed(channel) : undefined;
+    if (probed !== undefined) {
+      await awaitWithin(probed, deadlineMs, options.signal);
+      channel = await this.channelFor(options, deadlineMs);
+    }
     // Otherwise the error of a write that was never sent would say that it may have had an effect.
     if (performance.now() >= deadlineMs) throw unsent(GrpcCode.DeadlineExceeded, "context deadline exceeded");
     const metadata = {
@@ -185,7 +246,6 @@ export class GrpcConnection implements Connection {
       // Otherwise the call could wait for ever at a member that is cut off.
       ...(method.waits === true ? { hasleader: "true" } : {}),
     };
-    const hasOthers = options.endpoint === undefined && this.channels.size > 1;
     return {
       channel,
       metadata,
@@ -204,15 +264,16 @@ export class GrpcConnection implements Connection {
       this.home.check();
       return channel;
     }
-    if (options.signal?.aborted === true) throw unsent(GrpcCode.Canceled, "context canceled");
+    if (options.signal?.aborted === true) throw canceledBy(options.signal);
     const isLate = deadlineMs <= dialDeadlineMs;
     const code = isLate ? GrpcCode.DeadlineExceeded : GrpcCode.Unavailable;
     const text = isLate
       ? "context deadline exceeded"
       : `no endpoint took a connection within ${this.dialMs} ms`;
     const failure = this.channels.tlsFailure(only);
-    if (failure === undefined) throw unsent(code, `${text}: ${this.channels.problems(only)}`);
-    throw new TlsError(code, `${text}: ${failure.text}`, failure.problem, false);
+    if (failure === undefined)
+      throw unsent(code, `${text}: ${this.channels.problems(only)}`, this.channels.lastError(only));
+    throw new TlsError(code, `${text}: ${failure.text}`, failure.problem, false, failure.error);
   }
 
   /**
@@ -226,8 +287,10 @@ export class GrpcConnection implements Connection {
     attempts: Attempts,
   ): Promise<boolean> {
     if (!(error instanceof QuorateClientError)) return false;
-    // The member may hang, or be cut off from the others. The next call goes to another one.
-    if (target.hasOthers && method.waits !== true && isUnanswered(error, target)) this.leave(target.channel);
+    // For example a write that a frozen leader has lost.
+    const isOutdated = this.silence.isProvenSince(target.channel, target.startedMs);
+    const isSilent = target.hasOthers && method.waits !== true && isUnanswered(error, target);
+    if (isSilent && !isOutdated) this.leaveUnanswered(target.channel);
     if (attempts.count >= clientLimits.clientAttemptsMax) return false;
     if (error instanceof AuthError) return this.hasOtherToken(error.problem, target, attempts.count);
     const role = refusingRole(error.message);
@@ -273,6 +336,10 @@ export class GrpcConnection implements Connection {
       throw error;
     }
   }
+}
+
+function silenceOf({ endpoint: { name } }: EndpointChannel): QuorateClientError {
+  return new QuorateClientError(GrpcCode.Unavailable, `${name} does not answer`, false, name);
 }
 
 function isUnanswered({ code }: QuorateClientError, { startedMs }: CallTarget): boolean {

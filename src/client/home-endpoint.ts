@@ -49,10 +49,10 @@ export class HomeKeeper {
   }
 
   /** True if the member answers linearizable reads, so that it is not cut off from the others. */
-  async isHealthy(endpoint: string): Promise<boolean> {
+  async isHealthy(endpoint: string, signal?: AbortSignal): Promise<boolean> {
     try {
       const request = newMessage(RangeRequest, { key: zeroByte, countOnly: true });
-      await this.connection.unary(probeMethod, request, { endpoint });
+      await this.connection.unary(probeMethod, request, { endpoint, signal });
       return true;
     } catch (error) {
       // Also healthy: the member checks permissions with a linearizable read.

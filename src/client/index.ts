@@ -73,6 +73,7 @@ export type {
   SlowRequestsResponse,
   UsageLimit,
 } from "../gen/quorate.js";
+export { type TimelineCheckResponse, TimelineVerdict } from "../gen/timeline.js";
 export type { Auth, NewUserOptions, PermissionKind } from "./auth.js";
 export type { BytesLike, IntegerLike, RangeOptions } from "./bytes.js";
 export { connect, type QuorateClient } from "./client.js";
@@ -118,6 +119,7 @@ export type {
   TlsOptions,
 } from "./options.js";
 export type { LimitSubject, Limits, Load, Records, UsageMaxima } from "./quorate-services.js";
+export type { TimelinePosition, Timelines } from "./timelines.js";
 export type { TxnBuilder } from "./txn.js";
 export type { Watches, WatchOptions } from "./watch.js";
 export type { WatchBatch, WatchEvent, Watcher } from "./watcher.js";

@@ -6,7 +6,7 @@
 import { setMaxListeners } from "node:events";
 import { onAbort } from "../base/on-abort.js";
 import { setTimeout, type Timer } from "../base/timers.js";
-import type { LeaseKeepAliveResponse } from "../gen/etcdserver.js";
+import type { LeaseKeepAliveResponse, ResponseHeader } from "../gen/etcdserver.js";
 import { GrpcCode, isClientError, QuorateClientError } from "./errors.js";
 import { clientLimits } from "./limits.js";
 import type { LeaseNames } from "./names.js";
@@ -65,6 +65,22 @@ export interface KnownTtl {
   readonly grantedAtMs: number;
 }
 
+/** Tells from the answers to renewals when the server may be another one. Behind a proxy, the stream stays the same. */
+class ServerChanges {
+  readonly listeners: (() => void)[] = [];
+  private last:
+    | { readonly stream: number; readonly clusterId: bigint; readonly revision: bigint }
+    | undefined;
+
+  answered(stream: number, header: ResponseHeader | undefined): void {
+    const { last } = this;
+    const { clusterId = 0n, revision = 0n } = header ?? {};
+    this.last = { stream, clusterId, revision };
+    if (last?.stream === stream && last.clusterId === clusterId && last.revision <= revision) return;
+    for (const listener of this.listeners) listener();
+  }
+}
+
 /**
  * A lease that the client renews automatically. `await using lease = await client.leases.keep(10)` revokes it
  * at the end of the block.
@@ -82,6 +98,7 @@ export class KeptLease implements AsyncDisposable {
   private lastError: QuorateClientError | undefined;
   private hasEnded = false;
   private stopListening: () => void = () => {};
+  private readonly servers = new ServerChanges();
 
   constructor(
     readonly id: bigint,
@@ -145,6 +162,11 @@ export class KeptLease implements AsyncDisposable {
     return this.revoke();
   }
 
+  /** Calls `listener` after each renewal that may come from another server than the one before it. */
+  onOtherServer(listener: () => void): void {
+    this.servers.listeners.push(listener);
+  }
+
   /** Requests a renewal now. Called when a new stream is open. */
   ask(): void {
     if (this.hasEnded) return;
@@ -173,6 +195,7 @@ export class KeptLease implements AsyncDisposable {
       this.nextAskMs = askedAtMs + this.ttlMs / renewalsPerTtl;
     }
     this.schedule();
+    this.servers.answered(stream, response.header);
     this.options.onRenewed?.(response);
   }
 

@@ -18,6 +18,13 @@ export const clientLimits = {
   clientDeadlineSlackMs: 50,
   /** A member that leaves a call unanswered for so many ms until the caller aborts it may be cut off from the others. */
   clientSilenceMs: 1_000,
+  /** A member that answers no call for so many ticks of so many ms gets a probe. Writes that are sent until then may fail. */
+  clientSilenceTickMs: 100,
+  clientSilenceTicks: 3,
+  /** Ticks that are added before the next probe of the same member, so that a long call causes one probe a second. */
+  clientProbePauseTicks: 7,
+  /** Longest time in ms for which new writes wait until a member answers a probe. An election takes up to 2 s. */
+  clientProbingMsMax: 3_000,
   /** Interval, in ms, at which the client checks the member of a call that waits for other clients. */
   clientWaitCheckMs: 10_000,
   /** Pause between dialing two endpoints, in ms. RFC 8305 section 8 recommends 250. */
@@ -48,10 +55,27 @@ export const clientLimits = {
   /** Keys of the first such answer, when nobody knows yet how large they are, and of any later one. */
   clientFirstPageKeys: 100,
   clientPageKeysMax: 20_000,
+  /** Keys that take no more memory than so many bytes are compared with the server, which costs as much as asking for the timeline. */
+  clientSmallStateBytesMax: 2_048,
+  /** Bytes of a page when more keys are compared. Events share the connection with it, and a page that fails is read again. */
+  clientComparePageBytes: mib / 2,
+  /** Such a comparison begins after a random delay of up to 1 ms for so many bytes, and at most the second value in ms. */
+  clientCompareBytesPerMs: 1_000,
+  clientCompareDelayMsMax: 5_000,
+  /** Mean time in ms after a comparison that a lost connection has interrupted until all keys are compared once more. */
+  clientCompareAgainMs: 60_000,
   /** Interval, in ms, at which a live copy confirms that it has the newest state. That is one small read. */
   clientLiveCheckMs: 3_000,
   /** Longest pause, in ms, before a live copy that lost its watch tries again. */
   clientLivePauseMsMax: 5_000,
+  /** Queues in which a session names its key as Go does. It must remember these names. */
+  clientPlainSeatNamesMax: 64,
+  /** Deletions of keys that no task wants, which a session sends at once. */
+  clientStrayDeletesMax: 32,
+  /** A request is executed or dropped within so many ms after all members have answered a later one. Their own limit is 7 s. */
+  clientSettleMs: 10_000,
+  /** Longest time in ms for which a session expects a request that it gave up, while some member does not answer. */
+  clientLateRequestMsMax: 3_600_000,
   /** A stream, or a call that seems to lack a user, fails after this many attempts, each refused with a new token. */
   clientTokenRefusalsMax: 3,
   /**

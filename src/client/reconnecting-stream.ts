@@ -7,7 +7,7 @@ import {
   GrpcCode,
   isClientError,
   learnerText,
-  type QuorateClientError,
+  QuorateClientError,
   refusingRole,
   TlsError,
 } from "./errors.js";
@@ -35,6 +35,20 @@ const transientCodes: readonly number[] = [
   GrpcCode.Canceled,
   GrpcCode.DeadlineExceeded,
 ];
+
+/** True if this member is not the one to ask: it has no vote, or another cluster accepts the writes. */
+function isWrongMember(error: QuorateClientError): boolean {
+  return (
+    refusingRole(error.message) !== undefined ||
+    isClientError(error, GrpcCode.FailedPrecondition, learnerText)
+  );
+}
+
+/** True if another endpoint or a later attempt may succeed. */
+export function isTransient(error: unknown): error is QuorateClientError {
+  if (!(error instanceof QuorateClientError) || error.message === closedText) return false;
+  return transientCodes.includes(error.code) || isWrongMember(error);
+}
 
 export class ReconnectingStream<Request, Response> {
   private state: "stopped" | "opening" | "open" | "pausing" = "stopped";
@@ -155,17 +169,14 @@ export class ReconnectingStream<Request, Response> {
   private broken(error: QuorateClientError): void {
     const stream = this.stream;
     this.abandon();
-    const isClosed: boolean = isClientError(error, GrpcCode.Canceled, closedText);
     // Wrong settings show at the first stream. Later ones wait until a certificate is renewed.
     const isRefused = !this.hasOpened && error instanceof TlsError && error.isFinal;
-    const isElsewhere = refusingRole(error.message) !== undefined;
-    const isWrongOne = isElsewhere || isClientError(error, GrpcCode.FailedPrecondition, learnerText);
-    const isTransient = (!isClosed && !isRefused && transientCodes.includes(error.code)) || isWrongOne;
+    const mayRecover: boolean = !isRefused && isTransient(error);
     const hasNewToken = error instanceof AuthError && stream?.renewToken(error.problem) === true;
-    if (isTransient || (hasNewToken && this.failures < clientLimits.clientTokenRefusalsMax)) {
+    if (mayRecover || (hasNewToken && this.failures < clientLimits.clientTokenRefusalsMax)) {
       this.pause();
       this.user.onBroken(error);
-      if (isWrongOne) stream?.leaveEndpoint();
+      if (isWrongMember(error)) stream?.leaveEndpoint();
       return;
     }
     this.state = "stopped";

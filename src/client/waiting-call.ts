@@ -32,7 +32,7 @@ export async function whileServing<Response>(
   } catch (error) {
     if (!lost.signal.aborted || signal?.aborted === true) throw error;
     const text = "the member is cut off from the others, and cannot finish the call";
-    throw new QuorateClientError(GrpcCode.Unavailable, text, true, endpoint);
+    throw new QuorateClientError(GrpcCode.Unavailable, text, true, endpoint, error);
   } finally {
     clearInterval(timer);
   }

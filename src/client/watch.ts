@@ -309,6 +309,6 @@ function checkRequest(request: WatchCreateRequest): void {
   try {
     WatchCreateRequest.encode(request);
   } catch (error) {
-    throw unsent(GrpcCode.InvalidArgument, `invalid watch: ${(error as Error).message}`);
+    throw unsent(GrpcCode.InvalidArgument, `invalid watch: ${(error as Error).message}`, error);
   }
 }

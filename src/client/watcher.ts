@@ -5,7 +5,7 @@ import { type Event, Event_EventType, type KeyValue } from "../gen/kv.js";
 import { BatchQueue } from "./batch-queue.js";
 import { deadlineAfter } from "./call.js";
 import type { WatchCanceledError } from "./errors.js";
-import { GrpcCode, QuorateClientError } from "./errors.js";
+import { canceledBy, GrpcCode, QuorateClientError } from "./errors.js";
 import { withJson } from "./json.js";
 import { clientLimits } from "./limits.js";
 import type { CallOptions, ConnectionListener } from "./options.js";
@@ -123,6 +123,7 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
           `no server accepted the watch within ${timeoutMs} ms${reason}`,
           false,
           problem?.endpoint,
+          problem,
         );
       }
       await this.change(deadlineMs);
@@ -146,7 +147,7 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
 
   /** Ends the watch. A loop over it throws `QuorateClientError` Canceled. */
   abort(): void {
-    this.drop(canceled("context canceled"));
+    this.drop(canceledBy(this.options.signal));
   }
 
   /** Ends the watch. A loop over it ends without an error. */

@@ -1,7 +1,9 @@
 /** Live copies of the gRPC client. */
 import { latin1ToBytes } from "../../base/bytes.js";
+import { TimelineVerdict } from "../../gen/timeline.js";
 import type { Kv } from "../kv.js";
 import type { Maintenance } from "../maintenance.js";
+import type { Timelines } from "../timelines.js";
 import type { Watches } from "../watch.js";
 import type { Watcher } from "../watcher.js";
 import type { StoredPair } from "./key-store.js";
@@ -24,8 +26,23 @@ export function decoderOf<Value>({
   return ({ value }) => textOf(value) as Value;
 }
 
-export function clientSource(kv: Kv, watches: Watches, maintenance: Maintenance): LiveSource {
+export function timelineSource(timelines: Timelines): Pick<LiveSource, "timeline"> {
   return {
+    async timeline(position, options) {
+      const { header, timeline, verdict } = await timelines.check(position, options);
+      return { timeline, header: header!, includes: verdict === TimelineVerdict.INCLUDED };
+    },
+  };
+}
+
+export function clientSource(
+  kv: Kv,
+  watches: Watches,
+  maintenance: Maintenance,
+  timelines: Timelines,
+): LiveSource {
+  return {
+    ...timelineSource(timelines),
     callMs: watches.callMs,
     get: (key, options) => kv.get(key, options),
     watch: ({ key, rangeEnd }, startRevision) => watches.watchOneServer(key, { rangeEnd, startRevision }),

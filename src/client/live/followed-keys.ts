@@ -2,9 +2,8 @@
  * Follows the keys of one range for all live copies of it: one watch, and one read of all keys.
  *
  * The state only moves forward. A watch ends with its connection, because the store can come back from a backup in the meantime. The
- * next one goes on after the copy's revision only if the server has the same keys and values at this revision. All of them are
- * compared: a backup to which the same changes were made again can differ in a single value. If they differ, and after a compaction, the
- * readers get the difference to the newest state.
+ * next one resumes after the copy's revision if the timeline is the same (timeline-guard.ts). On another timeline, and after a compaction,
+ * the readers get the difference to the newest state.
  *
  * The watch always begins before the read or the comparison. So no store can be replaced unnoticed between both.
  */
@@ -25,13 +24,13 @@ import { pagesOf } from "../pages.js";
 import { KeyStore, type StoredChange } from "./key-store.js";
 import {
   type LiveSource,
-  type SourceAnswer,
   type SourceBatch,
   type SourceHeader,
   type SourceWatch,
   sizeOf,
 } from "./live-source.js";
 import { Progress } from "./progress.js";
+import { TimelineGuard } from "./timeline-guard.js";
 
 export interface LiveRange extends KeyRange {
   /** The start of each key that the names in the copy leave out. */
@@ -74,6 +73,8 @@ export class FollowedKeys {
   private readonly readers = new Set<KeyReader>();
   private readonly closing = new AbortController();
   private readonly progress: Progress;
+  private readonly guard: TimelineGuard;
+  private readonly confirm = (): Promise<void> => this.progress.confirm({});
 
   constructor(
     private readonly source: LiveSource,
@@ -81,6 +82,7 @@ export class FollowedKeys {
     private readonly onClose: () => void,
   ) {
     this.store = new KeyStore(range.prefix.length);
+    this.guard = new TimelineGuard(source, range, { store: () => this.store, revision: () => this.revision });
     this.progress = new Progress(source, range, {
       revision: () => this.revision,
       size: () => this.store.size,
@@ -122,7 +124,7 @@ export class FollowedKeys {
   }
 
   fresh(options: CallOptions): Promise<void> {
-    return this.progress.confirm(options);
+    return this.guard.urgently(this.progress.confirm(options));
   }
 
   private close(): void {
@@ -142,9 +144,7 @@ export class FollowedKeys {
         // After a compaction, there still is a server, and the keys are read again.
         const isCompacted = error instanceof WatchCanceledError && error.compactRevision !== undefined;
         if (isCompacted) this.mustRead = true;
-        else this.report(error as QuorateClientError);
-        const pauseMs = Math.min(firstPauseMs * 2 ** this.failures++, clientLimits.clientLivePauseMsMax);
-        await pause(pauseMs, signal);
+        await this.backOff(isCompacted ? undefined : (error as QuorateClientError), signal);
       }
     }
   }
@@ -156,15 +156,12 @@ export class FollowedKeys {
     const stopListening = onAbort(this.closing.signal, () => watch.close());
     try {
       await watch.ready();
-      if (this.mustRead) await this.read();
-      else if (!(await this.isSameHistory())) {
-        this.mustRead = true;
-        return;
-      }
-      if (this.closing.signal.aborted) return;
-      this.watcher = watch;
+      const continuity = this.mustRead ? await this.read() : await this.guard.check(this.closing.signal);
+      if (continuity === "other") this.mustRead = true;
+      if (this.mustRead || this.closing.signal.aborted) return;
       this.progress.restarted();
-      void this.keepChecking(over.signal);
+      if (continuity === "same") this.trust(watch, over.signal);
+      else void this.compare(watch, over.signal);
       await this.takeAll(watch);
     } finally {
       this.watcher = undefined;
@@ -174,40 +171,59 @@ export class FollowedKeys {
     }
   }
 
-  private async read(): Promise<void> {
+  private async read(): Promise<"same"> {
+    const { signal } = this.closing;
+    const afterRead = await this.guard.beforeRead(signal);
     const startedMs = performance.now();
     const next = new KeyStore(this.range.prefix.length);
     let first: SourceHeader | undefined;
-    for await (const { header, kvs } of this.pages(undefined)) {
+    for await (const { header, kvs } of pagesOf(this.range, {}, (key, read) =>
+      this.source.get(key, { ...read, signal }),
+    )) {
       if (first === undefined) this.checkAge(header!);
       first ??= header!;
       for (const kv of kvs) next.add(kv);
       this.checkRoom(next.bytes);
     }
-    if (first !== undefined && !this.closing.signal.aborted) this.replace(next, first, startedMs);
+    afterRead(first!);
+    if (!signal.aborted) this.replace(next, first!, startedMs);
+    return "same";
   }
 
-  /** Returns true if the server has the state of the copy at the copy's revision. */
-  private async isSameHistory(): Promise<boolean> {
-    let size = 0;
-    try {
-      for await (const { header, kvs } of this.pages(this.revision)) {
-        if (header!.clusterId !== this.clusterId) return false;
-        if (!kvs.every((kv) => this.store.has(kv))) return false;
-        size += kvs.length;
+  /** The keys are those of the watch's server, so the copy can confirm that it is up to date. */
+  private trust(watch: SourceWatch, over: AbortSignal): void {
+    this.watcher = watch;
+    this.progress.moved();
+    void this.keepChecking(over);
+  }
+
+  /** Compares the keys with the server while the watch's events are applied. Ends the watch if they differ. */
+  private async compare(watch: SourceWatch, over: AbortSignal): Promise<void> {
+    const { guard } = this;
+    await guard.delay(over);
+    while (!over.aborted) {
+      try {
+        const isSame = await guard.compareRest(over);
+        if (over.aborted) return;
+        if (!isSame) {
+          this.mustRead = true;
+          return watch.close();
+        }
+        if (this.watcher === undefined) this.trust(watch, over);
+        if (!guard.isPartlyOld) return;
+        // The store may have been replaced in the middle. That is too rare to pay for while connections break.
+        await pause(clientLimits.clientCompareAgainMs * (0.5 + Math.random()), over);
+      } catch (error) {
+        if (!over.aborted) await this.backOff(error as QuorateClientError, over);
       }
-    } catch (error) {
-      // The revision is compacted, or the server does not have it yet.
-      if (isClientError(error, GrpcCode.OutOfRange)) return false;
-      throw error;
     }
-    return size === this.store.size;
   }
 
-  /** All keys at one revision. Undefined: the newest. */
-  private pages(revision: bigint | undefined): AsyncIterable<SourceAnswer> {
-    const { signal } = this.closing;
-    return pagesOf(this.range, { revision }, (key, read) => this.source.get(key, { ...read, signal }));
+  /** `problem`: undefined if there still is a server. The pause is random, so that the clients of a member do not all come at once. */
+  private backOff(problem: QuorateClientError | undefined, over: AbortSignal): Promise<void> {
+    if (problem !== undefined) this.report(problem);
+    const pauseMs = Math.min(firstPauseMs * 2 ** this.failures++, clientLimits.clientLivePauseMsMax);
+    return pause(pauseMs * (0.5 + Math.random() / 2), over);
   }
 
   /** Errors: `QuorateClientError` Unavailable if the answer comes from a member that may lag behind. */
@@ -260,17 +276,19 @@ export class FollowedKeys {
     const newest = events.at(-1)?.kv.modRevision ?? this.progress.provenBy(header);
     if (newest > this.revision) this.revision = newest;
     if (changes.length > 0) {
+      this.guard.changed(changes);
       for (const reader of this.readers) reader.changed(changes);
       this.checkRoom(this.store.bytes);
     }
     this.progress.moved();
+    if (this.watcher !== undefined) this.guard.nameLate(this.confirm);
   }
 
   /** Finds out from time to time that the copy has the newest state, or that no server can say so. */
   private async keepChecking(over: AbortSignal): Promise<void> {
     while (!over.aborted) {
       try {
-        await this.progress.confirm({});
+        await this.confirm();
         if (over.aborted) return;
         this.failures = 0;
         this.report(undefined);

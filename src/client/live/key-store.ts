@@ -53,15 +53,27 @@ export class KeyStore {
     return this.pairs.size;
   }
 
+  /** The key of a pair as this store has it. */
+  keyOf({ key }: SourcePair): string {
+    return bytesToLatin1(key, this.prefixBytes);
+  }
+
+  /** A pair of the last transaction that wrote any. */
+  newest(): StoredPair | undefined {
+    let newest: StoredPair | undefined;
+    for (const pair of this.pairs.values()) if (pair.revision > (newest?.revision ?? 0n)) newest = pair;
+    return newest;
+  }
+
   /** Returns true if this pair is here, with the same value and from the same write. */
   has(kv: SourcePair): boolean {
-    const own = this.pairs.get(bytesToLatin1(kv.key, this.prefixBytes));
+    const own = this.pairs.get(this.keyOf(kv));
     return own?.revision === kv.modRevision && own.value === bytesToLatin1(kv.value);
   }
 
   /** Adds a pair that was read. */
   add(kv: SourcePair): void {
-    this.set(bytesToLatin1(kv.key, this.prefixBytes), pairOf(kv));
+    this.set(this.keyOf(kv), pairOf(kv));
   }
 
   /** All pairs, as if each had just been written. */
@@ -72,7 +84,7 @@ export class KeyStore {
   /** Takes over the events of whole transactions. */
   apply(events: readonly SourceEvent[]): readonly StoredChange[] {
     return events.map(({ type, kv }) => {
-      const key = bytesToLatin1(kv.key, this.prefixBytes);
+      const key = this.keyOf(kv);
       const pair = type === "delete" ? undefined : pairOf(kv);
       this.set(key, pair);
       return { key, pair, revision: kv.modRevision };

@@ -3,7 +3,7 @@ import { bytesToLatin1, emptyBytes } from "../../base/bytes.js";
 import { onAbort } from "../../base/on-abort.js";
 import { setTimeout } from "../../base/timers.js";
 import { type BytesLike, toBytes, toKeyRange } from "../bytes.js";
-import { GrpcCode, type QuorateClientError, unsent } from "../errors.js";
+import { canceledBy, GrpcCode, type QuorateClientError, unsent } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import { FollowedKeys } from "./followed-keys.js";
 import type { StoredPair } from "./key-store.js";
@@ -80,10 +80,12 @@ function opened(keys: FollowedKeys, options: LiveOptions): Promise<() => void> {
     };
     const onTimeout = (): void => {
       const reason = problem === undefined ? "" : `: ${problem.message}`;
-      fail(unsent(GrpcCode.DeadlineExceeded, `the keys were not read within ${timeoutMs} ms${reason}`));
+      fail(
+        unsent(GrpcCode.DeadlineExceeded, `the keys were not read within ${timeoutMs} ms${reason}`, problem),
+      );
     };
     const timer = timeoutMs === undefined ? undefined : setTimeout(onTimeout, timeoutMs);
-    const stopListening = onAbort(signal, () => fail(unsent(GrpcCode.Canceled, "context canceled")));
+    const stopListening = onAbort(signal, () => fail(canceledBy(signal)));
     if (signal?.aborted !== true) keys.add(reader);
   });
 }

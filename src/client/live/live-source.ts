@@ -24,6 +24,9 @@ export interface SourceRead {
   readonly limit?: number | undefined;
   readonly revision?: bigint | undefined;
   readonly minModRevision?: bigint | undefined;
+  /** Only for a source that has `timeline`. */
+  readonly sortBy?: "mod" | undefined;
+  readonly order?: "descend" | undefined;
   readonly keysOnly?: boolean | undefined;
   readonly countOnly?: boolean | undefined;
   readonly timeoutMs?: number | undefined;
@@ -65,11 +68,24 @@ export interface SourceWatch extends AsyncIterable<SourceBatch> {
   close(): void;
 }
 
+export interface SourceTimeline {
+  /** The id of the store's timeline. Empty if it has none yet. */
+  readonly timeline: string;
+  readonly header: SourceHeader;
+  /** True if the position in the request is part of the store's history. */
+  readonly includes: boolean;
+}
+
 export interface LiveSource {
   /** Default deadline of a call in ms. */
   readonly callMs: number;
   /** A linearizable read. Errors: `QuorateClientError`. */
   get(key: Uint8Array, options: SourceRead): Promise<SourceAnswer>;
+  /** Without it, a copy is compared with the server after each lost connection. Errors: `QuorateClientError`. */
+  timeline?(
+    position: { readonly timeline: string; readonly revision: bigint },
+    options: { readonly signal: AbortSignal | undefined },
+  ): Promise<SourceTimeline>;
   /** `startRevision` 0: only new events. */
   watch(range: KeyRange, startRevision: bigint): SourceWatch;
   requestProgress(watch: SourceWatch): void;

@@ -1,6 +1,6 @@
 import { onAbort } from "../../base/on-abort.js";
 import type { BytesLike } from "../bytes.js";
-import { GrpcCode, type QuorateClientError, unsent } from "../errors.js";
+import { canceledBy, GrpcCode, type QuorateClientError, unsent } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions, ConnectionListener } from "../options.js";
 import { ChangeLoops } from "./change-loop.js";
@@ -41,9 +41,7 @@ export class OpenCopy<Value> implements LiveCopy<Value> {
     };
     this.reportRefused(decoded.apply(source.all()));
     source.add(this.reader);
-    this.stopListening = onAbort(options.signal, () =>
-      this.drop(unsent(GrpcCode.Canceled, "context canceled")),
-    );
+    this.stopListening = onAbort(options.signal, () => this.drop(canceledBy(options.signal)));
   }
 
   get size(): number {

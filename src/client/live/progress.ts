@@ -2,7 +2,7 @@
 import { pause } from "../../base/timers.js";
 import { WallTime } from "../../base/wall-time.js";
 import type { KeyRange } from "../bytes.js";
-import { GrpcCode, unsent } from "../errors.js";
+import { canceledBy, GrpcCode, unsent } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
 import type { LiveSource, SourceHeader, SourceWatch } from "./live-source.js";
@@ -134,7 +134,9 @@ export class Progress {
     const hasAll = (): boolean => !hasGoneBack && isAlive() && this.copy.revision() >= target;
     const isThere = (): boolean => this.confirmedMs >= startedMs || hasAll();
     for (let attempt = 1; !isThere(); attempt++) {
-      if (signal?.aborted === true) throw unsent(GrpcCode.Canceled, "context canceled");
+      if (signal?.aborted === true) throw canceledBy(signal);
+      // Only requests that a watch has got can go unanswered.
+      if (this.copy.watcher() === undefined) attempt = 1;
       if (performance.now() - startedMs > timeoutMs) {
         const text = `the live copy did not reach revision ${target} within ${timeoutMs} ms`;
         throw unsent(GrpcCode.DeadlineExceeded, text);

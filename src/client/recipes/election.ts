@@ -13,10 +13,10 @@ import {
   put,
   type QuorateClient,
   type ResponseHeader,
-  type Watcher,
 } from "../index.js";
+import { follow, type Update } from "./follow.js";
 import { HeldPlace, waitForFront } from "./held-place.js";
-import { readPatiently, untilCompacted } from "./patient-reads.js";
+import { readPatiently } from "./patient-reads.js";
 import { frontOptions, ifInPlace, type Place, queuePrefix, type WaitOptions } from "./queue-key.js";
 import { RecipeError } from "./recipe-error.js";
 import { seatsOf } from "./seats.js";
@@ -108,49 +108,51 @@ export class Election {
 
   /**
    * Yields the current leader, then every new value and every new leader in order, however slow the loop is. Waits while there is no
-   * leader. A leader may be missing if its history was compacted before it was read. Errors, thrown by the
+   * leader. A leader may be missing if its history was compacted before it was read, or was on another timeline. Errors, thrown by the
    * loop: `QuorateClientError`.
    */
   async *observe(options: WaitOptions & ConnectionListener = {}): AsyncGenerator<Leader, void, undefined> {
+    // Without a server, this fails, whereas `follow` would wait.
+    await readPatiently(this.client, this.prefix, { countOnly: true, signal: options.signal });
+    const { signal, onConnectionChange } = options;
     let seen: KeyValue | undefined;
-    for (;;) {
-      const all = { prefix: true, sortBy: "create", order: "ascend", signal: options.signal } as const;
-      const { header, kvs } = await readPatiently(this.client, this.prefix, all);
-      const startRevision = header!.revision + 1n;
-      const changes = this.client.watch(this.prefix, { ...options, prefix: true, startRevision });
-      try {
-        for await (const leader of leadersOf(kvs, header!, changes)) {
-          if (leader.kv.modRevision !== seen?.modRevision) yield leader;
-          seen = leader.kv;
-        }
-      } finally {
-        changes.close();
-      }
+    for await (const leader of leadersOf(
+      follow(this.client, this.prefix, { prefix: true, signal, onConnectionChange }),
+    )) {
+      if (!isSameWrite(leader.kv, seen)) yield leader;
+      seen = leader.kv;
     }
   }
 }
 
-/** Yields the leader after each revision that has one. Ends if the history that it needs next was compacted. */
-async function* leadersOf(
-  kvs: readonly KeyValue[],
-  header: ResponseHeader,
-  changes: Watcher,
-): AsyncGenerator<Leader, void, undefined> {
+/** Yields the leader after each revision that has one. */
+async function* leadersOf(updates: AsyncIterable<Update>): AsyncGenerator<Leader, void, undefined> {
   // A map keeps the order in which its keys were added: the first candidate leads.
-  const candidates = new Map(kvs.map((kv) => [textOf(kv), kv]));
-  const [first] = kvs;
-  if (first !== undefined) yield { header, kv: first };
-  for await (const { events, header } of untilCompacted(changes)) {
-    for (const [position, { type, kv }] of events.entries()) {
+  let candidates = new Map<string, KeyValue>();
+  for await (const update of updates) {
+    const { header } = update;
+    if (update.kind === "state") {
+      const queue = update.kvs.toSorted((a, b) => Number(a.createRevision - b.createRevision));
+      candidates = new Map(queue.map((kv) => [textOf(kv), kv]));
+      if (queue[0] !== undefined) yield { header, kv: queue[0] };
+      continue;
+    }
+    for (const [position, { type, kv }] of update.events.entries()) {
       if (type === "delete") candidates.delete(textOf(kv));
       else candidates.set(textOf(kv), kv);
       const revision = kv.modRevision;
       // A transaction can delete the leader together with the next one.
-      if (events[position + 1]?.kv.modRevision === revision) continue;
+      if (update.events[position + 1]?.kv.modRevision === revision) continue;
       const [leader] = candidates.values();
       if (leader !== undefined) yield { header: { ...header, revision }, kv: leader };
     }
   }
+}
+
+/** On another timeline, another write can have the same revision. */
+function isSameWrite(kv: KeyValue, other: KeyValue | undefined): boolean {
+  if (kv.modRevision !== other?.modRevision) return false;
+  return Buffer.compare(kv.key, other.key) === 0 && Buffer.compare(kv.value, other.value) === 0;
 }
 
 function textOf({ key }: KeyValue): string {

@@ -3,13 +3,14 @@
 import { setMaxListeners } from "node:events";
 import { onAbort } from "../../base/on-abort.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
-import { isDeleted, persistently, readPatiently } from "./patient-reads.js";
+import { untilGone } from "./follow.js";
+import { persistently, readPatiently } from "./patient-reads.js";
 import { frontOptions, type Place } from "./queue-key.js";
-import { placeLost, RecipeError, sessionLost } from "./recipe-error.js";
+import { placeLost, sessionLost } from "./recipe-error.js";
 import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
 
-/** Notices when a place is lost: with its session, or because somebody deleted its key. */
+/** Notices when a place is lost: with its session, or because its key was deleted or is missing on another timeline. */
 class PlaceGuard {
   private readonly losing = new AbortController();
   private readonly over = new AbortController();
@@ -18,8 +19,10 @@ class PlaceGuard {
   constructor(
     private readonly session: Session,
     private readonly place: Place,
+    isGivenUp: boolean,
   ) {
     setMaxListeners(0, this.losing.signal);
+    if (isGivenUp) return;
     this.stopListening = onAbort(session.lost, () => this.lose(session.lost.reason));
     // Without a server, the session ends in time.
     void persistently(this.over.signal, () => this.follow());
@@ -27,11 +30,6 @@ class PlaceGuard {
 
   get lost(): AbortSignal {
     return this.losing.signal;
-  }
-
-  /** From now on, the deletion of the key is no loss. */
-  ignoreKey(): void {
-    this.over.abort();
   }
 
   end(): void {
@@ -45,23 +43,15 @@ class PlaceGuard {
   }
 
   private async follow(): Promise<void> {
-    const { client } = this.session;
-    const { key, revision, header } = this.place;
-    const { signal } = this.over;
-    let startRevision = header.revision + 1n;
-    while (!(await isDeleted(client, key, startRevision, signal))) {
-      // The history was compacted.
-      const { kvs, header } = await readPatiently(client, key, { signal });
-      if (kvs[0]?.createRevision !== revision) break;
-      startRevision = header!.revision + 1n;
-    }
-    this.lose(placeLost());
+    await untilGone(this.session.client, this.place.key, this.place.revision, this.over.signal);
+    if (!this.over.signal.aborted) this.lose(placeLost());
   }
 }
 
 /** A place at the front of the queue: a lock, or the lead of an election. */
 export abstract class HeldPlace implements AsyncDisposable {
   private guard: PlaceGuard | undefined;
+  private isGivenUp = false;
 
   constructor(
     protected readonly session: Session,
@@ -79,11 +69,11 @@ export abstract class HeldPlace implements AsyncDisposable {
   }
 
   /**
-   * Aborted when the lock or the lead is lost: with the session, or because somebody deleted its key. Not aborted if this object
-   * gives it up.
+   * Aborted when the lock or the lead is lost: with the session, because somebody deleted its key, or because a restore or a failover
+   * lost the key. Not aborted once this object has given it up.
    */
   get lost(): AbortSignal {
-    this.guard ??= new PlaceGuard(this.session, this.place);
+    this.guard ??= new PlaceGuard(this.session, this.place, this.isGivenUp);
     return this.guard.lost;
   }
 
@@ -92,11 +82,11 @@ export abstract class HeldPlace implements AsyncDisposable {
   }
 
   protected async leave(options: CallOptions = {}): Promise<void> {
-    this.guard?.ignoreKey();
+    this.isGivenUp = true;
+    this.guard?.end();
     const { seat, revision } = this.place;
     // Somebody may have deleted the key, and a later campaign has the seat again.
     if (seat.revision === revision) await seatsOf(this.session).leave(seat, options);
-    this.guard?.end();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -115,8 +105,10 @@ export async function waitForFront(
   signal: AbortSignal | undefined,
 ): Promise<ResponseHeader> {
   const { client } = session;
-  const guard = new PlaceGuard(session, place);
-  const either = AbortSignal.any(signal === undefined ? [guard.lost] : [guard.lost, signal]);
+  const over = new AbortController();
+  const either = over.signal;
+  const stops = [signal, session.lost].map((one) => onAbort(one, () => over.abort(one?.reason)));
+  let guard: PlaceGuard | undefined;
   const ownAndNext = {
     ...frontOptions,
     order: "descend",
@@ -130,14 +122,17 @@ export async function waitForFront(
       // The key may be gone, and the guard has not noticed yet.
       if (own?.createRevision !== place.revision) throw placeLost();
       if (next === undefined) return header!;
-      // After a compaction too, the queue is read again.
-      await isDeleted(client, next.key, header!.revision + 1n, either);
+      if (guard === undefined) {
+        guard = new PlaceGuard(session, place, false);
+        onAbort(guard.lost, () => over.abort());
+      }
+      await untilGone(client, next.key, next.createRevision, either);
     }
   } catch (error) {
-    if (!guard.lost.aborted) throw error;
-    const { reason } = guard.lost;
-    throw reason instanceof RecipeError ? reason : sessionLost(reason);
+    if (session.lost.aborted) throw sessionLost(session.lost.reason);
+    throw guard?.lost.aborted === true ? placeLost() : error;
   } finally {
-    guard.end();
+    for (const stop of stops) stop();
+    guard?.end();
   }
 }

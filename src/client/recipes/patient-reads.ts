@@ -1,4 +1,4 @@
-/** Reads and watches that go on when a member is cut off or the history is compacted. */
+/** Reads and background work that continue when a member is cut off. */
 import { pause } from "../../base/timers.js";
 import {
   type BytesLike,
@@ -8,12 +8,6 @@ import {
   isClientError,
   type QuorateClient,
   type RangeResponse,
-  type ResponseHeader,
-  type WatchBatch,
-  WatchCanceledError,
-  type WatchEvent,
-  type Watcher,
-  type WatchOptions,
 } from "../index.js";
 
 /** Pause in ms between attempts that no caller waits for. */
@@ -38,45 +32,6 @@ export async function readPatiently(
       const isLate = isClientError(error, GrpcCode.DeadlineExceeded);
       if (!isLate || attempt === readAttemptsMax || options.timeoutMs !== undefined) throw error;
     }
-  }
-}
-
-/**
- * Resolves with true when a key is deleted. Resolves with false if the history from `startRevision` on was compacted: the caller
- * must then read again.
- */
-export async function isDeleted(
-  client: QuorateClient,
-  key: Uint8Array,
-  startRevision: bigint,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const events = eventsFrom(client, key, { startRevision, without: "put", signal });
-  const { done } = await events.next();
-  await events.return();
-  return done !== true;
-}
-
-/**
- * Yields the events of a watch one by one. Ends if the history that it needs next was compacted. Errors:
- * `QuorateClientError`.
- */
-export async function* eventsFrom(
-  client: QuorateClient,
-  key: BytesLike,
-  options: WatchOptions,
-): AsyncGenerator<{ readonly event: WatchEvent; readonly header: ResponseHeader }, void, undefined> {
-  for await (const { events, header } of untilCompacted(client.watch(key, options))) {
-    for (const event of events) yield { event, header };
-  }
-}
-
-/** Yields the batches of a watch. Ends if the history that it needs next was compacted. Errors: `QuorateClientError`. */
-export async function* untilCompacted(watcher: Watcher): AsyncGenerator<WatchBatch, void, undefined> {
-  try {
-    yield* watcher;
-  } catch (error) {
-    if (!(error instanceof WatchCanceledError) || error.compactRevision === undefined) throw error;
   }
 }
 

@@ -22,8 +22,8 @@ export interface WaitOptions {
 
 /** A key with which tasks of this program stand in a queue. */
 export interface Seat {
-  /** The key that the session uses first in this queue. The others begin with it. */
-  readonly first: string;
+  /** Of the queue. */
+  readonly prefix: string;
   readonly name: string;
   readonly key: Uint8Array;
   /**

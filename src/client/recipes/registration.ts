@@ -9,11 +9,12 @@ import {
   GrpcCode,
   isClientError,
   type KeptLease,
+  type KeyValue,
   put,
   type QuorateClient,
   type RequestOp,
 } from "../index.js";
-import { eventsFrom } from "./patient-reads.js";
+import { follow } from "./follow.js";
 import type { ServiceDetails } from "./service-entries.js";
 import type { EntryDetails } from "./service-formats.js";
 
@@ -192,7 +193,7 @@ export class Registration implements AsyncDisposable {
         .commit({ signal });
       this.change = undefined;
       this.following = new AbortController();
-      const options = { startRevision: header!.revision + 1n, signal: this.following.signal };
+      const options = { revision: header!.revision, signal: this.following.signal };
       for (const [key] of this.entries) void this.follow(key, lease, options);
     } catch (error) {
       if (lease !== this.lease) {
@@ -214,18 +215,18 @@ export class Registration implements AsyncDisposable {
   private async follow(
     key: string,
     lease: KeptLease,
-    options: { readonly startRevision: bigint; readonly signal: AbortSignal },
+    options: { readonly revision: bigint; readonly signal: AbortSignal },
   ): Promise<void> {
     let text = `somebody deleted ${key}`;
     try {
-      for await (const { event } of eventsFrom(this.client, key, options)) {
-        if (event.type === "delete") {
+      for await (const kv of changesOf(this.client, key, lease.id, options)) {
+        if (kv === undefined) {
           // If the lease is gone too, the entry needs a new one. The next renewal would show it later.
           const left = await this.client.leases.timeToLive(lease.id).catch(() => undefined);
           if (left !== undefined && left.TTL < 0n) return lease.isGone();
           break;
         }
-        const rival = event.kv.lease;
+        const rival = kv.lease;
         const nowMs = performance.now();
         for (const [id, atMs] of this.rivals) if (nowMs - atMs >= rivalMsMax) this.rivals.delete(id);
         if (this.rivals.has(rival)) continue;
@@ -260,5 +261,25 @@ export class Registration implements AsyncDisposable {
     if (text === this.reported) return;
     this.reported = text;
     this.options.onChange?.(problem);
+  }
+}
+
+/** Yields the pair after each change of a key that was written at `revision`, and undefined when it is missing. */
+async function* changesOf(
+  client: QuorateClient,
+  key: string,
+  lease: bigint,
+  { revision, signal }: { readonly revision: bigint; readonly signal: AbortSignal },
+): AsyncGenerator<KeyValue | undefined, void, undefined> {
+  let last = { modRevision: revision, lease };
+  for await (const update of follow(client, key, { signal })) {
+    const pairs =
+      update.kind === "state"
+        ? [update.kvs[0]]
+        : update.events.map(({ type, kv }) => (type === "put" ? kv : undefined));
+    for (const kv of pairs) {
+      if (kv?.modRevision !== last.modRevision || kv.lease !== last.lease) yield kv;
+      last = kv ?? last;
+    }
   }
 }

@@ -2,18 +2,12 @@
  * The seats of one session in queues. Each task that waits for a lock has a key of its own, so that the tasks of one program
  * exclude each other as programs do. The campaigns of a session in one election share a seat.
  *
- *     job/694d9b1c      the first task, with the key that Go's sessions use
- *     job/694d9b1c/1    the second one, while the first has the lock
- *     (memory)          all others: the next one joins the queue when the second has the lock
- *
- * A request that was given up can still have an effect: its answer was lost, or its member was suspended and executes it an hour
- * later. Its key would live as long as the session, and nobody would know of it. So after such a request, the session watches its
- * own keys in this queue, deletes those without a seat, and never uses their names again.
+ * At most two tasks of a session that call `lock()` have a key: the holder, and the next one. The others wait in memory.
  */
 import { utf8Bytes } from "../../base/bytes.js";
 import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
-import { unsent } from "../errors.js";
+import { canceledBy } from "../errors.js";
 import {
   type BytesLike,
   type CallOptions,
@@ -28,10 +22,11 @@ import {
   type TxnBuilder,
   type TxnResponse,
 } from "../index.js";
-import { eventsFrom, persistently, readPatiently } from "./patient-reads.js";
-import { ifInPlace, rangeOf, type Seat } from "./queue-key.js";
+import { rangeOf, type Seat } from "./queue-key.js";
 import { sessionLost } from "./recipe-error.js";
+import { SeatNames } from "./seat-names.js";
 import type { Session } from "./session.js";
+import { StrayKeys } from "./stray-keys.js";
 
 /** Pause in ms between attempts to join. The members take about a second to elect a leader. */
 const retryPauseMs = 100;
@@ -43,21 +38,21 @@ class Seats {
   private readonly all = new Map<string, Seat>();
   /** The seats in elections, by the prefix of the queue. */
   private readonly candidates = new Map<string, Seat>();
-  /** Queues in which a key can appear at any time. */
-  private readonly watched = new Set<string>();
   /** By queue: resolves when all tasks have had their turn. */
   private readonly turns = new Map<string, Promise<void>>();
-  private extraSeats = 0;
+  private readonly names: SeatNames;
+  private readonly strays: StrayKeys;
 
-  constructor(private readonly session: Session) {}
+  constructor(private readonly session: Session) {
+    this.names = new SeatNames(session.lease);
+    this.strays = new StrayKeys(session, this.names, (name) => this.all.has(name));
+    session.onOtherServer(() => void this.strays.remove());
+  }
 
   /** A seat for one task. */
   add(prefix: string): Seat {
-    // As `%x` in Go prints the lease. Negative ids get a minus sign, because Go's lease ids are signed.
-    const first = prefix + this.session.lease.toString(16);
-    const isFree = !this.all.has(first) && !this.watched.has(first);
-    const name = isFree ? first : `${first}/${++this.extraSeats}`;
-    const seat: Seat = { first, name, key: utf8Bytes(name), state: "free", revision: undefined };
+    const name = this.names.next(prefix, (candidate) => this.all.has(candidate));
+    const seat: Seat = { prefix, name, key: utf8Bytes(name), state: "free", revision: undefined };
     this.all.set(name, seat);
     return seat;
   }
@@ -81,12 +76,16 @@ class Seats {
     work: () => Promise<Result>,
   ): Promise<Result> {
     const { lost } = this.session;
-    const isOver = signal === undefined ? lost : AbortSignal.any([lost, signal]);
     const before = this.turns.get(queue) ?? Promise.resolve();
+    const stops: (() => void)[] = [];
     const done = new Promise<void>((begin) => {
-      const stopListening = onAbort(isOver, begin);
-      void before.then(begin).then(stopListening);
-    }).then(work);
+      // On Node.js 20, `AbortSignal.any` leaves something at the session's signal for each call.
+      stops.push(onAbort(lost, begin), onAbort(signal, begin));
+      void before.then(begin);
+    }).then(() => {
+      for (const stop of stops) stop();
+      return work();
+    });
     const turn: Promise<void> = Promise.allSettled([before, done]).then(() => {
       if (this.turns.get(queue) === turn) this.turns.delete(queue);
     });
@@ -112,6 +111,7 @@ class Seats {
       const existing = answer.succeeded ? undefined : rangeOf(answer, 0).kvs[0];
       const revision = existing?.createRevision ?? header.revision;
       Object.assign(seat, { state: "taken", revision });
+      this.names.created(seat.name, revision);
       return { place: { seat, key, revision, header }, existing, answer };
     } catch (error) {
       // An earlier campaign can have the seat already.
@@ -124,7 +124,7 @@ class Seats {
   private async ask(seat: Seat, txn: TxnBuilder, signal: AbortSignal | undefined): Promise<TxnResponse> {
     const { lost } = this.session;
     for (; ; await pause(retryPauseMs, signal)) {
-      if (signal?.aborted === true) throw unsent(GrpcCode.Canceled, "context canceled");
+      if (signal?.aborted === true) throw canceledBy(signal);
       if (lost.aborted) throw sessionLost(lost.reason);
       try {
         return await txn.commit({ signal });
@@ -132,8 +132,10 @@ class Seats {
         if (isClientError(error, GrpcCode.NotFound)) throw sessionLost(error);
         if (!(error instanceof QuorateClientError)) throw error;
         if (error.mayHaveBeenApplied) {
-          seat.state = "asked";
-          void this.sweep(seat.first);
+          // An earlier campaign can have the seat already.
+          if (seat.state === "free") seat.state = "asked";
+          this.names.created(seat.name, undefined);
+          void this.strays.expectLate();
         }
         const isLost = error.code === GrpcCode.Unavailable && error.mayHaveBeenApplied;
         if (!isLost && error.code !== GrpcCode.DeadlineExceeded) throw error;
@@ -148,49 +150,27 @@ class Seats {
 
   /** The one way out of the queue. Errors: `QuorateClientError`; the key then goes as soon as a server answers. */
   async leave(seat: Seat, options: CallOptions = {}): Promise<void> {
-    const { state, first, name, key, revision } = seat;
+    const { state, name, key, revision } = seat;
     seat.state = "leaving";
     try {
-      if (revision !== undefined) await ifInPlace(this.session, { key, revision }, del(key), options);
-    } catch (error) {
-      void this.sweep(first);
-      throw error;
-    } finally {
-      if (this.all.get(name) === seat) this.all.delete(name);
-    }
-    if (state === "asked") await this.sweep(first);
-  }
-
-  /** Deletes each key of the session in this queue that has no seat, now and whenever one appears. Resolves after the first time. */
-  private sweep(first: string): Promise<void> {
-    const { client, lost } = this.session;
-    const watch = async (): Promise<void> => {
-      while (!lost.aborted) {
-        const startRevision = (await this.clean(first)) + 1n;
-        const options = { startRevision, prefix: true, without: "delete", signal: lost } as const;
-        for await (const { event } of eventsFrom(client, first, options)) {
-          if (this.hasNoSeat(first, event.kv.key)) break;
-        }
+      if (revision !== undefined) {
+        // After a failover, the key may be that of an earlier task, whose unlock was lost.
+        const isOwn = compare(key, "create", "<", revision + 1n);
+        await this.session.client.txn().if(isOwn).then(del(key)).commit(options);
       }
-    };
-    if (!this.watched.has(first)) void persistently(lost, watch);
-    this.watched.add(first);
-    return persistently(lost, () => this.clean(first));
-  }
-
-  /** Deletes the keys without a seat. Returns the revision at which there were no others. */
-  private async clean(first: string): Promise<bigint> {
-    const { header, kvs } = await readPatiently(this.session.client, first, { prefix: true });
-    for (const { key, createRevision: revision } of kvs) {
-      if (this.hasNoSeat(first, key)) await ifInPlace(this.session, { key, revision }, del(key));
+    } catch (error) {
+      this.names.retire(name);
+      this.forget(seat);
+      void this.strays.remove();
+      throw error;
     }
-    return header!.revision;
+    this.forget(seat);
+    if (state === "asked") await this.strays.expectLate();
   }
 
-  /** The lease of another session can begin with the same digits. */
-  private hasNoSeat(first: string, key: Uint8Array): boolean {
-    const name = Buffer.from(key).toString();
-    return !this.all.has(name) && (name === first || name.startsWith(`${first}/`));
+  private forget(seat: Seat): void {
+    if (this.all.get(seat.name) === seat) this.all.delete(seat.name);
+    if (this.candidates.get(seat.prefix) === seat) this.candidates.delete(seat.prefix);
   }
 }
 

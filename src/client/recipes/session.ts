@@ -42,6 +42,11 @@ export class Session implements AsyncDisposable {
     return this.kept.lost;
   }
 
+  /** For the recipes: calls `listener` when the session may have reached another timeline. */
+  onOtherServer(listener: () => void): void {
+    this.kept.onOtherServer(listener);
+  }
+
   /** Stops the renewals without revoking the lease. The session keeps its locks until the TTL has passed. */
   orphan(): void {
     this.kept.stop();

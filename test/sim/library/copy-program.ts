@@ -90,7 +90,7 @@ class CopyProgram {
     this.checkCost(copy);
     copy.close();
     await ground.world.pause(1_000_000);
-    this.meter.checkReleased([this.client], 0);
+    this.meter.checkReleased(this.client, undefined);
   }
 
   private checkCost(copy: LiveCopy<string>): void {

@@ -38,7 +38,7 @@ export function clientIn(
   const { a, b } = world.clusters;
   const endpoints = options.faults.includes("change") ? [...a.urls, ...b.urls] : a.urls;
   const dial = dialFrom(place, world.wires, { isEtcd: options.faults.includes("etcd"), meter });
-  const client = new QuorateClient(new GrpcConnection({ endpoints }, dial));
+  const client = new QuorateClient(new GrpcConnection({ endpoints }, dial), endpoints);
   clients.push(client);
   return client;
 }

@@ -9,7 +9,7 @@ import { burstName, LockProgram, queueNames, sessionPrefix } from "./lock-progra
 /** A program that has ended all its calls has left the queue after this time, or as soon as its cleaning gets an answer. */
 const leaveUsMax = 15_000_000;
 /** By then, a session no longer looks for keys that appear late. */
-const quietUs = 15_000_000;
+const quietUs = 20_000_000;
 const lookUs = 500_000;
 
 export class LockJudge implements Programs {

@@ -21,8 +21,6 @@ export const queueNames = ["lock", "election"] as const;
 /** The names of the locks that many tasks ask for at once begin with it. */
 export const burstName = "burst";
 const burstTasks = 20;
-/** The lease with its stream, and the names that a session remembers (simulate-library.ts). */
-const sessionEntriesMax = 8;
 /** Each session has a key with this prefix, attached to its lease. */
 export const sessionPrefix = "session/";
 /** A leader counts in ticks, and so ends a lease a little late. Only the longer lease drifts by more than that. */
@@ -59,8 +57,7 @@ export class LockProgram {
     const { meter, client, session } = this;
     // It observes the election, and reads a part of a queue for each change.
     meter.check(2 * changedBytes);
-    const hasSession = session?.lost.aborted === false;
-    meter.checkReleased(hasSession ? [client, seatsOf(session)] : [client], sessionEntriesMax);
+    meter.checkReleased(client, session?.lost.aborted === false ? seatsOf(session) : undefined);
   }
 
   async run(): Promise<void> {

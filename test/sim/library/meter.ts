@@ -1,4 +1,5 @@
 /** Counts what one program asks of the library, and what the library causes for it. */
+import type { QuorateClient } from "../../../src/client/index.js";
 import type { World } from "../places/world.js";
 import type { Promised } from "./findings.js";
 
@@ -10,6 +11,12 @@ const transactionsPerCall = 3;
 const requestsPerSecond = 10;
 /** An answer without keys and values. */
 const bytesPerRequest = 200;
+
+/** Longer than the pause between two rounds of a clean-up. */
+const quietMs = 3_000;
+
+/** The lease with its stream and a renewal, and the names that a session remembers (simulate-library.ts). */
+const sessionEntriesMax = 8;
 
 export class Meter {
   /** Calls of the program. */
@@ -23,10 +30,15 @@ export class Meter {
   watches = 0;
   /** Watch streams that are open now. */
   watchStreams = 0;
+  /** When a session last listed the keys of its lease, as `performance.now()`. */
+  listedMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     private readonly name: string,
-    private readonly ground: { readonly world: World; readonly broken: (promise: Promised, text: string) => void },
+    private readonly ground: {
+      readonly world: World;
+      readonly broken: (promise: Promised, text: string) => void;
+    },
   ) {}
 
   /** `dataBytes`: the keys and values that the program had to get. */
@@ -38,11 +50,14 @@ export class Meter {
     this.checkOne("bytes", this.receivedBytes, dataBytes + bytesPerRequest * requests);
   }
 
-  /** The program has released everything. `roots`: its objects of the library. */
-  checkReleased(roots: readonly object[], entriesMax: number): void {
+  /** The program has released everything. `session`: what the library keeps for one that is still open. */
+  checkReleased(client: QuorateClient, session: object | undefined): void {
     const { broken } = this.ground;
     if (this.watchStreams > 0) broken("nothing left", `${this.name} still has a watch`);
-    const entries = entriesBelow(roots);
+    if (performance.now() - this.listedMs < quietMs)
+      broken("nothing left", `${this.name} still looks for keys`);
+    const entries = entriesBelow([client, session]);
+    const entriesMax = client.endpoints.length + (session === undefined ? 0 : sessionEntriesMax);
     if (entries > entriesMax) broken("nothing left", `${this.name} still has ${entries} entries in maps`);
   }
 
@@ -54,7 +69,7 @@ export class Meter {
 }
 
 /** Counts the entries of all maps and sets that can be reached from `roots`, down to the transport. */
-function entriesBelow(roots: readonly object[]): number {
+function entriesBelow(roots: readonly unknown[]): number {
   const reached = new Set<unknown>(roots);
   let entries = 0;
   for (const one of reached) {

@@ -4,8 +4,8 @@ import { GrpcConnection } from "../../../src/client/grpc-connection.js";
 import { clientLimits } from "../../../src/client/limits.js";
 import { ChangeLoops } from "../../../src/client/live/change-loop.js";
 import { KeyStore } from "../../../src/client/live/key-store.js";
-import { seatsOf } from "../../../src/client/recipes/seats.js";
-import type { Session } from "../../../src/client/recipes/session.js";
+import { TimelineGuard } from "../../../src/client/live/timeline-guard.js";
+import { StrayKeys } from "../../../src/client/recipes/stray-keys.js";
 
 export const plantedLibraryBugs = [
   /** Changes that come at once count as changes that wait for a slow loop. */
@@ -14,6 +14,12 @@ export const plantedLibraryBugs = [
   "sampled-history",
   /** A lock that was given up stays if the request for it got no answer. */
   "kept-lock",
+  /** Each lock request that was given up starts a clean-up of its own. */
+  "repeated-clean-up",
+  /** A session looks for the keys of requests that it gave up for as long as it lives. */
+  "endless-clean-up",
+  /** After a lost connection, a copy is compared with the store although the server can prove its timeline. */
+  "unproved-timeline",
   /** A write that got no answer is sent again, as a read is. */
   "repeated-write",
   /** A write whose connection broke is reported as one without an effect. */
@@ -64,10 +70,22 @@ export function plant(bug: PlantedLibraryBug | undefined): () => void {
             return this.all().some(({ revision }) => revision === modRevision);
           } as unknown as Methods[string],
       );
-    case "kept-lock": {
-      const seats = Object.getPrototypeOf(seatsOf({} as Session)) as object;
-      return replaceMethod(seats, "sweep", () => async () => {});
-    }
+    case "kept-lock":
+      return replaceMethod(StrayKeys.prototype, "round", () => async () => {});
+    case "repeated-clean-up":
+      return replaceMethod(
+        StrayKeys.prototype,
+        "expectLate",
+        (usual) =>
+          function (this: StrayKeys) {
+            (this as unknown as { round(): Promise<void> }).round().catch(() => {});
+            return usual.call(this);
+          },
+      );
+    case "endless-clean-up":
+      return replaceMethod(StrayKeys.prototype, "settle", () => async () => {});
+    case "unproved-timeline":
+      return replaceMethod(TimelineGuard.prototype, "ask", () => async () => undefined);
     case "repeated-write":
       return replaceMethod(
         GrpcConnection.prototype,

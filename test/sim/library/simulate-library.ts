@@ -41,6 +41,9 @@ const smallLimits = {
   clientLiveTurnBytesMax: 1_000,
   clientFirstPageKeys: 2,
   clientPageBytes: 50,
+  clientComparePageBytes: 50,
+  clientCompareAgainMs: 2_000,
+  clientPlainSeatNamesMax: 4,
 };
 const endingUsMax = 180_000_000;
 /** A pause before an attempt to connect runs to its end. */

@@ -89,6 +89,8 @@ class SimulatedTransport implements Transport {
     Object.assign(call, { metadata: (name: string) => metadata[name] });
     running.add(end);
     if (meter !== undefined) meter.watchStreams += watchStreams;
+    if (meter !== undefined && path === "/etcdserverpb.Lease/LeaseTimeToLive")
+      meter.listedMs = performance.now();
     const served = isEtcd && path.startsWith("/quorate.") ? "/unknown" : path;
     if (this.closed) queueMicrotask(() => end(new RefusedStatus(StatusCode.Unavailable, "no connection")));
     else call.start(() => wires.methodAt(process, served));
