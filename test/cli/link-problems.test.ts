@@ -86,6 +86,38 @@ test("a member that never had an address here is known as a stranger from the ot
   expect(problems(leader, {}, { isSilent: true })[0]).toContain("m3 does not answer");
 });
 
+test("through one forwarded port, members that the cluster reaches are not called down", () => {
+  const reached = (name: string) =>
+    `${name} does not answer here, but the cluster reaches it. It is connected to m1. Look at the way from here to its client port`;
+  for (const asked of [leader, { brokenLinks: {} }])
+    expect(problems(asked, { isSilent: true }, { isSilent: true })).toEqual([reached("m2"), reached("m3")]);
+  expect(
+    problems({ brokenLinks: { 3: "connection refused" } }, { isSilent: true }, { isSilent: true }),
+  ).toEqual([
+    reached("m2"),
+    "m3 does not answer, neither here nor to other members. It is down, cut off or overloaded. Look at its process and its log. From m1 to m3: connection refused",
+    none,
+  ]);
+});
+
+test("members that refuse each other's certificates are not called down, and the reason is given", () => {
+  const reason = "x509: certificate signed by unknown authority";
+  expect(problems({ hasLeader: false, brokenLinks: { 2: reason } }, { isSilent: true })).toEqual([
+    expect.stringMatching(/^No leader answers: writes wait\. A majority must reach each other/),
+    `m2 runs, but its TLS connections to other members fail. Look at the peer certificates and --peer-trusted-ca-file. From m1 to m2: ${reason}`,
+  ]);
+});
+
+test("a learner's memory of a leader counts only while it reaches a majority", () => {
+  const silent = { isSilent: true };
+  const firstWith = (brokenLinks: Given["brokenLinks"], third: Given = silent) =>
+    problems(silent, silent, third, { isLearner: true, ...(brokenLinks && { brokenLinks }) })[0];
+  expect(firstWith({ 1: "x", 2: "x", 3: "x" })).toMatch(/^No leader answers/);
+  expect(firstWith({ 1: "x", 2: "x" }, { hasLeader: false })).toMatch(/^No leader answers/);
+  expect(firstWith(undefined)).toMatch(/^No leader answers/);
+  expect(firstWith({})).toMatch(/^m1 does not answer here, but the cluster reaches it/);
+});
+
 test("a leader that answers the others, and not this program, is no reason for writes to wait", () => {
   const [first, ...others] = problems({ isSilent: true }, {}, {});
   expect(first).toContain("m1 does not answer");

@@ -1,10 +1,10 @@
-/** Members that answer here, and do not reach each other. Each says why, as far as it knows. */
+/** Who does not reach whom: this program a member, or members each other. Each member says why, as far as it knows. */
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart } from "./trouble-problems.js";
 
 export interface Tolerance {
   readonly voters: number;
-  /** Of these, how many do not answer or do not reach the leader. */
+  /** Of these, how many the cluster cannot count on. */
   readonly lost: number;
   /** How many more may fail; below 0, writes wait. */
   readonly spare: number;
@@ -13,12 +13,57 @@ export interface Tolerance {
 export function toleranceOf(members: readonly MemberView[]): Tolerance {
   const cutOff = cutOffMembers(members);
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const lost = voters.filter((member) => isSilent(member) || cutOff.includes(member)).length;
+  const lost = voters.filter((member) => isLost(member, members) || cutOff.includes(member)).length;
   return { voters: voters.length, lost, spare: Math.ceil(voters.length / 2) - 1 - lost };
 }
 
 export function isSilent({ status, isAwaited }: MemberView): boolean {
   return status === undefined && isAwaited !== true;
+}
+
+/** The members that answer here and report a working connection to `member`. Members of etcd report none. */
+function connectedTo(member: MemberView, members: readonly MemberView[]): readonly MemberView[] {
+  return members.filter(
+    ({ status, brokenLinks }) => status !== undefined && brokenLinks?.has(member.id) === false,
+  );
+}
+
+/** True if a member answers neither here nor, as far as is known, the cluster. The leader's view counts most. */
+function isLost(member: MemberView, members: readonly MemberView[]): boolean {
+  if (!isSilent(member)) return false;
+  const leader = members.find(({ status }) => status?.isLeader);
+  return leader?.brokenLinks?.has(member.id) ?? connectedTo(member, members).length === 0;
+}
+
+/**
+ * True if a leader is known to work, which need not answer here. A voter forgets a silent leader after an election timeout. A learner never
+ * does, so its word counts only while it is connected to a majority of the voters.
+ */
+export function isLed(members: readonly MemberView[]): boolean {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  return members.some(({ status, isLearner, brokenLinks }) => {
+    if (status?.hasLeader !== true) return false;
+    return !isLearner || voters.filter(({ id }) => brokenLinks?.has(id) === false).length > voters.length / 2;
+  });
+}
+
+export function noLeaderProblem(members: readonly MemberView[]): Problem {
+  const text = "No leader answers: writes wait";
+  const unknown = members.filter((member) => isLost(member, members) && !isKnownToRun(member, members));
+  if (unknown.length === 0)
+    return { text, advice: "A majority must reach each other. An election takes some seconds" };
+  const answering = members.filter(({ status }) => status !== undefined).map(shownName);
+  const otherwise =
+    answering.length === 0 ? "" : `. If they run, ${answering.join(" and ")} cannot reach them`;
+  return { text, advice: `Start the members that are down. A majority must run${otherwise}` };
+}
+
+/** Only a running program can fail a TLS handshake in these ways. */
+const tlsFailure = /\b(x509:|tls:|remote error:|certificate\b)/;
+
+function isKnownToRun({ id, isStranger }: MemberView, members: readonly MemberView[]): boolean {
+  const links = members.flatMap(({ brokenLinks }) => brokenLinks?.get(id) ?? []);
+  return isStranger === true || links.some(({ reason, isRefusal }) => isRefusal || tlsFailure.test(reason));
 }
 
 /** The members that answer while the leader does not reach them. What is written there waits. */
@@ -69,30 +114,43 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
       advice: `Look at its --data-dir${refusing ? `. ${reasonsOf(refusing, member)}` : ""}`,
       page,
     };
+  const tried = member.urls.length > 0 ? `. Tried: ${member.urls.join(", ")}` : "";
+  if (!isLost(member, members))
+    return {
+      text: `${shownName(member)} does not answer here, but the cluster reaches it`,
+      advice: `It is connected to ${connectedTo(member, members).map(shownName).join(" and ")}. Look at the way from here to its client port${tried}`,
+      page,
+    };
+  const reasons = members.flatMap((other) => reasonFrom(other, member) ?? []).join(". ");
+  if (isKnownToRun(member, members))
+    return {
+      text: `${shownName(member)} runs, but its TLS connections to other members fail`,
+      advice: `Look at the peer certificates and --peer-trusted-ca-file. ${reasons}`,
+      page,
+    };
   if (member.name === "")
     return {
       text: "An unstarted member does not answer",
       advice: "Start it with the flags that `member add` has printed, or remove it",
       page,
     };
-  const tried = member.urls.length > 0 ? `. Tried: ${member.urls.join(", ")}` : "";
+  const isConfirmed = members.some(({ brokenLinks }) => brokenLinks?.has(member.id));
   return {
-    text: `${member.name} does not answer`,
-    advice: `It is down, cut off or overloaded. Look at its process and its log${tried}`,
+    text: `${member.name} does not answer${isConfirmed ? ", neither here nor to other members" : ""}`,
+    advice: `It is down, cut off or overloaded. Look at its process and its log${tried}${reasons && `. ${reasons}`}`,
     page,
   };
 }
 
 function reasonsOf(one: MemberView, other: MemberView): string {
-  const directions = [
-    [one, other],
-    [other, one],
-  ] as const;
-  const texts = directions.flatMap(([from, to]) => {
-    const { reason = "" } = from.brokenLinks?.get(to.id) ?? {};
-    if (reason === "") return [];
-    // Other quotes would be escaped in a terminal.
-    return [`From ${shownName(from)} to ${shownName(to)}: ${reason.replaceAll('"', "'")}`];
-  });
+  const texts = [reasonFrom(one, other), reasonFrom(other, one)].filter((text) => text !== undefined);
   return texts.join(". ") || "Look at the network between them, and for 'peer' in their logs";
+}
+
+function reasonFrom(from: MemberView, to: MemberView): string | undefined {
+  const { reason = "" } = from.brokenLinks?.get(to.id) ?? {};
+  // Other quotes would be escaped in a terminal.
+  return reason === ""
+    ? undefined
+    : `From ${shownName(from)} to ${shownName(to)}: ${reason.replaceAll('"', "'")}`;
 }

@@ -9,7 +9,14 @@ import {
   type Problem,
   shownName,
 } from "./cluster-view.js";
-import { isSilent, linkProblems, silentProblem, toleranceOf } from "./link-problems.js";
+import {
+  isLed,
+  isSilent,
+  linkProblems,
+  noLeaderProblem,
+  silentProblem,
+  toleranceOf,
+} from "./link-problems.js";
 import { isApart, troubleProblems } from "./trouble-problems.js";
 
 /** A member this far behind does not catch up by itself under load. */
@@ -57,16 +64,7 @@ export function problemsOf(view: ClusterView): readonly Problem[] {
         page: "space",
       });
   }
-  // The leader may answer the other members, and not this program.
-  const isLed = members.some(({ status }) => status?.hasLeader);
-  if (!isLed && !members.some(({ isAwaited }) => isAwaited))
-    problems.push({
-      text: "No leader answers: writes wait",
-      advice:
-        silent.length > 0
-          ? "Start the members that are down. A majority must run"
-          : "A majority must reach each other. An election takes some seconds",
-    });
+  if (!isLed(members) && !members.some(({ isAwaited }) => isAwaited)) problems.push(noLeaderProblem(members));
   problems.push(...silent.map((member) => silentProblem(member, members)), ...linkProblems(members));
   const { spare, lost } = toleranceOf(members);
   if (lost > 0 && spare === 0)

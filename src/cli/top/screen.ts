@@ -3,6 +3,7 @@ import { escapeControls } from "../../base/printed-text.js";
 import { busyLines } from "./busy-lines.js";
 import { type Column, columns, msText, rateText, requestsOf, sorted } from "./columns.js";
 import { type Line, safe } from "./lines.js";
+import { isLed } from "./link-problems.js";
 import type { TopView } from "./load-cluster.js";
 import { memberPage } from "./member-page.js";
 import { problemsOf } from "./problems.js";
@@ -137,13 +138,12 @@ function pageOf(state: TopState, view: TopView, size: ScreenSize): readonly Line
 
 function headOf({ failure, isPaused }: TopState, view: TopView): Line {
   const leader = view.members.find(({ status }) => status?.isLeader);
-  const isLed = view.members.some(({ status }) => status?.hasLeader);
   const answering = view.members.filter(({ status }) => status !== undefined).length;
   return [
     ["quorate", "bold"],
     `  ${answering} of ${view.members.length} members answer  `,
     leader === undefined
-      ? [isLed ? "the leader does not answer" : "no leader", "red"]
+      ? [isLed(view.members) ? "the leader does not answer" : "no leader", "red"]
       : `leader ${safe(leader.name)}`,
     `  revision ${view.revision}`,
     isPaused ? ["  paused", "yellow"] : "",
