@@ -1,4 +1,5 @@
 /** If these fail, a rename loses keys, ends their leases, or overwrites those of others. */
+import { randomBytes } from "node:crypto";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { startProxy } from "../client/breaking-proxy.js";
@@ -87,8 +88,8 @@ describe.each(servers)("at a member of %s", (_name, start) => {
   test("it goes on when it is run again after a lost connection", async () => {
     const names = await fill(1_000, "x".repeat(1_000));
     const proxy = await startProxy(server.endpoint);
-    // Some hundred of the keys have been read then.
-    proxy.pauseAfter(400_000);
+    // All keys have been checked then, and some hundred have been read again.
+    proxy.pauseAfter(1_500_000);
     const broken = await rename(proxy.endpoint, "--command-timeout=1s");
     proxy.stop();
     expect(broken).toMatchObject({
@@ -120,17 +121,48 @@ describe.each(servers)("at a member of %s", (_name, start) => {
   });
 });
 
-test("members with a low --max-txn-ops get smaller steps", async () => {
-  const extraArgs = ["--max-txn-ops=10"];
-  const cluster = await startCluster(requireOurBinary(), 1, { extraArgs, withTls: false });
-  try {
-    const [endpoint] = cluster.endpoints as [string];
-    await using client = connect({ endpoints: [endpoint] });
-    await Promise.all(Array.from({ length: 100 }, (_, at) => client.kv.put(`old/${at}`, "v")));
-    const outcome = await run(["rename", `--endpoints=${endpoint}`, "old/", "new/"], { program: "quorate" });
-    expect(outcome.out.toString()).toBe("100 keys were moved from old/ to new/\n");
-    expect((await client.kv.get("new/", { prefix: true, countOnly: true })).count).toBe(100n);
-  } finally {
-    await cluster.destroy();
+describe("a member with a low limit", () => {
+  /** Writes the values as old/0, old/1 and so on, and renames them. */
+  async function renameAt(flag: string, sizes: readonly number[]) {
+    const cluster = await startCluster(requireOurBinary(), 1, { extraArgs: [flag], withTls: false });
+    try {
+      const [endpoint] = cluster.endpoints as [string];
+      await using client = connect({ endpoints: [endpoint] });
+      await Promise.all(sizes.map((size, at) => client.kv.put(`old/${at}`, randomBytes(size))));
+      const outcome = await run(["rename", `--endpoints=${endpoint}`, "old/", "new/"], {
+        program: "quorate",
+      });
+      const { count } = await client.kv.get("new/", { prefix: true, countOnly: true });
+      // Other clients can still write.
+      await client.kv.put("other", "v");
+      return { error: outcome.error, moved: Number(count) };
+    } finally {
+      await cluster.destroy();
+    }
   }
+  const times = (count: number, size: number): readonly number[] => Array(count).fill(size);
+
+  test.each([
+    ["--max-txn-ops=10", 1],
+    ["--max-request-bytes=262144", 10_000],
+    ["--max-request-bytes=32768", 20_000],
+  ])("%s gets smaller steps", async (flag, size) => {
+    expect(await renameAt(flag, times(100, size))).toEqual({ error: "", moved: 100 });
+  });
+
+  test("keys that do not fit into a request with both names are named before anything moves", async () => {
+    expect(await renameAt("--max-request-bytes=32768", [10, 32_720, 10, 32_730, 32_000])).toEqual({
+      error: expect.stringMatching(/^Error: cannot move old\/3 \(32730 bytes\), old\/1 \(32720 bytes\): /),
+      moved: 0,
+    });
+  });
+
+  test("nothing moves if a second copy does not fit into the quota", async () => {
+    const quota = "--quota-backend-bytes=10000000";
+    expect(await renameAt(quota, times(100, 60_000))).toEqual({
+      error: expect.stringMatching(/^Error: the store lacks space: this needs 6.0 MB/),
+      moved: 0,
+    });
+    expect(await renameAt(quota, times(75, 60_000))).toEqual({ error: "", moved: 75 });
+  });
 });

@@ -1,0 +1,51 @@
+/** Keeps a command that writes much from filling the store. At its quota, a cluster refuses the writes of all clients. */
+import { humanBytes } from "../base/go/format.js";
+import type { QuorateClient } from "../client/index.js";
+import { CliFailure, ExitCode } from "./failure.js";
+
+/** This part of the quota is left for other clients. */
+const reserveShare = 0.02;
+
+export class QuotaGuard {
+  /** What may be written before the next look. */
+  private creditBytes = 0;
+  /** A member reports a write only after it has flushed it, so its figure can be lower than this. */
+  private usedBytesMin = 0;
+
+  constructor(private readonly client: QuorateClient) {}
+
+  /** Errors: CliFailure unless the store has room for a second copy of `bytes` that it holds. */
+  async requireCopy(bytes: number): Promise<void> {
+    this.usedBytesMin = bytes;
+    await this.require(bytes);
+  }
+
+  private async require(bytes: number): Promise<void> {
+    const { dbSizeQuota, dbSizeInUse } = await this.client.maintenance.status();
+    this.usedBytesMin = Math.max(this.usedBytesMin, Number(dbSizeInUse));
+    // etcd 3.5 does not report its quota, and a negative one is none.
+    const roomBytes =
+      dbSizeQuota > 0n ? Number(dbSizeQuota) * (1 - reserveShare) - this.usedBytesMin : Infinity;
+    // Others write too, and the size of a write in the store is an estimate.
+    this.creditBytes = roomBytes / 2;
+    if (bytes <= roomBytes) return;
+    const [needed, room] = [bytes, Math.max(0, roomBytes)].map((size) =>
+      humanBytes(BigInt(Math.floor(size))),
+    );
+    throw new CliFailure(
+      ExitCode.Error,
+      `the store lacks space: this needs ${needed}, and ${room} are left below the quota. ` +
+        "Compact the history, raise --quota-backend-bytes, or work on longer prefixes and compact in between",
+    );
+  }
+
+  /** Call it before each write. It looks at the store again when half of the room is used. Errors: CliFailure. */
+  async check(bytes: number): Promise<void> {
+    if (bytes > this.creditBytes) await this.require(bytes);
+  }
+
+  noteWritten(bytes: number): void {
+    this.creditBytes -= bytes;
+    this.usedBytesMin += bytes;
+  }
+}
