@@ -325,6 +325,15 @@ export const limits = {
   /** Keep-alives of one stream in flight. The next one is read when one was answered. */
   keepAlivesPerStreamMax: 1_024,
 
+  /** A call waits so long for a connection to the member that it is forwarded to, ms. After a failure, the next attempt waits as long. */
+  forwardConnectMs: 1_000,
+  /** Time for the first answer on such a connection, ms. The member that asks may be short of CPU time. */
+  forwardGreetingMs: 3_000,
+  /** Redirected calls whose attempts are counted: those of a quarter of a second at 64,000 a second. About 300 bytes each. */
+  redirectedCallsMax: 16_384,
+  /** Those among them that differ only in their deadline. Each attempt searches them. */
+  redirectedAlikeMax: 64,
+
   /** Time between two measurements of the round trip to each member, ms; etcd's. */
   peerProbeMs: 5_000,
   /** Bytes that wait for one stream of a peer. Raft repeats what is dropped. */

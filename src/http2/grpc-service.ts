@@ -4,6 +4,8 @@ import { type ErrorMapper, type RpcMethod, RpcStatus, StatusCode } from "./rpc.j
 
 export interface GrpcServiceOptions {
   readonly methods: readonly RpcMethod[];
+  /** Asked for a path that none of `methods` has. The calls of these methods are in no metric. */
+  readonly otherMethod?: (path: string) => RpcMethod | undefined;
   readonly mapError: ErrorMapper;
   readonly receiveBytesMax: number;
 }
@@ -20,7 +22,7 @@ export interface ServedMethod {
 }
 
 export class GrpcService {
-  private readonly methods: ReadonlyMap<string, ServedMethod>;
+  private readonly methods: Map<string, ServedMethod>;
   private readonly services: ReadonlySet<string>;
 
   constructor(
@@ -36,6 +38,12 @@ export class GrpcService {
   }
 
   find(path: string): ServedMethod | undefined {
+    return this.methods.get(path) ?? this.findOther(path);
+  }
+
+  private findOther(path: string): ServedMethod | undefined {
+    const method = this.options.otherMethod?.(path);
+    if (method !== undefined) this.methods.set(path, { method, meter: callMeter(method, undefined) });
     return this.methods.get(path);
   }
 

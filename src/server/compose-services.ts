@@ -21,6 +21,7 @@ import { createGateway, refuseCertificateNames, rpcPaths } from "../net/api/json
 import { LeaderLoss } from "../net/api/leader-loss.js";
 import { apiMethods } from "../net/api/methods.js";
 import { reflectionMethods } from "../net/api/reflection.js";
+import type { Router } from "../net/api/routing/router.js";
 import { type ServiceMethod, served } from "../net/api/service.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { etcdPeerHandler } from "../net/etcd-peer/handler.js";
@@ -29,8 +30,8 @@ import { PeerMetrics } from "../net/peer/peer-metrics.js";
 import { RefusalLog } from "../net/peer/refusal-log.js";
 import { withRefusals } from "../net/peer/refusal-status.js";
 import { type PeerServiceDeps, peerMethods } from "../net/peer/service.js";
+import { admitFromClient, admitFromPeer } from "./compose-routing.js";
 import { type ImageReceiverDeps, imageReceiver } from "./data-dir/image-receiver.js";
-import { errorMapper } from "./error-mapper.js";
 import type { Endpoints, Ground, Guest, Offer } from "./extra.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { ServerUrl } from "./flags/urls.js";
@@ -47,6 +48,7 @@ interface ClientDeps extends Pick<Ground, "clock" | "logger" | "registry" | "map
   readonly calls: CallRegistry;
   readonly requestTimes: RequestTimes;
   readonly tokens: Tokens;
+  readonly router: Router;
   readonly guests: readonly Guest[];
   readonly offers: readonly Offer[];
   /** Those of the extras. */
@@ -63,7 +65,9 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     for (const offer of offers) offer.refreshMetrics?.();
   };
   const refusal = refusalOf(guests);
-  const service = new GrpcService({ methods, mapError, receiveBytesMax }, calls);
+  const admit = admitFromClient(config, member);
+  const otherMethod = (path: string) => deps.router.forwarded(path, admit);
+  const service = new GrpcService({ methods, otherMethod, mapError, receiveBytesMax }, calls);
   const handler = createHttpHandler(member, registry, {
     log: logger,
     gateway: config.http.gateway
@@ -149,7 +153,10 @@ function clientMethods(
     registry,
     leaderLoss: new LeaderLoss({ electionMs: config.electionMs }, { member, clock }),
   });
-  return { methods: [...services, ...reflectionMethods(services)], jsonPaths: rpcPaths(declared) };
+  return {
+    methods: [...deps.router.routed(wrapped, services), ...reflectionMethods(services)],
+    jsonPaths: rpcPaths(declared),
+  };
 }
 
 const noHttp: ListenOptions["http"] = (_request, response) => respondNotFound(response);
@@ -157,6 +164,8 @@ const noHttp: ListenOptions["http"] = (_request, response) => respondNotFound(re
 interface PeerServicesDeps extends ImageReceiverDeps {
   readonly logger: Logger;
   readonly tokens: Tokens;
+  readonly router: Router;
+  readonly mapError: Ground["mapError"];
 }
 
 /** What other members call on the peer URLs. */
@@ -221,7 +230,8 @@ export function peerServices(
     service: new GrpcService(
       {
         methods: peerMethods({ ...common, links: peers }),
-        mapError: withRefusals(errorMapper(logger)),
+        otherMethod: (path) => deps.router.forwarded(path, admitFromPeer(common)),
+        mapError: withRefusals(deps.mapError),
         receiveBytesMax: limits.peerFrameBytesMax,
       },
       undefined,

@@ -19,6 +19,7 @@ import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
 import type { RevisionStoreDeps } from "../storage/leveldb/store-deps.js";
 import { Bootstrap } from "./bootstrap/bootstrap.js";
+import { openRouting, type Routing } from "./compose-routing.js";
 import { clientPorts, peerServices } from "./compose-services.js";
 import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
 import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
@@ -37,7 +38,7 @@ import { type MemberPortsDeps, memberPorts } from "./member-ports.js";
 import { loadNativeCrc32c } from "./native-crc32c.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
-import { peerDialers } from "./network/peer-connector.js";
+import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
 import {
   applyObserver,
   LoggedRequestTimes,
@@ -143,11 +144,12 @@ async function openAll(
   const { holdsProcess } = host;
   const listeners = new Listeners(config.tlsPolicy, { log: logger, holdsProcess, resolver: addresses });
   opened.add({ close: () => listeners.close({ graceMs: closeGraceMs }) });
-  const { member, bootstrap, storeDeps } = opened.add(await openMember(config, common));
+  const { member, bootstrap, storeDeps, connect } = opened.add(await openMember(config, common));
   await checkData(config, member, logger);
 
   const tokens = tokensOf(member);
-  const peers = peerServices(config, member, { ...ground, storeDeps, tokens });
+  const { router, refuseNewCalls } = opened.add(openRouting(config, member, { ...common, connect }));
+  const peers = peerServices(config, member, { ...ground, storeDeps, tokens, router });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);
   opened.add({ close: dropDataAside(config, { clock, logger, isVoter: () => isVoter(member) }) });
   const requests = guests.reduce((inner, guest) => guest.wrapRequests?.(inner) ?? inner, member.requests);
@@ -157,7 +159,14 @@ async function openAll(
   for (const guest of guests) offers.push(opened.add((await guest.join?.(joined)) ?? {}));
   const methods = guests.flatMap((guest) => guest.methods?.(joined) ?? []);
   const opening: (readonly string[])[] = [];
-  for (const { urls, options } of clientPorts(config, seen, { ...common, calls, tokens, offers, methods }))
+  for (const { urls, options } of clientPorts(config, seen, {
+    ...common,
+    calls,
+    tokens,
+    router,
+    offers,
+    methods,
+  }))
     opening.push(await listeners.open(urls, config.clientTls, options));
   const clientUrls = opening[0]!;
 
@@ -180,13 +189,13 @@ async function openAll(
     removed: removal.then(() => {
       listeners.drainClients({ graceMs: servedMsMax }).catch(fail);
       // No write can reach the log from here any more. Other members take those that come now.
-      member.refuseNewRequests();
+      refuseNewCalls();
       // The others have sent the last answers, and end their links.
       clock.after(limits.peerFarewellMs, () => member.giveUpRequests());
       return successorOf(member, { bootstrap, clock });
     }),
     stop: async () => {
-      await sendClientsAway(member, listeners, clock);
+      await sendClientsAway(member, { listeners, clock, refuseNewCalls });
       await opened.close();
     },
     abort: async () => {
@@ -201,8 +210,15 @@ async function openAll(
 }
 
 /** The clients still get the answers of their open requests. */
-async function sendClientsAway(member: RunningMember, listeners: Listeners, clock: Clock): Promise<void> {
-  const cancelRefusal = clock.after(newRequestsMsMax, () => member.refuseNewRequests());
+async function sendClientsAway(
+  member: RunningMember,
+  {
+    listeners,
+    clock,
+    refuseNewCalls,
+  }: Pick<Routing, "refuseNewCalls"> & { readonly listeners: Listeners; readonly clock: Clock },
+): Promise<void> {
+  const cancelRefusal = clock.after(newRequestsMsMax, refuseNewCalls);
   // At the same time, so that the other members get the requests that come during the hand-over.
   await Promise.all([member.handOver(), listeners.drainClients({ graceMs: servedMsMax })]);
   cancelRefusal();
@@ -251,6 +267,7 @@ type Common = Omit<MemberPortsDeps, "applyObserver" | "bootstrap" | "dialers"> &
 interface OpenedMember extends OpenedPart {
   readonly member: RunningMember<PeerLinks<EtcdLink>>;
   readonly bootstrap: Bootstrap;
+  readonly connect: PeerDialers["connect"];
   /** To open another store after an image was received. */
   readonly storeDeps: RevisionStoreDeps;
 }
@@ -281,7 +298,7 @@ async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMem
     stopChecks();
     await member.stop();
   };
-  return { member, bootstrap, storeDeps, close };
+  return { member, bootstrap, storeDeps, connect: dialers.connect, close };
 }
 
 /** Refuses data that do not fit the flags or this release, and damaged data. */

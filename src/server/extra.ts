@@ -18,6 +18,7 @@ import type { ErrorMapper } from "../http2/rpc.js";
 import type { Member, Requests } from "../member/contract.js";
 import type { MemberPorts } from "../member/ports.js";
 import type { Endpoint } from "../net/api/http/health.js";
+import type { Detour } from "../net/api/routing/detour.js";
 import type { ServiceMethod } from "../net/api/service.js";
 import type { SlowRequests } from "../net/api/slow-requests.js";
 import type { Environment } from "./flags/environment.js";
@@ -97,6 +98,8 @@ export interface Guest {
   wrapRequests?(requests: Requests): Requests;
   /** Why another cluster takes the writes; undefined: this one does, as far as the extra knows. Load balancers then send no clients here. */
   refusal?(): string | undefined;
+  /** Sends the calls that this cluster cannot serve to another one. */
+  readonly detour?: Detour;
   /** Called for each method of the API. The result takes its place. It may see or refuse the calls: `heard`, net/api/hear.ts. */
   wrapMethod?(method: ServiceMethod, member: Member): ServiceMethod;
   /**

@@ -110,6 +110,11 @@ export function notBegunError(): StoreError {
   return new StoreError({ code: "Stopped", hadNoEffect: true });
 }
 
+/** True for the error of `notBegunError`. */
+export function isNotBegun(error: unknown): boolean {
+  return error instanceof StoreError && "hadNoEffect" in error.detail;
+}
+
 /** True where `error` is the expected failure `code`. */
 export function isStoreError(error: unknown, code: ErrorDetail["code"]): error is StoreError {
   return error instanceof StoreError && error.detail.code === code;

@@ -236,5 +236,9 @@ export const metricCatalogue = {
   quorate_backup_age_seconds: gauge(
     "Age of the newest backup; only with --backup-dir, and +Inf without a backup",
   ),
+  quorate_routed_calls_total: counter("Calls that this member has forwarded or redirected", [
+    "reason",
+    "route",
+  ]),
   quorate_build_info: gauge("1 for the release and the commit of this member", ["version", "commit"]),
 } as const satisfies Record<string, MetricSpec>;

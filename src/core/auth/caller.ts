@@ -21,8 +21,15 @@ export interface Caller {
   readonly untilMs: number;
   /** "json": through the JSON gateway. "peer": from another member. "inside": from this process. */
   readonly way: "grpc" | "json" | "peer" | "inside";
+  /** The client's call, if it makes at most one request that has an effect. It can start again elsewhere while that request waits. */
+  readonly oneStepCall?: OneStepCall | undefined;
   /** Undefined for a call that is not traced. */
   readonly trace?: CallTrace | undefined;
+}
+
+export interface OneStepCall {
+  readonly way: "grpc" | "json";
+  metadata(key: string): string | undefined;
 }
 
 /** Follows a call through the member. */

@@ -172,6 +172,7 @@ export class AuditedCall implements HeardCaller, CallToLog {
   readonly untilMs: number;
   readonly way: Caller["way"];
   readonly trace: Caller["trace"];
+  readonly oneStepCall: Caller["oneStepCall"];
   /** No call changes keys in more than one revision. */
   change: ChangedKeys | undefined;
   leaseGranted: LeaseId | undefined;
@@ -182,12 +183,13 @@ export class AuditedCall implements HeardCaller, CallToLog {
     readonly row: CallRow<unknown>,
     readonly request: unknown,
     readonly call: CallContext,
-    { identity, untilMs, way, trace }: Caller,
+    { identity, untilMs, way, trace, oneStepCall }: Caller,
   ) {
     this.identity = identity;
     this.untilMs = untilMs;
     this.way = way;
     this.trace = trace;
+    this.oneStepCall = oneStepCall;
   }
 
   /** Writes the line. `error`: undefined after a success. */

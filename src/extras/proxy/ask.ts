@@ -11,8 +11,8 @@ import {
   type ResponseOf,
 } from "../../http2/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
-import type { ClusterLink } from "./cluster-link.js";
-import { isUnavailable } from "./forward.js";
+import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
+import { isUnavailable } from "../../net/api/routing/relay.js";
 import { proxyLimits } from "./limits.js";
 
 /** The call after a failed one goes to another member. Errors: RpcStatus. */

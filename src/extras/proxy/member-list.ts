@@ -5,8 +5,8 @@ import { newMessage } from "../../base/new-message.js";
 import { ClusterDefinition, Member, MemberListRequest, MemberListResponse } from "../../gen/etcdserver.js";
 import { pathOf } from "../../http2/generated-codec.js";
 import type { UnaryMethod } from "../../http2/rpc.js";
+import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
 import { ask } from "./ask.js";
-import type { ClusterLink } from "./cluster-link.js";
 import type { ProxyAddress, ProxyRegister } from "./proxy-register.js";
 
 /**

@@ -2,7 +2,7 @@
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import { fileDescriptors } from "../../gen/descriptors.js";
 import type { RpcMethod } from "../../http2/rpc.js";
-import type { ClusterLink } from "./cluster-link.js";
+import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
 import { forwarded } from "./forward.js";
 import { Namespace } from "./namespace.js";
 import { watchMethod } from "./watch/watch-call.js";

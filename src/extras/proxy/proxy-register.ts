@@ -16,8 +16,8 @@ import {
   PutRequest,
   RangeRequest,
 } from "../../gen/etcdserver.js";
+import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
 import { ask } from "./ask.js";
-import type { ClusterLink } from "./cluster-link.js";
 import { proxyLimits } from "./limits.js";
 
 const caller = "proxy/register";

@@ -10,6 +10,7 @@ import { GrpcService, noCalls } from "../../http2/grpc-service.js";
 import { respond, respondError, respondNotFound, targetOf } from "../../http2/respond.js";
 import type { HttpHandler, HttpResponse } from "../../http2/server-contract.js";
 import { refreshProcessMetrics } from "../../net/api/http/process-metrics.js";
+import { ClusterLink } from "../../net/api/routing/cluster-link.js";
 import { errorMapper } from "../../server/error-mapper.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { defaultLogConfig } from "../../server/flags/log-config.js";
@@ -17,16 +18,17 @@ import type { TlsConfig } from "../../server/flags/server-config.js";
 import { openLogWriter } from "../../server/log/log-writer.js";
 import { Listeners, type ListenOptions } from "../../server/network/listeners.js";
 import { resolveSrv } from "../../server/network/resolve-srv.js";
+import { nodeClock } from "../../server/process/node-clock.js";
 import { describeStartFailure, guardProcess, ProcessLife } from "../../server/process/process-life.js";
 import { notifySystemd } from "../../server/process/systemd.js";
 import { selfSignedFiles } from "../../server/tls/auto-tls.js";
 import { systemResolver } from "../../server/tls/tls-admission.js";
 import { clusterProblem } from "./ask.js";
-import { ClusterLink } from "./cluster-link.js";
 import { buildProxyConfig, type ProxyConfig } from "./config.js";
 import { type MemberConnector, memberConnector } from "./connect.js";
 import { findEndpoints } from "./endpoints.js";
 import { grpcProxy, runStart, warnOfWords } from "./flags.js";
+import { proxyLimits } from "./limits.js";
 import { proxiesAsMembers, syncEndpoints } from "./member-list.js";
 import { proxyMethods } from "./methods.js";
 import { ProxyRegister } from "./proxy-register.js";
@@ -57,7 +59,14 @@ export function runProxy(args: readonly string[]): Promise<void> {
 async function startProxy(config: ProxyConfig, log: Logger): Promise<{ stop(): Promise<void> }> {
   const connector = memberConnector(config.cluster, log);
   const endpoints = await findEndpoints(config.cluster, { resolveSrv }, log);
-  const link = new ClusterLink(endpoints, { connect: connector.connect, log });
+  // Proxies begin with different members, so that these share the load.
+  const first = Math.floor(Math.random() * endpoints.length);
+  const linkDeps = { connect: connector.connect, log, clock: nodeClock };
+  const link = new ClusterLink(
+    endpoints,
+    { first, reconnectPauseMs: proxyLimits.reconnectPauseMs },
+    linkDeps,
+  );
   const registry = new MetricRegistry();
   const http = proxyPages({ link, connector, registry });
   const address = { name: hostname(), address: config.advertisedAddress };

@@ -11,12 +11,13 @@ import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import type { LaterListener } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 import { ProtoWriter } from "../../base/protowire.js";
-import { decodeLeaseId } from "../../core/apply/lease-requests.js";
+import { decodeLeaseId, encodeLeaseId } from "../../core/apply/lease-requests.js";
 import type { KeptSeconds } from "../../core/lease/renewal.js";
 import { headerBytes } from "../../core/mvcc/encode.js";
-import type { RequestStream, RequestTaker, ResponseSink } from "../../http2/rpc.js";
+import type { RequestStream, ResponseSink } from "../../http2/rpc.js";
 import type { HeaderFields, Member } from "../../member/contract.js";
 import type { CallRow } from "./call-row.js";
+import type { Handover, MovableTaker } from "./routing/streams.js";
 import type { Admit, BidiService } from "./service.js";
 
 type Renewing = Pick<Member, "header" | "leases">;
@@ -35,6 +36,7 @@ export function keepAliveMethod(
     decode: decodeLeaseId,
     decodeInPlace: decodeLeaseId,
     encode: encodeKeptAlive,
+    encodeRequest: encodeLeaseId,
     handle: (requests, admit, _call, sink) => new KeepAlives(member, admit, sink).answer(requests),
   };
 }
@@ -64,7 +66,7 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
   }
 }
 
-class KeepAlives implements RequestTaker<LeaseId> {
+class KeepAlives implements MovableTaker<LeaseId> {
   /** The answers that are not sent yet. */
   private first: KeptAlive | undefined;
   private last: KeptAlive | undefined;
@@ -103,6 +105,16 @@ class KeepAlives implements RequestTaker<LeaseId> {
     this.member.leases.renew(id, caller).settle(answer);
     const { keepAlivesPerStreamMax } = limits;
     return this.count < keepAlivesPerStreamMax ? undefined : this.fewerThan(keepAlivesPerStreamMax);
+  }
+
+  /** A lease may be renewed twice, so the other member gets every request that has no answer yet. */
+  handOver(): Handover<LeaseId> {
+    const requests: LeaseId[] = [];
+    for (let answer = this.first; answer !== undefined; answer = answer.next) requests.push(answer.id);
+    this.first = undefined;
+    this.count = 0;
+    this.wake?.();
+    return { requests, isNews: () => true };
   }
 
   /** Sends the known answers up to the first that is missing. */

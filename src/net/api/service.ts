@@ -106,6 +106,8 @@ export type Admit<Request> = (request: Request) => Caller;
 /** `needs` is checked when the stream opens, before its first request. */
 export interface BidiService<Request, Response> extends Declared<BidiMethod<Request, Response>, Request> {
   readonly needs: Needs<Request> & { readonly voter: boolean };
+  /** The inverse of `decode`, to forward the stream (routing/router.ts). */
+  readonly encodeRequest?: (request: Request) => Uint8Array;
   handle(
     requests: RequestStream<Request>,
     admit: Admit<Request>,

@@ -17,6 +17,7 @@ import {
   decodeWatchRequest,
   encodeWatchAnswer,
   encodeWatchEvents,
+  encodeWatchRequest,
   type WatchAnswer,
   type WatchRequest,
 } from "../../core/mvcc/watch/codec.js";
@@ -25,10 +26,12 @@ import { noWatchId, type Watch, type WatchCreate, type WatchId } from "../../cor
 import { WatchOption } from "../../core/mvcc/watch/watch-options.js";
 import type { WatchOutlet, WatchRefusal, WatchStream } from "../../core/mvcc/watch/watch-stream.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { CallContext, RequestStream, RequestTaker, ResponseSink } from "../../http2/rpc.js";
+import type { CallContext, RequestStream, ResponseSink } from "../../http2/rpc.js";
 import type { HeaderFields, Member } from "../../member/contract.js";
 import { reading } from "./call-row.js";
 import { errorText, goErrorText } from "./error-table.js";
+import type { Handover, MovableTaker } from "./routing/streams.js";
+import { watchHandover } from "./routing/watch-handover.js";
 import type { Admit, BidiService, ServiceMethod } from "./service.js";
 
 export interface WatchOptions {
@@ -78,6 +81,7 @@ export function watchMethods(
     logged: "refusals",
     decode: decodeWatchRequest,
     encode: (parts) => parts,
+    encodeRequest: encodeWatchRequest,
     handle: (requests, admit, call, sink) =>
       new WatchCall(sink, options, { ...deps, member, backlog, admit }).run(requests, call),
   };
@@ -91,7 +95,7 @@ const refusalReasons: Readonly<Record<WatchRefusal, string>> = {
   tooMany: errorText("RequestTooManyRequests"),
 };
 
-class WatchCall implements WatchOutlet, RequestTaker<WatchRequest> {
+class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
   private readonly stream: WatchStream;
   private readonly eventsSent: Counter;
   private waiting: Promise<void> | undefined;
@@ -99,6 +103,10 @@ class WatchCall implements WatchOutlet, RequestTaker<WatchRequest> {
   private waitingEvents = 0;
   private stopNotifying: (() => void) | undefined;
   private handled = 0;
+  /** Ends the wait after the last request. */
+  private leave: (() => void) | undefined;
+  private hasMoved = false;
+  private readonly openedRevision: Revision;
 
   constructor(
     private readonly sink: ResponseSink<Encoded>,
@@ -111,13 +119,17 @@ class WatchCall implements WatchOutlet, RequestTaker<WatchRequest> {
   ) {
     this.eventsSent = deps.registry.counter("etcd_debugging_mvcc_events_total");
     this.stream = deps.member.keys.watch(this);
+    this.openedRevision = deps.member.header().revision;
   }
 
   async run(requests: RequestStream<WatchRequest>, call: CallContext): Promise<void> {
     try {
       await requests.takeEach(this);
       // A client that has ended its side of the stream still gets events.
-      await cancelled(call);
+      await new Promise<void>((resolve) => {
+        this.leave = resolve;
+        call.onCancel(resolve);
+      });
     } finally {
       this.stopNotifying?.();
       this.clearBacklog();
@@ -129,6 +141,18 @@ class WatchCall implements WatchOutlet, RequestTaker<WatchRequest> {
     this.handle(request);
     if (this.waiting !== undefined) return this.waiting;
     return ++this.handled % limits.watchRequestsPerTurn === 0 ? nextTurn() : undefined;
+  }
+
+  handOver(): Handover<WatchRequest> {
+    this.hasMoved = true;
+    this.stream.pause();
+    this.leave?.();
+    return watchHandover(this.stream.continuations());
+  }
+
+  /** A client resumes a watch after its last event, which a compaction may have passed since. */
+  prepareResume(): void {
+    if (this.stream.isCompactedAfter(this.openedRevision)) this.stream.requestProgress();
   }
 
   events(watch: Watch, events: EncodedEvents, revision: Revision): boolean {
@@ -245,7 +269,7 @@ class WatchCall implements WatchOutlet, RequestTaker<WatchRequest> {
       () => {
         this.waiting = undefined;
         this.clearBacklog();
-        this.stream.resume();
+        if (!this.hasMoved) this.stream.resume();
       },
       // The call is over. Its requests end too, and then `run` closes the event stream.
       () => {
@@ -271,8 +295,4 @@ class WatchCall implements WatchOutlet, RequestTaker<WatchRequest> {
 /** Returns why a request is invalid on its own, whatever other watches the stream has; undefined if it is valid. */
 function refusalOf(request: WatchCreate): string | undefined {
   return request.startRevision < 0 ? errorText("Compacted") : undefined;
-}
-
-function cancelled(call: CallContext): Promise<void> {
-  return new Promise((resolve) => call.onCancel(resolve));
 }

@@ -3,7 +3,6 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { newMessage } from "../../../src/base/new-message.js";
-import { ClusterLink } from "../../../src/extras/proxy/cluster-link.js";
 import { ProxyRegister } from "../../../src/extras/proxy/proxy-register.js";
 import {
   LeaseGrantResponse,
@@ -13,6 +12,8 @@ import {
   PutResponse,
 } from "../../../src/gen/etcdserver.js";
 import type { RpcMethod } from "../../../src/http2/rpc.js";
+import { ClusterLink } from "../../../src/net/api/routing/cluster-link.js";
+import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { startServer, type TestServer } from "../../http2/support.js";
 import { openChannel } from "../../support/open-channel.js";
 
@@ -63,8 +64,12 @@ beforeEach(async () => {
       }),
     ],
   });
-  link = new ClusterLink([`127.0.0.1:${server.port}`], { connect: openChannel, log: silentLogger });
-  await link.connected();
+  link = new ClusterLink(
+    [`127.0.0.1:${server.port}`],
+    { first: 0, reconnectPauseMs: 200 },
+    { connect: openChannel, log: silentLogger, clock: nodeClock },
+  );
+  await link.connected(5_000);
   const own = { name: "a", address: "127.0.0.1:23790" };
   register = new ProxyRegister({ prefix: "p", ttlSeconds: 60, own }, { link, log: silentLogger });
 });

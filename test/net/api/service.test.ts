@@ -276,7 +276,7 @@ describe("the caller that a handler gets", () => {
     };
     await client.unary("/etcdserverpb.KV/Put", emptyBytes);
     await postJson(`http://127.0.0.1:${server.port}/v3/kv/put`, {});
-    expect(callers).toEqual([
+    expect(callers.map(({ identity, untilMs, way }) => ({ identity, untilMs, way }))).toEqual([
       { identity: { kind: "anonymous" }, untilMs: Number.POSITIVE_INFINITY, way: "grpc" },
       { identity: { kind: "anonymous" }, untilMs: Number.POSITIVE_INFINITY, way: "json" },
     ]);

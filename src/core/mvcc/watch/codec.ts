@@ -73,6 +73,37 @@ export function decodeWatchRequest(bytes: Uint8Array): WatchRequest {
   return readRequest(new ProtoReader(bytes)).request;
 }
 
+/** The inverse of `decodeWatchRequest`. */
+export function encodeWatchRequest(request: WatchRequest): Uint8Array {
+  const inner = new ProtoWriter(64);
+  const within = (number: number): Uint8Array =>
+    new ProtoWriter(64).bytesFieldAlways(number, inner.finish()).finish();
+  switch (request.kind) {
+    case "create": {
+      const { key, rangeEnd, startRevision, watchId, options } = request.create;
+      const has = (bit: number): boolean => (options & bit) !== 0;
+      const filters = [0, 1].filter((filter) => has(filterOption(filter)));
+      inner
+        .bytesField(1, key)
+        .bytesField(2, rangeEnd)
+        .int64Field(3, startRevision)
+        .boolField(4, has(WatchOption.ProgressNotify))
+        .bytesField(5, Uint8Array.from(filters))
+        .boolField(6, has(WatchOption.PrevKv))
+        .bigField(7, BigInt(watchId))
+        .boolField(8, has(WatchOption.Fragment));
+      return within(1);
+    }
+    case "cancel":
+      inner.bigField(1, BigInt(request.watchId));
+      return within(2);
+    case "progress":
+      return within(3);
+    case "none":
+      return inner.finish();
+  }
+}
+
 /** WatchCreateRequest.FilterType. An unknown filter is ignored, as in etcd. */
 function filterOption(filter: number): number {
   if (filter === 0) return WatchOption.NoPut;

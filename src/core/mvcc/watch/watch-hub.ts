@@ -66,6 +66,10 @@ export class WatchHub implements StreamHub {
     });
   }
 
+  get compactedRevision(): Revision {
+    return this.store?.compactedRevision ?? -1;
+  }
+
   /** Live watches have received everything up to this revision. */
   get deliveredRevision(): Revision {
     return this.delivered;

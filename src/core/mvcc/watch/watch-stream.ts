@@ -1,7 +1,7 @@
 /** The watches of one client stream, and the answers that go to it. */
 
 import type { Revision } from "../../../base/brand.js";
-import { bytesToLatin1 } from "../../../base/bytes.js";
+import { bytesToLatin1, latin1ToBytes } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
 import type { Steps } from "../../../base/steps.js";
 import type { EncodedEvents } from "./event-batch.js";
@@ -30,6 +30,7 @@ export type WatchRefusal = "emptyRange" | "duplicateId" | "tooMany";
 export interface StreamHub {
   /** Live watches have received everything up to this revision. */
   readonly deliveredRevision: Revision;
+  readonly compactedRevision: Revision;
   /** The first revision that a watch created now, without a start revision, receives. */
   nextRevision(): Revision;
   begin(watch: Watch): void;
@@ -104,6 +105,33 @@ export class WatchStream implements StreamOfWatch {
   resume(): void {
     this.behind = false;
     this.hub.unpark(this);
+  }
+
+  /**
+   * Returns the requests that continue the running watches at another member, each with its id and after its last event. The watch with
+   * id 0 comes first, because that id can only be given by the member.
+   */
+  continuations(): readonly WatchCreate[] {
+    const creates: WatchCreate[] = [];
+    for (const { id, key, rangeEnd, options, place, next } of this.watches.values()) {
+      if (place === "ended") continue;
+      const startRevision = place === "live" ? Math.max(next, this.hub.deliveredRevision + 1) : next;
+      const create = {
+        key: latin1ToBytes(key),
+        rangeEnd: latin1ToBytes(rangeEnd),
+        startRevision,
+        watchId: id,
+        options,
+      };
+      if (id === 0) creates.unshift(create);
+      else creates.push(create);
+    }
+    return creates;
+  }
+
+  /** True if the history has been compacted beyond `revision`. */
+  isCompactedAfter(revision: Revision): boolean {
+    return this.hub.compactedRevision > revision;
   }
 
   /** Ends the stream and all of its watches, of which there may be a million. From the first step on, nothing more is sent. */

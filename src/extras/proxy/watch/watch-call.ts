@@ -20,7 +20,8 @@ import {
   RpcStatus,
   StatusCode,
 } from "../../../http2/rpc.js";
-import { metadataOf, type Translation } from "../forward.js";
+import { metadataOf } from "../../../net/api/routing/relay.js";
+import type { Translation } from "../forward.js";
 import { decoded } from "../namespace.js";
 import { ClientWatch, type WatchClient } from "./client-watch.js";
 import { noWatchId } from "./member-watch.js";

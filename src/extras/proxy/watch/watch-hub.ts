@@ -10,8 +10,10 @@
 import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { WatchResponse } from "../../../gen/etcdserver.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
-import type { ClusterLink } from "../cluster-link.js";
-import { isUnavailable, type Translation } from "../forward.js";
+import type { ClusterLink } from "../../../net/api/routing/cluster-link.js";
+import { isUnavailable } from "../../../net/api/routing/relay.js";
+import type { Translation } from "../forward.js";
+import { proxyLimits } from "../limits.js";
 import { decoded } from "../namespace.js";
 import type { ClientWatch } from "./client-watch.js";
 import { MemberWatch, type WatchOwner } from "./member-watch.js";
@@ -35,7 +37,7 @@ export class WatchHub implements WatchOwner {
   async open(watches: readonly ClientWatch[]): Promise<void> {
     const { link } = this.deps;
     try {
-      const channel = link.channel ?? (await link.connected());
+      const channel = link.channel ?? (await link.connected(proxyLimits.connectWaitMs));
       const wanted = watches.filter(({ isOver }) => !isOver);
       const [first] = wanted;
       if (first === undefined) return;

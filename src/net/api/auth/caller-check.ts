@@ -40,11 +40,18 @@ export interface Waited {
   readonly caller: Caller;
 }
 
+/** Calls that propose at most one request with an effect, and do nothing after it that could be withdrawn. */
+const oneStep = /^\/etcdserverpb\.(?:KV\/|Lease\/Lease(?:Grant|Revoke)$|Auth\/Authenticate$)/;
+
 export class CallerCheck {
+  private readonly isOneStep: boolean;
+
   constructor(
     private readonly row: CallRow<unknown> & { readonly refused?: Refused },
     private readonly deps: CallerCheckDeps,
-  ) {}
+  ) {
+    this.isOneStep = oneStep.test(row.path);
+  }
 
   /** The time when the caller stops waiting, in ms on the member's monotonic clock. Call this when the call arrives. */
   deadlineOf({ timeoutMs }: CallContext): number {
@@ -77,7 +84,7 @@ export class CallerCheck {
 
   /** Errors: InvalidAuthToken, and those of the row. */
   admit(request: unknown, call: CallContext, untilMs: number): Caller {
-    return { identity: this.identify(request, call, this.row.refused), untilMs, way: call.way };
+    return this.callerAs(this.identify(request, call, this.row.refused), call, untilMs);
   }
 
   /**
@@ -85,7 +92,7 @@ export class CallerCheck {
    */
   private admitNow(request: unknown, call: CallContext, untilMs: number): Caller | undefined {
     try {
-      return { identity: this.identify(request, call), untilMs, way: call.way };
+      return this.callerAs(this.identify(request, call), call, untilMs);
     } catch (error) {
       if (error instanceof StoreError) return undefined;
       throw error;
@@ -99,6 +106,10 @@ export class CallerCheck {
     if (isCurrent(this.deps.member.access.auth, caller.identity)) return caller;
     // The handler runs already. If the call fails now, the handler's caller records that.
     return { ...caller, identity: this.identify(request, call) };
+  }
+
+  private callerAs(identity: Identity, call: CallContext, untilMs: number): Caller {
+    return { identity, untilMs, way: call.way, oneStepCall: this.isOneStep ? call : undefined };
   }
 
   private identify(request: unknown, call: CallContext, refused?: Refused): Identity {

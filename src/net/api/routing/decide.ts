@@ -10,8 +10,8 @@ export type Need =
   | "updates"
   /** A quorum of this cluster, which may be a standby: a read of users or roles. */
   | "quorum"
-  /** A quorum too, but the token is best issued by the primary, where the writes go. */
-  | "login"
+  /** A quorum too, but better that of the primary: a login, whose token goes with the writes. */
+  | "preferPrimary"
   /** A quorum of the primary: writes, linearizable reads and keep-alives. */
   | "primary";
 
@@ -49,7 +49,7 @@ export function decide(obstacle: Obstacle | undefined, call: CallFacts): Route {
   return call.followsRedirects && !call.isForwarded ? "redirect" : "serve";
 }
 
-const stalledNeeds: readonly Need[] = ["updates", "quorum", "login", "primary"];
+const stalledNeeds: readonly Need[] = ["updates", "quorum", "preferPrimary", "primary"];
 
 /** The obstacle of a degraded member. It still answers serializable reads. */
 export function degradedObstacle(canForward: boolean): Obstacle {

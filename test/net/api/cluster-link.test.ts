@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
-import { ClusterLink } from "../../../src/extras/proxy/cluster-link.js";
+import { ClusterLink } from "../../../src/net/api/routing/cluster-link.js";
+import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { startServer, type TestServer } from "../../http2/support.js";
 import { openChannel } from "../../support/open-channel.js";
 
@@ -9,7 +10,11 @@ let link: ClusterLink;
 
 beforeEach(async () => {
   servers = [await startServer(), await startServer()];
-  link = new ClusterLink([endpoint(0)], { connect: openChannel, log: silentLogger });
+  link = new ClusterLink(
+    [endpoint(0)],
+    { first: 0, reconnectPauseMs: 200 },
+    { connect: openChannel, log: silentLogger, clock: nodeClock },
+  );
 });
 afterEach(async () => {
   link.close();
@@ -21,7 +26,7 @@ function endpoint(index: number): string {
 }
 
 test("a connection to a member that was removed closes when its calls have ended", async () => {
-  const channel = await link.connected();
+  const channel = await link.connected(5_000);
   const seen: string[] = [];
   const call = channel.openStream(
     "/test.Test/EchoStream",
@@ -35,7 +40,7 @@ test("a connection to a member that was removed closes when its calls have ended
   call.write(Buffer.from("before"));
   await expect.poll(() => seen).toEqual(["before"]);
   link.setEndpoints([endpoint(1)]);
-  expect(await link.connected()).not.toBe(channel);
+  expect(await link.connected(5_000)).not.toBe(channel);
   call.write(Buffer.from("after"));
   await expect.poll(() => seen).toEqual(["before", "after"]);
   expect(servers[0]!.server.connectionCount).toBe(1);
@@ -46,7 +51,7 @@ test("a connection to a member that was removed closes when its calls have ended
 });
 
 test("a member that is removed while the proxy connects to it gets no connection", async () => {
-  const connecting = link.connected();
+  const connecting = link.connected(5_000);
   link.setEndpoints([endpoint(1)]);
   await connecting;
   await expect.poll(() => servers.map(({ server }) => server.connectionCount)).toEqual([0, 1]);

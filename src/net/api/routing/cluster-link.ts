@@ -1,21 +1,25 @@
 /**
- * The proxy's connections to the cluster. New calls go to one member. They go to the next one when the connection to it is lost,
+ * The connections on which a proxy or a member forwards calls. New calls go to one member. They go to the next one when the connection to it is lost,
  * or when it answers that it is unavailable. Calls that are running stay where they are.
  */
-import { atMost } from "../../base/at-most.js";
-import type { Logger } from "../../base/logger.js";
-import { pause } from "../../base/timers.js";
-import type { GrpcChannel } from "../../http2/client.js";
-import { RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { nodeClock } from "../../server/process/node-clock.js";
-import { proxyLimits } from "./limits.js";
+import { atMost } from "../../../base/at-most.js";
+import type { Logger } from "../../../base/logger.js";
+import { pause } from "../../../base/timers.js";
+import type { Clock } from "../../../core/ports/clock.js";
+import type { GrpcChannel } from "../../../http2/client.js";
+import { noConnection } from "./clients.js";
 
-const caller = "proxy/cluster-link";
+const caller = "api/cluster-link";
 
-/** Go's client sends even a write again after this text, because it says that the call was never sent. */
-const noConnectionText = "there is no connection available";
+export interface ClusterLinkOptions {
+  /** Index of the endpoint to try first. */
+  readonly first: number;
+  /** Pause after no member was reached, ms. */
+  readonly reconnectPauseMs: number;
+}
 
-interface ClusterLinkDeps {
+export interface ClusterLinkDeps {
+  readonly clock: Clock;
   /** Connects to the member with this address. Rejects if it cannot be reached. */
   readonly connect: (endpoint: string) => Promise<GrpcChannel>;
   readonly log: Logger;
@@ -24,19 +28,22 @@ interface ClusterLinkDeps {
 export class ClusterLink {
   /** By endpoint. */
   private readonly channels = new Map<string, GrpcChannel>();
-  /** Index of the endpoint for new calls. Proxies begin with different members, so that these share the load. */
+  /** Index of the endpoint for new calls. */
   private current: number;
   /** Endpoints that could not be reached at the last attempt. The log has each once. */
   private readonly unreachable = new Set<string>();
   private connecting: Promise<void> | undefined;
+  /** Ends the wait of `reached`. */
+  private round: Promise<void> = Promise.resolve();
   private closed = false;
 
   /** `endpoints` has at least one. */
   constructor(
     private endpoints: readonly string[],
+    private readonly options: ClusterLinkOptions,
     private readonly deps: ClusterLinkDeps,
   ) {
-    this.current = Math.floor(Math.random() * endpoints.length);
+    this.current = options.first;
   }
 
   /** The connection for a new call, if there is one now. */
@@ -67,18 +74,31 @@ export class ClusterLink {
   }
 
   /** Waits for a connection. Errors: RpcStatus Unavailable after `waitMs`. */
-  async connected(waitMs: number = proxyLimits.connectWaitMs): Promise<GrpcChannel> {
-    const dueMs = performance.now() + waitMs;
+  async connected(waitMs: number): Promise<GrpcChannel> {
+    const { clock } = this.deps;
+    const dueMs = clock.monotonicMs() + waitMs;
     for (;;) {
       const { channel } = this;
       if (channel !== undefined) return channel;
-      const leftMs = dueMs - performance.now();
-      if (leftMs <= 0 || this.closed) throw new RpcStatus(StatusCode.Unavailable, noConnectionText);
-      this.connecting ??= this.connect().finally(() => {
-        this.connecting = undefined;
-      });
-      await atMost(leftMs, this.connecting, nodeClock);
+      const leftMs = dueMs - clock.monotonicMs();
+      if (leftMs <= 0 || this.closed) throw noConnection;
+      await atMost(leftMs, this.connectAndPause(), clock);
     }
+  }
+
+  /** Waits until each member was tried once, at most `waitMs`. Resolves with undefined if none was reached. */
+  async reached(waitMs: number): Promise<GrpcChannel | undefined> {
+    void this.connectAndPause();
+    await atMost(waitMs, this.round, this.deps.clock);
+    return this.channel;
+  }
+
+  /** False if no member was reached at the last attempt. The next one then begins, after the pause. */
+  mayConnect(): boolean {
+    if (this.channel !== undefined || this.endpoints.some((known) => !this.unreachable.has(known)))
+      return true;
+    void this.connectAndPause();
+    return false;
   }
 
   /** The member of `channel` is unavailable: new calls go to the next one. */
@@ -89,6 +109,23 @@ export class ClusterLink {
   close(): void {
     this.closed = true;
     for (const channel of this.channels.values()) channel.close();
+  }
+
+  /** As `close`, but each connection stays until its calls have ended. */
+  drain(): void {
+    this.closed = true;
+    for (const channel of this.channels.values()) channel.drain();
+  }
+
+  private connectAndPause(): Promise<void> {
+    if (this.connecting !== undefined) return this.connecting;
+    this.round = this.connect();
+    this.connecting = this.round.then(async () => {
+      if (this.channel === undefined && !this.closed)
+        await pause(this.options.reconnectPauseMs, undefined, false);
+      this.connecting = undefined;
+    });
+    return this.connecting;
   }
 
   private turn(): void {
@@ -118,6 +155,5 @@ export class ClusterLink {
         failures++;
       }
     }
-    if (failures === this.endpoints.length) await pause(proxyLimits.reconnectPauseMs);
   }
 }

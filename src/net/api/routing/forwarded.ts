@@ -1,0 +1,96 @@
+/**
+ * A forwarded call on the wire, and at the member that receives it.
+ *
+ * It is the client's call under another path: "/forwarded/etcdserverpb.KV/Put". So ordinary calls pay nothing for recognizing it, and a
+ * release that does not know forwarding answers Unimplemented, instead of running it under the certificate of the forwarding member.
+ * The client's token travels with it. What only the forwarding member knows of the client counts if the receiver trusts that member.
+ */
+import type { CallMetadata } from "../../../http2/client.js";
+import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import { tokenOf } from "../auth/identification.js";
+import { metadataOf } from "./relay.js";
+
+const prefix = "/forwarded";
+const nameKey = "x-client-name";
+const addressKey = "x-client-address";
+const wayKey = "x-client-way";
+
+/** The first call on a connection shows whether the member takes forwarded calls: it may run etcd, or an older release. */
+export const greetingPath = "/grpc.health.v1.Health/Check";
+
+export function forwardedPath(path: string): string {
+  return prefix + path;
+}
+
+/** The path that the client has called; undefined if `path` is not that of a forwarded call. */
+export function originalPath(path: string): string | undefined {
+  return path.startsWith(`${prefix}/`) ? path.slice(prefix.length) : undefined;
+}
+
+/** `byCertificate`: at this member, the name in a client's certificate is a user. */
+export function forwardedMetadata(
+  call: CallContext,
+  startedMs: number,
+  byCertificate: boolean,
+): CallMetadata {
+  const name = byCertificate ? call.certificateCommonName : undefined;
+  return {
+    ...metadataOf(call, startedMs),
+    [addressKey]: encodeURIComponent(call.peer),
+    [wayKey]: call.way,
+    ...(name !== undefined && { [nameKey]: encodeURIComponent(name) }),
+  };
+}
+
+/** True if the forwarding member says that the client is known by its certificate: a token would come first. */
+export function namesClient(call: CallContext): boolean {
+  return call.metadata(nameKey) !== undefined && tokenOf(call) === undefined;
+}
+
+/** The call as the client has made it. It never has the certificate of the forwarding member. */
+export class ForwardedCall implements CallContext {
+  readonly peer: string;
+  readonly certificateCommonName: string | undefined;
+  readonly way: CallContext["way"];
+
+  /** `isTrusted`: the forwarding member may speak for its clients. Errors: RpcStatus InvalidArgument. */
+  constructor(
+    private readonly call: CallContext,
+    isTrusted: boolean,
+  ) {
+    this.peer = (isTrusted ? decoded(call.metadata(addressKey)) : undefined) ?? call.peer;
+    this.certificateCommonName = isTrusted ? decoded(call.metadata(nameKey)) : undefined;
+    this.way = call.metadata(wayKey) === "json" ? "json" : "grpc";
+  }
+
+  get timeoutMs(): number | undefined {
+    return this.call.timeoutMs;
+  }
+
+  get cancelled(): boolean {
+    return this.call.cancelled;
+  }
+
+  metadata(key: string): string | undefined {
+    return this.call.metadata(key);
+  }
+
+  onCancel(listener: () => void): void {
+    this.call.onCancel(listener);
+  }
+
+  abort(cause: unknown): void {
+    this.call.abort(cause);
+  }
+
+  /** The connection belongs to the forwarding member. */
+  sendAway(): void {}
+}
+
+function decoded(text: string | undefined): string | undefined {
+  try {
+    return text && decodeURIComponent(text);
+  } catch {
+    throw new RpcStatus(StatusCode.InvalidArgument, "etcdserver: malformed metadata of a forwarded call");
+  }
+}

@@ -1,0 +1,114 @@
+/** Passes a call on to another server as it came: messages, metadata, deadline, cancellation and errors. Members and the proxy use it. */
+import type { CallMetadata, GrpcChannel, GrpcClientStream } from "../../../http2/client.js";
+import { formatTimeout } from "../../../http2/grpc-status.js";
+import {
+  type CallContext,
+  type RequestTaker,
+  type ResponseSink,
+  RpcStatus,
+  StatusCode,
+} from "../../../http2/rpc.js";
+
+/** The metadata that etcd's members read, and the identity of a trace. */
+const relayedKeys = [
+  "token",
+  "authorization",
+  "hasleader",
+  "client-api-version",
+  "traceparent",
+  "tracestate",
+] as const;
+
+/** `startedMs`: when the call came, as `performance.now()`. The other server gets the time that is left. */
+export function metadataOf(call: CallContext, startedMs: number): CallMetadata {
+  const metadata: Record<string, string> = {};
+  if (call.timeoutMs !== undefined) {
+    metadata["grpc-timeout"] = formatTimeout(call.timeoutMs - (performance.now() - startedMs));
+  }
+  for (const key of relayedKeys) {
+    const value = call.metadata(key);
+    if (value !== undefined) metadata[key] = value;
+  }
+  return metadata;
+}
+
+export function isUnavailable(error: unknown): error is RpcStatus {
+  return error instanceof RpcStatus && error.code === StatusCode.Unavailable;
+}
+
+export interface Relaying {
+  readonly path: string;
+  readonly metadata: CallMetadata;
+  /** Its cancellation ends the relayed call. */
+  readonly call: Pick<CallContext, "onCancel">;
+  readonly sink: ResponseSink<Uint8Array>;
+}
+
+/** A call to another server for the call of a client, with back-pressure in both directions. */
+export class RelayedCall implements RequestTaker<Uint8Array> {
+  /** Rejects with the server's RpcStatus. */
+  readonly ended: Promise<void>;
+  private readonly stream: GrpcClientStream;
+  private onRoom: (() => void) | undefined;
+
+  constructor(channel: GrpcChannel, { path, metadata, call, sink }: Relaying) {
+    let settle: (status: RpcStatus) => void;
+    this.ended = new Promise((resolve, reject) => {
+      settle = (status) => (status.code === StatusCode.Ok ? resolve() : reject(status));
+    });
+    const stream = channel.openStream(path, metadata, {
+      onMessage: (bytes) => {
+        if (sink.write(bytes)) return;
+        stream.pause();
+        // Rejects if the client has gone, which ends the stream.
+        sink.drained().then(
+          () => stream.resume(),
+          () => {},
+        );
+      },
+      onDrain: () => this.onRoom?.(),
+      onEnd: (status) => {
+        this.onRoom?.();
+        settle(status);
+      },
+    });
+    this.stream = stream;
+    call.onCancel(() => stream.cancel());
+  }
+
+  take(request: Uint8Array): Promise<void> | undefined {
+    if (this.stream.write(request)) return undefined;
+    return new Promise((resolve) => {
+      this.onRoom = resolve;
+    });
+  }
+
+  end(): void {
+    this.stream.end();
+  }
+
+  cancel(): void {
+    this.stream.cancel();
+  }
+
+  /** Sends the only request of a call. Returns `ended`. */
+  only(request: Uint8Array): Promise<void> {
+    this.stream.write(request);
+    this.stream.end();
+    return this.ended;
+  }
+}
+
+/** Returns the response of a unary call, which `relay` writes to the sink. */
+export async function onlyResponse(
+  relay: (sink: ResponseSink<Uint8Array>) => Promise<void>,
+): Promise<Uint8Array> {
+  let response: Uint8Array | undefined;
+  const write = (bytes: Uint8Array): boolean => {
+    response = bytes;
+    return true;
+  };
+  await relay({ write, drained: () => Promise.resolve() });
+  if (response === undefined) throw new RpcStatus(StatusCode.Internal, "the member sent no response");
+  return response;
+}
