@@ -70,7 +70,10 @@ export async function assembleMember<Peers extends MemberPeers>(
   const own = { ...options, ...identity };
 
   const applyPause = new ApplyPause();
-  const core = makeCore(own, ports, loaded, applyPause.mayApply);
+  const core = makeCore(own, ports, loaded, {
+    mayApply: applyPause.mayApply,
+    awaited: (id): boolean => requests.awaits(id),
+  });
   const driver = new Driver(own, { core, clock, fail });
   applyPause.onEnd(() => driver.schedule());
   driver.onTick((nowMs) => sessions.tick(nowMs));

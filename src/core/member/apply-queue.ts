@@ -11,7 +11,7 @@
 import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import { type AppliedRequest, type ApplyObserver, LongEntry } from "../apply/applier.js";
+import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
 import type { AppliedMark } from "../ports/revision-store.js";
 import type { StorageApplyMessage } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
@@ -25,6 +25,7 @@ export interface ApplyQueueDeps {
   readonly observer: ApplyObserver;
   /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
   readonly mayApply: () => boolean;
+  readonly awaited: Awaited;
   readonly state: () => ReplicatedState;
   readonly entryApplied: (entry: Entry) => void;
 }
@@ -87,7 +88,7 @@ export class ApplyQueue {
     const { type, data, index } = this.deps.raft.state.log.entry(this.appliedIndex + 1);
     if (this.long === undefined && type === EntryType.Normal) {
       this.deps.observer.begin();
-      this.long = this.deps.state().applier.prepare(data, index);
+      this.long = this.deps.state().applier.prepare(data, index, this.deps.awaited);
     }
     this.long?.prepare();
     if (this.long?.isComplete === false) return false;
@@ -196,7 +197,9 @@ export class ApplyQueue {
 
   private stepOf({ data, index }: Entry): AppliedRequest | LongEntry | undefined {
     const { long } = this;
-    return long === undefined ? this.deps.state().applier.begin(data, index) : (long.step() ?? long);
+    return long === undefined
+      ? this.deps.state().applier.begin(data, index, this.deps.awaited)
+      : (long.step() ?? long);
   }
 
   private endPage(effects: Effects): void {

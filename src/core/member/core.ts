@@ -11,7 +11,7 @@
 
 import { assert } from "../../base/assert.js";
 import type { Index, LeaseId, Term } from "../../base/brand.js";
-import type { ApplyObserver } from "../apply/applier.js";
+import type { ApplyObserver, Awaited } from "../apply/applier.js";
 import { takesLong } from "../apply/long-requests.js";
 import { ownRequest } from "../apply/own-requests.js";
 import { requestFieldOf } from "../apply/raft-request.js";
@@ -47,6 +47,7 @@ export interface CoreDeps {
   readonly applyObserver: ApplyObserver;
   /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
   readonly mayApply: () => boolean;
+  readonly awaited: Awaited;
 }
 
 /** After so many ticks without a heartbeat, something may be wrong with the leader. */
@@ -92,6 +93,7 @@ export class MemberCore {
       raft: deps.raft,
       observer: deps.applyObserver,
       mayApply: deps.mayApply,
+      awaited: deps.awaited,
       state: () => this.replicated,
       entryApplied: ({ data, term }) => {
         this.cuts.noteApplied(data.length);

@@ -108,7 +108,7 @@ class Replay {
       this.seal();
       if (standby.follows) return false;
     }
-    const begun = applier.begin(data, index);
+    const begun = applier.begin(data, index, () => false);
     if (standby.replacement !== undefined)
       throw cannotFollow(
         `at entry ${index}, a full resync replaced the store with that of the primary`,

@@ -99,6 +99,12 @@ export class MemberRequests implements Requests {
     return nowMs - Math.min(this.proposals.oldest?.startedMs ?? nowMs, this.reads.oldest?.startedMs ?? nowMs);
   }
 
+  /** True if a caller waits here for the outcome of the entry with this id. */
+  awaits(id: RequestId): boolean {
+    const ticket = this.ids.numberOf(id);
+    return ticket !== undefined && this.proposals.get(ticket) !== undefined;
+  }
+
   propose<Field extends RequestField>(
     field: Field,
     body: Uint8Array,

@@ -11,7 +11,7 @@ export function makeCore(
   options: AssembleOptions & MemberIdentity,
   { store, random, logger, observer }: MemberPorts,
   { memoryLog, state }: Loaded,
-  mayApply: CoreDeps["mayApply"],
+  { mayApply, awaited }: Pick<CoreDeps, "mayApply" | "awaited">,
 ): MemberCore {
   const { electionTicks } = options;
   const raft = new RaftNode({
@@ -52,6 +52,7 @@ export function makeCore(
       state,
       applyObserver: observer.apply,
       mayApply,
+      awaited,
     },
   );
   return core;

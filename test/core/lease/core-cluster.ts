@@ -124,6 +124,7 @@ export class TestMember {
         state,
         applyObserver: { begin() {}, applied() {} },
         mayApply: this.applyPause.mayApply,
+        awaited: () => true,
       },
     );
   }
