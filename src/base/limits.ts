@@ -12,6 +12,23 @@ export const limits = {
    * --max-txn-ops 128 accepts 128 levels below the outermost.
    */
   txnDepthMax: 129,
+  /**
+   * The memory budget for clients (memory-budget.ts), as a part of the heap's limit. Keys may fill two thirds of the heap, and this is
+   * most of the rest.
+   */
+  memoryHeapPart: 0.3,
+  /** Up to this part of the budget, every client is served. The rest is for clients that hold little. */
+  memoryOpenPart: 3 / 4,
+  /** The same for leases, users and roles. They stay when their client has gone, so they leave room for large requests. */
+  memoryStoredPart: 5 / 8,
+  /** What a watch is charged beside its keys: itself, its group, and its places in the stream and in the indexes. */
+  watchBytes: 600,
+  /** What a lease is charged: itself, its countdown and its record. */
+  leaseBytes: 450,
+  /** What a user, a role or a permission is charged beside its names and keys. */
+  authItemBytes: 600,
+  /** What an operation of a transaction is charged: it is decoded twice, and has a result, or a cursor to read it later. */
+  txnOpBytes: 1_500,
   /** Client requests that wait in one member. At 1 KB each they take 100 MB. */
   waitingRequestsMax: 100_000,
   /**
@@ -201,8 +218,11 @@ export const limits = {
   answerStepBytes: 256 * kib,
   /** A longer answer is not kept in memory: it is read a second time while it is sent. */
   answerKeptBytesMax: 8 * mib,
-  /** The same for every long answer while this much waits for clients that do not read, whatever their number. */
+  /** The same for every answer above `answerShortBytesMax` while this much waits for clients, or this part of the memory budget. */
   answersKeptBytesMax: 128 * mib,
+  answersKeptPart: 1 / 4,
+  /** An answer of this size fits into one HTTP/2 frame, and usually leaves at once. */
+  answerShortBytesMax: 16 * kib,
   /**
    * Revisions that the key index sorts in one run at start: 0.4 s and up to 70 MiB of temporary memory. Revisions beyond
    * the first run cost twice as much.
@@ -234,8 +254,8 @@ export const limits = {
   /** Time for another member to hash its store, ms: 8 GiB take a few minutes while it serves requests. */
   peerHashMsMax: 600_000,
 
-  /** Batches of events that wait for a Lock or Election call inside the server. Later events are read from history. */
-  keyEventsWaitingMax: 16,
+  /** Events that wait for a Lock or Election call inside the server. Later events are read from history. */
+  keyEventsWaitingBytesMax: 64 * kib,
 
   /**
    * API versions of clients with a series of their own in the metrics. There is one version for each minor release of
@@ -263,8 +283,6 @@ export const limits = {
   slowRequestsMax: 20,
   slowRequestMinutes: 10,
   slowRequestKeyBytesMax: 256,
-  /** Watches of one stream, about 260 bytes each. A client can open more streams. */
-  streamWatchesMax: 1_000_000,
   /** Requests of one watch stream that are handled in one turn of the event loop: about 1 ms. */
   watchRequestsPerTurn: 256,
   /** Bytes of pairs in one watch answer. It ends with the revision that exceeds this. grpc-js clients accept 4 MiB. */

@@ -4,6 +4,8 @@
  */
 import type { Socket } from "node:net";
 import { assert } from "../base/assert.js";
+import type { MemoryAccount } from "../base/memory-budget.js";
+import { accountOf } from "./accounts.js";
 import type { ConnectionOptions, ConnectionOwner, ReceivingEnd } from "./connection-contract.js";
 import { lingerThenDestroy } from "./fair-timer.js";
 import { FloodGuard } from "./flood-guard.js";
@@ -42,9 +44,8 @@ export class Connection implements ReceivingEnd {
   readonly keepalive: Keepalive;
   private readonly output: Output;
   private readonly inbound: Inbound;
-  readonly receiving = new ReceiveBudget(this.windows, (streamId, increment) =>
-    this.writeWindowUpdate(streamId, increment),
-  );
+  readonly account: MemoryAccount;
+  readonly receiving: ReceiveBudget;
   private readonly resetByUs = new Set<number>();
   private phase: Phase = "open";
   private readonly windowPing = new WindowPing();
@@ -56,10 +57,15 @@ export class Connection implements ReceivingEnd {
   ) {
     this.socket = socket;
     this.owner = owner;
+    this.account = accountOf(socket);
+    const announce = (streamId: number, increment: number): void =>
+      this.writeWindowUpdate(streamId, increment);
+    this.receiving = new ReceiveBudget(this.windows, announce, this.account);
     this.output = new Output(socket);
     this.keepalive = new Keepalive(options.keepalive, performance.now());
     this.sender = new Sender({
       output: this.output,
+      account: this.account,
       windows: this.windows,
       requestFlush: () => {
         this.keepalive.noteSent();

@@ -5,6 +5,7 @@
 import { AssertionError } from "../base/assert.js";
 import { copyBytes, emptyBytes, partsBytes } from "../base/bytes.js";
 import type { LongMessage } from "../base/long-message.js";
+import type { MemoryAccount } from "../base/memory-budget.js";
 import { nextShare } from "../base/next-turn.js";
 import type { CallMeter } from "./call-meter.js";
 import { compressMessage } from "./compression.js";
@@ -82,6 +83,10 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
     return this.session.peer.certificateCommonName;
   }
 
+  get account(): MemoryAccount {
+    return this.session.connection.account;
+  }
+
   get way(): "grpc" {
     return "grpc";
   }
@@ -146,18 +151,21 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
 
   /** The same for a response that is made as fast as the client takes it. It is never compressed. */
   protected async answerLong(response: LongMessage): Promise<void> {
+    const { sender } = this.session.connection;
     try {
       if (this.over) return;
       this.sendHead();
       this.countSent(response.bytes);
-      const { sender } = this.session.connection;
       let head = copyBytes(messagePrefix(response.bytes, false));
       for (let left = response.bytes; left > 0; ) {
+        while (sender.isBackedUp && !this.over) await sender.pause(this.stream);
+        if (this.over) return;
         const parts = response.next();
         const bytes = partsBytes(parts);
         left -= bytes;
         const keepsUp = bytes === 0 || sender.data(this.stream, head, parts, head.length + bytes);
         if (bytes > 0) head = emptyBytes;
+        sender.resumeNext();
         if (!keepsUp) await this.drained();
         await nextShare();
         if (this.over) return;
@@ -165,6 +173,7 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
       this.finish();
     } finally {
       response.close();
+      sender.resumeNext();
     }
   }
 

@@ -68,6 +68,7 @@ export class MessageReader {
   /** A message that arrives in several parts. */
   private message: Uint8Array | undefined;
   private messageFilled = 0;
+  private isPaused = false;
 
   constructor(
     private readonly receiveBytesMax: number,
@@ -83,9 +84,14 @@ export class MessageReader {
     return this.prefixFilled + this.messageFilled;
   }
 
-  /** Throws RpcStatus RESOURCE_EXHAUSTED for a message over the limit, before it allocates memory for the message. */
-  push(bytes: Buffer, start: number, end: number): void {
-    for (let at = start; at < end; ) {
+  /**
+   * Returns the position up to which it has read: `end`, unless the listener has called `pause`. Throws RpcStatus RESOURCE_EXHAUSTED
+   * for a message over the limit, before it allocates memory for the message.
+   */
+  push(bytes: Buffer, start: number, end: number): number {
+    this.isPaused = false;
+    let at = start;
+    while (at < end && !this.isPaused) {
       if (this.message !== undefined) {
         at = this.pushMessage(this.message, bytes, at, end);
         continue;
@@ -98,6 +104,12 @@ export class MessageReader {
         this.finishMessage(keepableSlice(bytes, at - this.length, at));
       } else this.message = this.memory(this.length);
     }
+    return at;
+  }
+
+  /** Ends the current `push` after this message. */
+  pause(): void {
+    this.isPaused = true;
   }
 
   private pushPrefix(byte: number): void {

@@ -1,6 +1,7 @@
 /**
  * A call with a stream of requests: bidirectional, and client streaming. The receive window of the stream bounds the requests that wait
  * for the handler: only those that it has taken count as consumed, and the client may not send more than the window.
+ * A window can hold 200,000 small requests, so only the first ones wait decoded.
  */
 import { assert } from "../base/assert.js";
 import { decompressMessage } from "./compression.js";
@@ -16,6 +17,7 @@ import {
 import { http2Limits } from "./limits.js";
 import { type BidiMethod, type RequestStream, type RequestTaker, RpcStatus, StatusCode } from "./rpc.js";
 import { cancelledStatus } from "./served-call.js";
+import { UnreadData } from "./unread-data.js";
 
 const decodeFailureText = "grpc: failed to unmarshal the received message";
 
@@ -39,6 +41,8 @@ export class BidiCall<Request, Response>
   /** Index of the first that was not taken. */
   private next = 0;
   private hasEnded = false;
+  /** Data that arrived while the queue was full. */
+  private unread: UnreadData | undefined;
 
   /** Starts the handler. Its requests come later. */
   start(endStream: boolean): void {
@@ -50,7 +54,9 @@ export class BidiCall<Request, Response>
   override data(bytes: Buffer, start: number, end: number, endStream: boolean): void {
     if (this.over) return;
     try {
-      if (!this.takeInPlace(bytes, start, end)) this.read(bytes, start, end, endStream);
+      if (this.unread !== undefined || this.isQueueFull) this.keepUnread(bytes, start, end);
+      else if (!this.takeInPlace(bytes, start, end))
+        this.keepUnread(bytes, this.read(bytes, start, end), end);
     } catch (error) {
       this.abort(error);
       return;
@@ -69,6 +75,10 @@ export class BidiCall<Request, Response>
   }
 
   protected override requestsEnded(): void {
+    if (this.unread !== undefined) {
+      this.unread.endsStream = true;
+      return;
+    }
     if (!this.betweenMessages) {
       this.abort(new RpcStatus(StatusCode.Internal, "unexpected EOF"));
       return;
@@ -80,11 +90,37 @@ export class BidiCall<Request, Response>
   protected override onCancelled(): void {
     super.onCancelled();
     this.queue = [];
+    this.unread = undefined;
     this.taken?.reject(cancelledStatus());
   }
 
   private get betweenMessages(): boolean {
     return this.reader?.atBoundary ?? true;
+  }
+
+  /** A compressed request may be a thousand times larger than its bytes. */
+  private get isQueueFull(): boolean {
+    const queued = this.queue.length - this.next;
+    return queued > 0 && (queued >= http2Limits.queuedRequestsMax || this.encoding === "gzip");
+  }
+
+  private keepUnread(bytes: Buffer, start: number, end: number): void {
+    if (start === end) return;
+    this.unread ??= new UnreadData();
+    this.unread.add(bytes, start, end);
+  }
+
+  /** Decodes data that has waited, until the queue is full again. */
+  private readUnread(unread: UnreadData): void {
+    try {
+      unread.take((bytes, start, end) => this.read(bytes, start, end));
+    } catch (error) {
+      this.abort(error);
+      return;
+    }
+    if (!unread.isEmpty) return;
+    this.unread = undefined;
+    if (unread.endsStream && !this.over) this.requestsEnded();
   }
 
   /** Fast path, if the method has `decodeInPlace` and the frame is exactly one message. Returns false otherwise. */
@@ -117,6 +153,10 @@ export class BidiCall<Request, Response>
       if (first === undefined) {
         this.queue = [];
         this.next = 0;
+        if (this.unread !== undefined) {
+          this.readUnread(this.unread);
+          continue;
+        }
         if (this.hasEnded) this.taken?.resolve();
         return;
       }
@@ -145,14 +185,16 @@ export class BidiCall<Request, Response>
     }
   }
 
-  private read(bytes: Buffer, start: number, end: number, endStream: boolean): void {
+  /** Returns the position up to which it has read. It stops early when the queue is full. */
+  private read(bytes: Buffer, start: number, end: number): number {
     this.reader ??= this.openReader();
-    this.reader.push(bytes, start, end);
+    const position = this.reader.push(bytes, start, end);
     // The handler cannot consume an incomplete message. The window must still open, or the rest of the message could
     // not arrive.
-    if (this.reader.atBoundary || endStream) return;
+    if (this.reader.atBoundary) return position;
     const early = Math.min(end - start, this.reader.begunBytes);
     this.session.connection.receiving.grantEarly(this.stream, early);
+    return position;
   }
 
   private openReader(): MessageReader {
@@ -169,6 +211,7 @@ export class BidiCall<Request, Response>
       const request = this.decode(message, decodeFailureText);
       this.countReceived(message.length);
       this.handOver(request, messagePrefixBytes + bytes.length);
+      if (this.isQueueFull) this.reader!.pause();
     });
   }
 

@@ -32,6 +32,8 @@ export class SingleRequestCall<Request, Response>
     if (this.over || this.begun) return;
     try {
       if (!this.takeWhole(bytes, start, end, endStream)) {
+        // The data is charged already. Many large requests may arrive side by side, so each part can be the one too many.
+        if (!this.account.admits(0)) throw this.account.refusal();
         this.reader ??= this.openReader();
         this.reader.push(bytes, start, end);
         if (!endStream) this.session.connection.receiving.grantEarly(this.stream, end - start);
@@ -98,6 +100,7 @@ export class SingleRequestCall<Request, Response>
         throw new RpcStatus(StatusCode.Internal, text);
       }
       this.message = compressed ? decompressMessage(bytes, this.encoding, receiveBytesMax) : bytes;
+      if (compressed) this.reserve(this.message.length);
     });
   }
 

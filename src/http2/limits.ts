@@ -33,13 +33,31 @@ export const http2Limits = {
   farewellMs: 50,
   /** A connection that we closed stays open for up to this long, ms, so that its last bytes reach the peer. */
   closeLingerMs: 500,
-  /** Streams of one connection, even if --max-concurrent-streams allows more. An idle stream takes about 1 KB. */
+  /** Streams of one connection, even if --max-concurrent-streams allows more. */
   connectionStreamsMax: 65_536,
 
   /** Streams of a closed connection that are cancelled in one turn of the event loop: a few milliseconds. */
   streamsCancelledAtOnce: 500,
 
+  // charges to the memory budget (base/memory-budget.ts)
+  /** An idle connection: its socket, its tables of header fields, its parser. */
+  connectionBytes: 12 * kib,
+  /** The same with the state and the buffers of OpenSSL. */
+  tlsConnectionBytes: 48 * kib,
+  /** An HTTP/2 stream, with a call that waits for its answer. */
+  streamBytes: 2 * kib,
+  /** A stream without a call. */
+  refusedStreamBytes: 512,
+  /** What a streaming call takes in addition: the state of its handler. */
+  streamingCallBytes: 4 * kib,
+  /** An HTTP request with its response, which are streams of Node.js, and the state of a JSON call. */
+  httpRequestBytes: 12 * kib,
+  /** A header field, beside its characters. */
+  headerFieldBytes: 32,
+
   // header blocks
+  /** Request line and headers of HTTP/1.1: as in Go, 1 MiB and a margin. Single sign-on proxies add large cookies. */
+  http1HeadBytesMax: 1 * mib + 4 * kib,
   /** Decoded size of a header list, as HTTP/2 counts it. Tokens and the names in certificates are much smaller. */
   headerListBytesMax: 64 * kib,
   /** Encoded size of a header block. It exceeds the decoded size only if the client adds useless bytes on purpose. */
@@ -68,12 +86,16 @@ export const http2Limits = {
   sharedChunkBytes: 1 * kib,
   /** Longest request that a method with memory of its own accepts before its handler knows the caller. */
   earlyMessageBytesMax: 64 * kib,
+  /** Decoded requests that wait for the handler of one stream. Later ones wait as bytes, which take a fiftieth of the memory. */
+  queuedRequestsMax: 64,
   /** Messages from this size on are assembled in memory that is used again (base/reused-memory.ts). */
   reusedMessageBytesMin: 4 * kib,
 
   // sending
   /** Data that waits for the peer of one connection. Above it new streams are refused. A few of the largest answers. */
   connectionSendBytesMax: 256 * mib,
+  /** While the memory budget is congested, long answers pause as long as this much waits on their connection. */
+  congestedSendBytesMax: 1 * mib,
   /** Data that may wait on one stream before its handler has to pause. */
   streamSendBytesMax: 256 * kib,
   /** Bytes in one write to a socket: enough to fill the kernel's buffer, few enough to keep the event loop responsive. */

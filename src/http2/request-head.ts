@@ -1,6 +1,7 @@
 /** The head of a request, checked by the rules of RFC 9113, sections 8.2 and 8.3. */
 import { parseTimeoutMs } from "./grpc-status.js";
 import type { HeaderField } from "./hpack-table.js";
+import { http2Limits } from "./limits.js";
 
 export interface RequestHead {
   readonly method: string;
@@ -17,6 +18,8 @@ export interface RequestHead {
   readonly timeoutMs: number | undefined;
   /** All fields except the pseudo-header fields, in order. */
   readonly fields: readonly HeaderField[];
+  /** Memory of all fields, for the memory budget. */
+  readonly sizeBytes: number;
 }
 
 /** Section 8.2.2: fields that have a meaning only for HTTP/1.1 connections. */
@@ -43,8 +46,10 @@ export function parseRequestHead(fields: readonly HeaderField[]): RequestHead | 
   let contentType = "";
   let contentLength: number | undefined;
   let timeout: string | undefined;
+  let sizeBytes = 0;
   for (const field of fields) {
     const { name, value } = field;
+    sizeBytes += name.length + value.length + 2 * http2Limits.headerFieldBytes;
     if (field.malformed) return `malformed field ${JSON.stringify(name)}`;
     if (name.charCodeAt(0) === 0x3a) {
       if (regular.length > 0) return "a pseudo-header field after regular ones";
@@ -77,6 +82,7 @@ export function parseRequestHead(fields: readonly HeaderField[]): RequestHead | 
     contentLength,
     timeoutMs,
     fields: regular,
+    sizeBytes,
   };
 }
 

@@ -5,6 +5,7 @@
 import { GrpcCode } from "../base/grpc-code.js";
 import type { Later } from "../base/later.js";
 import type { LongMessage } from "../base/long-message.js";
+import type { MemoryAccount } from "../base/memory-budget.js";
 
 /** gRPC status codes (https://github.com/grpc/grpc/blob/master/doc/statuscodes.md). */
 export const StatusCode = { Ok: 0, ...GrpcCode } as const;
@@ -51,6 +52,10 @@ export interface CallContext {
   sendAway(options: { readonly ageMsMin: number; readonly awayMs: number }): void;
   /** "json": through the JSON gateway. */
   readonly way: "grpc" | "json";
+  /** The account of the call's connection. A handler charges to it whatever it holds in proportion to the request or to the data. */
+  readonly account: MemoryAccount;
+  /** Charges memory to `account` until the call ends. Errors: StoreError ResourceExhausted. */
+  reserve(bytes: number): void;
 }
 
 export interface ResponseSink<Response> {

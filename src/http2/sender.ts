@@ -3,9 +3,9 @@
  * in the socket. Output that fits is written at once. Otherwise the streams take turns, one frame each, so that a
  * large response does not delay the small ones.
  */
-import { concatBytes, copyBytes } from "../base/bytes.js";
+import { concatBytes, copyBytes, emptyBytes } from "../base/bytes.js";
+import type { MemoryAccount } from "../base/memory-budget.js";
 import { reusedMemory } from "../base/reused-memory.js";
-import { waitingOutput } from "../base/waiting-output.js";
 import type { FlowWindows } from "./flow-control.js";
 import { http2Limits } from "./limits.js";
 import type { Output } from "./output.js";
@@ -15,6 +15,8 @@ import type { HeaderBlock, Outbox, Stream } from "./stream.js";
 
 export interface SenderDeps {
   readonly output: Output;
+  /** Waiting data is charged to it. */
+  readonly account: MemoryAccount;
   /** The windows of the connection. */
   readonly windows: FlowWindows;
   /** Called when something was written or waits: `pump` and the output's flush must run at the end of this turn. */
@@ -36,6 +38,8 @@ export class Sender {
   waitingBytes = 0;
   /** Streams that have something to send, in the order of their turns. */
   private readonly round = new Set<Stream>();
+  /** Long answers that wait until less data waits, the oldest first. */
+  private readonly paused = new Map<Stream, () => void>();
 
   constructor(private readonly deps: SenderDeps) {}
 
@@ -90,7 +94,9 @@ export class Sender {
       if (output.queuedBytes >= http2Limits.outputEarlyFlushBytes) output.flush();
       return true;
     }
+    const { account } = this.deps;
     const outbox = stream.openOutbox();
+    const first = outbox.parts.length;
     // The prefix is shared memory (grpc-framing.ts), and a small message may be too (rpc.ts), so waiting data needs a
     // copy.
     if (!(parts instanceof Uint8Array)) {
@@ -99,11 +105,13 @@ export class Sender {
     } else if (parts.length < http2Limits.outputReferenceBytesMin)
       outbox.parts.push(concatBytes([prefix, parts]));
     else outbox.parts.push(copyBytes(prefix), parts);
+    outbox.endOverdraft ??= account.budget.overdraw(bytes);
+    for (let at = first; at < outbox.parts.length; at++) account.chargePart(outbox.parts[at]!);
     outbox.dataBytes += bytes;
-    this.countWaiting(bytes);
+    this.waitingBytes += bytes;
     this.round.add(stream);
     // Back-pressure lasts until the outbox has drained, even if a little more is written in between.
-    if (outbox.dataBytes > http2Limits.streamSendBytesMax) outbox.writerWaits = true;
+    if (outbox.dataBytes > http2Limits.streamSendBytesMax || account.isClosed) outbox.writerWaits = true;
     return !outbox.writerWaits;
   }
 
@@ -117,10 +125,35 @@ export class Sender {
     this.deps.requestFlush();
   }
 
+  /** True while long answers should make no more data: memory is short, and the peer has enough to read. */
+  get isBackedUp(): boolean {
+    return this.waitingBytes > http2Limits.congestedSendBytesMax && this.deps.account.budget.isCongested;
+  }
+
+  /** Resolves when it is the turn of `stream` after `isBackedUp`, or when the stream has ended. */
+  pause(stream: Stream): Promise<void> {
+    return new Promise((resolve) => this.paused.set(stream, resolve));
+  }
+
+  /** Resumes one answer. That one calls this again after its step, so that they do not all make data at once. */
+  resumeNext(): void {
+    if (this.paused.size === 0 || this.isBackedUp) return;
+    const [stream] = this.paused.keys();
+    this.resume(stream!);
+  }
+
+  private resume(stream: Stream): void {
+    this.paused.get(stream)?.();
+    this.paused.delete(stream);
+  }
+
   forget(stream: Stream): void {
+    if (this.paused.size > 0) this.resume(stream);
     const { outbox } = stream;
     if (outbox === undefined) return;
-    this.countWaiting(-outbox.dataBytes);
+    for (let at = outbox.next; at < outbox.parts.length; at++)
+      this.deps.account.releasePart(outbox.parts[at]!);
+    this.countGone(outbox, outbox.dataBytes);
     stream.outbox = undefined;
     this.round.delete(stream);
   }
@@ -180,8 +213,7 @@ export class Sender {
     this.deps.noteSent();
     this.deps.output.frameHeader(bytes, FrameType.Data, last ? Flag.EndStream : 0, stream.id);
     this.takeParts(outbox, bytes);
-    outbox.dataBytes -= bytes;
-    this.countWaiting(-bytes);
+    this.countGone(outbox, bytes);
     stream.sendBytes -= bytes;
     this.deps.windows.sendBytes -= bytes;
     if (last) {
@@ -191,9 +223,14 @@ export class Sender {
     }
   }
 
-  private countWaiting(bytes: number): void {
-    this.waitingBytes += bytes;
-    waitingOutput.bytes += bytes;
+  private countGone(outbox: Outbox, bytes: number): void {
+    outbox.dataBytes -= bytes;
+    this.waitingBytes -= bytes;
+    if (outbox.dataBytes === 0) {
+      outbox.endOverdraft?.();
+      outbox.endOverdraft = undefined;
+    }
+    this.resumeNext();
   }
 
   private takeParts(outbox: Outbox, bytes: number): void {
@@ -206,7 +243,9 @@ export class Sender {
       outbox.offset += taken;
       if (outbox.offset === part.length) {
         outbox.offset = 0;
-        outbox.next++;
+        // The list is shortened only now and then, and must not keep the part in memory.
+        outbox.parts[outbox.next++] = emptyBytes;
+        this.deps.account.releasePart(part);
         this.giveBackWhenSent(part);
       }
     }

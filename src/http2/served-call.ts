@@ -1,4 +1,5 @@
 /** What calls by gRPC and calls as JSON have in common: their deadline, their cancellation and their end. */
+import { type MemoryAccount, MemoryUse } from "../base/memory-budget.js";
 import { setTimeout } from "../base/timers.js";
 import { type CallMeter, countEnd, startTimeMs } from "./call-meter.js";
 import { deadlineExceeded } from "./grpc-status.js";
@@ -12,12 +13,14 @@ export abstract class ServedCall {
   private cancelListeners: (() => void)[] | undefined;
   private timer: NodeJS.Timeout | undefined;
   private readonly startedMs: number;
+  private reservedBytes = 0;
 
   constructor(private readonly meter: CallMeter) {
     this.startedMs = startTimeMs(meter);
   }
 
   abstract get timeoutMs(): number | undefined;
+  abstract get account(): MemoryAccount;
   /** Ends the call with an error of its handler or a status of the transport. */
   abstract fail(error: unknown): void;
 
@@ -27,6 +30,12 @@ export abstract class ServedCall {
       this.cancelListeners ??= [];
       this.cancelListeners.push(listener);
     }
+  }
+
+  reserve(bytes: number): void {
+    if (this.over) return;
+    this.account.take(MemoryUse.Requests, bytes);
+    this.reservedBytes += bytes;
   }
 
   /** Ends the call from the server's side. The handler is cancelled, as if the client had cancelled the call. */
@@ -49,6 +58,8 @@ export abstract class ServedCall {
     this.over = true;
     countEnd(this.meter, code, this.startedMs);
     clearTimeout(this.timer);
+    if (this.reservedBytes > 0) this.account.release(MemoryUse.Requests, this.reservedBytes);
+    this.reservedBytes = 0;
   }
 
   /** Also for a call whose client has gone. */

@@ -12,6 +12,7 @@ import { BidiCall } from "./grpc-stream-call.js";
 import { SingleRequestCall } from "./grpc-unary-call.js";
 import { encodeHeaders } from "./hpack-encoder.js";
 import { HttpExchange } from "./http-exchange.js";
+import { http2Limits } from "./limits.js";
 import { ErrorCode } from "./protocol.js";
 import { formatRemoteAddress } from "./remote-address.js";
 import type { RequestHead } from "./request-head.js";
@@ -45,6 +46,8 @@ export class ServerSession implements ConnectionOwner {
 
   request(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined {
     if (isGrpc(head.contentType)) return this.call(stream, head, endStream);
+    if (!this.admits(stream, http2Limits.httpRequestBytes + head.sizeBytes))
+      return this.refused(stream, encodeHeaders([[":status", "429"]]));
     const exchange = new HttpExchange(head, { connection: this.connection, stream });
     exchange.start(this.deps.http, endStream);
     return exchange;
@@ -93,6 +96,11 @@ export class ServerSession implements ConnectionOwner {
       this.connection.resetStream(stream, ErrorCode.RefusedStream);
       return undefined;
     }
+    const handlerBytes = method.kind === "unary" ? 0 : http2Limits.streamingCallBytes;
+    if (!this.admits(stream, http2Limits.streamBytes + handlerBytes + head.sizeBytes)) {
+      const status = new RpcStatus(StatusCode.ResourceExhausted, this.connection.account.refuse());
+      return this.refused(stream, trailersOnly(status));
+    }
     meter.started.add();
     const deps = { session: this.session, stream, meter };
     if (method.kind === "bidi") {
@@ -105,7 +113,17 @@ export class ServerSession implements ConnectionOwner {
     return call;
   }
 
+  /** Charges a new stream to the memory budget, if that has room. */
+  private admits(stream: Stream, bytes: number): boolean {
+    const { account, receiving } = this.connection;
+    if (!account.admits(bytes)) return false;
+    receiving.charge(stream, bytes);
+    return true;
+  }
+
   private refused(stream: Stream, block: Buffer): undefined {
+    // The stream stays until its client reads the refusal.
+    this.connection.receiving.charge(stream, http2Limits.refusedStreamBytes + block.length);
     this.connection.sender.end(stream, block);
   }
 }

@@ -8,10 +8,12 @@ import type { Logger } from "../base/logger.js";
 import { startHeaderTimeouts } from "../base/runtime/http1-timeouts.js";
 import { withSharedReads } from "../base/runtime/shared-reads.js";
 import { setTimeout } from "../base/timers.js";
+import { Http1Heads, openAccount } from "./accounts.js";
 import { fairInterval, fairTimeout } from "./fair-timer.js";
 import { HeldBack } from "./held-back.js";
 import { http2Limits } from "./limits.js";
 import { countConnection, makeRoom, noteSpeaking, watchIdleConnections } from "./open-connections.js";
+import { ConnectionError, ErrorCode } from "./protocol.js";
 import { type DetectedProtocol, detectProtocol } from "./protocol-detection.js";
 import { formatRemoteAddress } from "./remote-address.js";
 import type { GrpcServerOptions, SocketAddress } from "./server-contract.js";
@@ -34,6 +36,7 @@ export class GrpcServer {
   private readonly http1: HttpServer;
   /** The answers of HTTP/1.1 that are not complete. */
   private readonly http1Answers = new Set<ServerResponse>();
+  private readonly http1Heads = new Http1Heads();
   private readonly listener: Server;
   /** Gets the TLS connections of `listener`. */
   private readonly tls: ServerTls | undefined;
@@ -52,12 +55,14 @@ export class GrpcServer {
       // There is no time limit for a body, which can be a stream of requests (/v3/watch), nor for the next request.
       {
         headersTimeout,
+        maxHeaderSize: http2Limits.http1HeadBytesMax,
         requestTimeout: 0,
         keepAliveTimeout: 0,
         connectionsCheckingInterval: headersTimeout / 2,
         ...upgradeOnlyToWebSockets,
       },
-      (request, response) => this.guarded(request.socket, () => options.http(request, response)),
+      (request, response) =>
+        this.guarded(request.socket, () => this.http1Heads.serve(request, response, options.http)),
     );
     // Before the handler, which may answer at once.
     this.http1.prependListener("request", (_request, response) => this.noteAnswer(response));
@@ -94,6 +99,7 @@ export class GrpcServer {
     const shortestMs = Math.min(keepaliveIntervalMs, keepaliveTimeoutMs, http2Limits.handshakeTimeoutMs);
     this.stopSweeps = fairInterval(Math.max(10, Math.min(1000, shortestMs / 4)), (nowMs) => {
       for (const { connection } of this.sessions) connection.sweep(nowMs);
+      this.http1Heads.sweep();
     });
     const bound = listener.address();
     return { port: typeof bound === "object" && bound !== null ? bound.port : 0 };
@@ -208,7 +214,7 @@ export class GrpcServer {
   }
 
   private serve(socket: Socket, protocol: DetectedProtocol): void {
-    if (protocol === "http1") this.http1.emit("connection", socket);
+    if (protocol === "http1") this.openHttp1(socket);
     else if (protocol === "http2") {
       const reader = this.shareReads(socket);
       this.guarded(reader, () => this.openSession(reader));
@@ -235,7 +241,30 @@ export class GrpcServer {
     return socket;
   }
 
+  private openHttp1(socket: Socket): void {
+    if (!this.admit(socket, () => socket.destroy())) return;
+    this.http1Heads.watch(socket);
+    this.http1.emit("connection", socket);
+  }
+
+  /** Opens the account of a client. Closes the socket and returns false if the memory budget has no room. */
+  private admit(socket: Socket, close: (reason: string) => void): boolean {
+    if (this.options.endpoint === "peer") return true;
+    const evict = (reason: string): void => {
+      const fields = { "remote-addr": formatRemoteAddress(socket), reason };
+      this.deps.log.warn(caller, "closed the connection that held the most memory", fields);
+      close(reason);
+    };
+    if (openAccount(socket, evict)) return true;
+    if (!socket.destroyed) this.deps.log.warn(caller, "dropped a connection: the memory budget is used up");
+    socket.destroy();
+    return false;
+  }
+
   private openSession(socket: Socket): void {
+    const close = (reason: string): void =>
+      session.connection.fail(new ConnectionError(ErrorCode.EnhanceYourCalm, reason));
+    if (!this.admit(socket, close)) return;
     noteSpeaking(socket);
     const { options } = this;
     const { remoteAddress } = socket;

@@ -130,6 +130,8 @@ export interface Keys {
   range(request: RangeRequest, caller: Caller): RangeResult;
   /** The same in slices at one revision. */
   openRange(request: RangeRequest, caller: Caller): RangeCursor;
+  /** Bytes of a key (latin1) and its newest value, for estimates of memory; 0 if it does not exist. */
+  sizeOf(key: string): number;
   /** For a look at many keys in steps. */
   names(caller: Caller): KeyNames;
   /** Asserts that the transaction only reads. See MvccStore.readTxn. */

@@ -40,6 +40,10 @@ export class LocalKeys implements Keys {
     return this.readableBy(caller).openRange(request);
   }
 
+  sizeOf(key: string): number {
+    return this.deps.core.state.mvcc.index.sizeOf(key);
+  }
+
   names(caller: Caller): KeyNames {
     return this.readableBy(caller);
   }

@@ -18,6 +18,7 @@ import { urlTexts } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { hashAtOnce } from "./password-hasher.js";
+import { showMemory } from "./process/member-memory.js";
 import { promotionFailureText, showMember } from "./show-metrics.js";
 
 export interface MemberPortsDeps {
@@ -92,6 +93,7 @@ function memberObserver({
   };
   const listeners = guests.filter(({ turned }) => turned !== undefined);
   let state: () => TurnState;
+  let countMemory: () => void;
   return {
     apply: applyObserver,
     requestTimes,
@@ -109,10 +111,15 @@ function memberObserver({
         };
       };
       // Each put looks at this number, so it must cost nothing.
-      host.heap?.watch(() => parts.core.state.mvcc.index.live);
+      host.heap?.watch(
+        () => parts.core.state.mvcc.index.live,
+        () => parts.core.state.mvcc.index.addedKeyBytes,
+      );
+      countMemory = showMemory(registry, parts.core);
     },
     turned: (effects) => {
       host.turned();
+      countMemory();
       for (const guest of listeners) guest.turned!(effects, state);
     },
     hashed: (what, durationMs) => hashes[what].observe(durationMs / 1_000),

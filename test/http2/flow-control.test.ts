@@ -1,6 +1,8 @@
 /** Flow-control windows and their updates. If these fail, a stream stalls for ever or memory has no bound. */
+
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { unlimitedAccount } from "../../src/base/memory-budget.js";
 import { FlowWindows } from "../../src/http2/flow-control.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { ConnectionError, ErrorCode, StreamError } from "../../src/http2/protocol.js";
@@ -53,8 +55,10 @@ describe("the budget of a connection", () => {
   function budget() {
     const updates: [number, number][] = [];
     const windows = new FlowWindows(65_535, http2Limits.connectionWindowBytes);
-    const receiving = new ReceiveBudget(windows, (streamId, increment) =>
-      updates.push([streamId, increment]),
+    const receiving = new ReceiveBudget(
+      windows,
+      (streamId, increment) => updates.push([streamId, increment]),
+      unlimitedAccount,
     );
     const stream = (id: number): Stream => new Stream(id, 65_535, http2Limits.streamWindowBytes);
     return { updates, receiving, stream };

@@ -72,6 +72,7 @@ describe("the head of a request", () => {
       method: "POST",
       scheme: "http",
       path: "/a/b",
+      sizeBytes: expect.any(Number),
       authority: "host",
       contentType: "application/grpc",
       contentLength: undefined,

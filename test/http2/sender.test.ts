@@ -2,9 +2,11 @@
  * The frames that a connection sends: it respects the windows, every stream gets its turn, nothing is lost or out of
  * order.
  */
+
 import type { Socket } from "node:net";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
+import { unlimitedAccount } from "../../src/base/memory-budget.js";
 import { reusedMemory } from "../../src/base/reused-memory.js";
 import { FlowWindows } from "../../src/http2/flow-control.js";
 import { encodeHeaders } from "../../src/http2/hpack-encoder.js";
@@ -59,6 +61,7 @@ class Fixture {
   readonly ended: number[] = [];
   readonly windows = new FlowWindows(65_535, 0);
   readonly sender = new Sender({
+    account: unlimitedAccount,
     output: this.output,
     windows: this.windows,
     requestFlush: () => {},

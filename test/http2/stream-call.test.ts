@@ -1,10 +1,12 @@
 /** The way of requests to the handler of a stream, and the back-pressure in both directions. */
+
 import { describe, expect, test } from "vitest";
 import { callMeter } from "../../src/http2/call-meter.js";
 import type { Connection } from "../../src/http2/connection.js";
 import { messagePrefix } from "../../src/http2/grpc-framing.js";
 import { GrpcService } from "../../src/http2/grpc-service.js";
 import { BidiCall } from "../../src/http2/grpc-stream-call.js";
+import { http2Limits } from "../../src/http2/limits.js";
 import type { RequestHead } from "../../src/http2/request-head.js";
 import { type BidiMethod, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { cancelledStatus } from "../../src/http2/served-call.js";
@@ -27,10 +29,14 @@ function call() {
   } as unknown as Connection;
   const options = { methods: [], mapError: () => cancelledStatus(), receiveBytesMax: 100 };
   const service = new GrpcService(options, undefined);
+  const decoded = { count: 0 };
   const method: BidiMethod<string, string> = {
     kind: "bidi",
     path: "/s/M",
-    decode: (bytes) => Buffer.from(bytes).toString(),
+    decode: (bytes) => {
+      decoded.count++;
+      return Buffer.from(bytes).toString();
+    },
     encode: (text) => Buffer.from(text),
     handle: () => new Promise(() => {}),
   };
@@ -42,7 +48,7 @@ function call() {
   };
   const head: RequestHead = {
     ...{ method: "POST", scheme: "http", path: method.path, authority: "", contentType: "" },
-    ...{ contentLength: undefined, timeoutMs: undefined, fields: [] },
+    ...{ contentLength: undefined, timeoutMs: undefined, fields: [], sizeBytes: 0 },
   };
   const opened = new BidiCall(method, head, { session, stream, meter: callMeter(method, undefined) });
   const makeRoom = (): void => {
@@ -57,7 +63,7 @@ function call() {
     }
   };
   const end = (): void => opened.data(Buffer.alloc(0), 0, 0, true);
-  return { opened, client, sent, makeRoom, send, end };
+  return { opened, client, decoded, sent, makeRoom, send, end };
 }
 
 describe("requests", () => {
@@ -93,6 +99,28 @@ describe("requests", () => {
     await expect.poll(() => seen).toEqual(["a", "b"]);
     done();
     await over;
+  });
+
+  // Decoded, the requests of one window would take 30 MB.
+  test("wait as bytes if they are many, and still come in order before the end", async () => {
+    const { opened, decoded, end } = call();
+    const texts = Array.from({ length: 10_000 }, (_, number) => String(number));
+    const bytes = Buffer.concat(
+      texts.map((text) => Buffer.concat([messagePrefix(text.length, false), Buffer.from(text)])),
+    );
+    for (let at = 0; at < bytes.length; at += 999)
+      opened.data(bytes, at, Math.min(at + 999, bytes.length), false);
+    end();
+    const seen: string[] = [];
+    let waitingMax = 0;
+    await opened.takeEach({
+      take: (request) => {
+        waitingMax = Math.max(waitingMax, decoded.count - seen.length);
+        return seen.push(request) % 7 === 0 ? Promise.resolve() : undefined;
+      },
+    });
+    expect(seen).toEqual(texts);
+    expect(waitingMax).toBe(http2Limits.queuedRequestsMax);
   });
 
   test.each([

@@ -3,8 +3,10 @@
  * delay, like in an HTTP/2 stream. Answers that the client has not read fill a window. When it is full, the service gets
  * back-pressure. The service itself (api/) is the real one.
  */
+
 import { concatBytes, copyBytes } from "../../src/base/bytes.js";
 import { StoreError } from "../../src/base/etcd/errors.js";
+import { unlimitedAccount } from "../../src/base/memory-budget.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { requestStream } from "../support/request-stream.js";
 import type { MemberProcess } from "./member-process.js";
@@ -49,6 +51,7 @@ export function nearRoute(scheduler: Scheduler, process: MemberProcess): Route {
 }
 
 export class StreamCall implements CallContext {
+  readonly account = unlimitedAccount;
   readonly way = "grpc";
   readonly peer = "simulated";
   /** Counts only while authentication is on. */
@@ -120,6 +123,8 @@ export class StreamCall implements CallContext {
   }
 
   /** There are no names here that could lead to another server. */
+  reserve(): void {}
+
   sendAway(): void {}
 
   abort(cause: unknown): void {

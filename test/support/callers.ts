@@ -1,6 +1,7 @@
 /** Callers and calls for tests that need no particular one. */
 
 import { MetricRegistry } from "../../src/base/etcd/metrics.js";
+import { unlimitedAccount } from "../../src/base/memory-budget.js";
 import { anonymous, type Caller } from "../../src/core/auth/caller.js";
 import type { CallContext, RpcMethod } from "../../src/http2/rpc.js";
 import type { Member } from "../../src/member/contract.js";
@@ -26,6 +27,8 @@ export const patientCall: CallContext = {
   cancelled: false,
   abort: () => {},
   sendAway: () => {},
+  account: unlimitedAccount,
+  reserve: () => {},
   way: "grpc",
 };
 

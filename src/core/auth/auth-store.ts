@@ -39,6 +39,13 @@ const rootPermission: Permission = {
 /** The first one; every cluster begins with it. */
 const firstAuthRevision: Revision = 1;
 
+const userCodec = { encode: encodeUser, decode: decodeUser, listed: ({ roles }: User) => roles.length };
+const roleCodec = {
+  encode: encodeRole,
+  decode: decodeRole,
+  listed: ({ permissions }: Role) => permissions.length,
+};
+
 export interface AuthStoreDeps {
   readonly records: StateRecords;
   /** The logged-in users of this member. They end with the state that they were made in. */
@@ -52,6 +59,8 @@ export class AuthStore {
   private roles!: StoredTable<Role>;
   /** Computed when a user is first asked for; emptied by every change. */
   private readonly grants = new Map<string, Grants>();
+  /** The same by the list of roles. Thousands of users may share a role with thousands of permissions. */
+  private readonly grantsByRoles = new Map<string, Grants>();
 
   constructor(private readonly deps: AuthStoreDeps) {
     this.reload();
@@ -60,11 +69,11 @@ export class AuthStore {
   /** The records were replaced. All users must log in again. */
   reload(): void {
     const { records, sessions } = this.deps;
-    this.grants.clear();
+    this.forgetGrants();
     this.isEnabled = records.getState(authRecords.enabled) !== undefined;
     this.currentRevision = decodeRevision(records.getState(authRecords.revision));
-    this.users = new StoredTable(authRecords.users, { encode: encodeUser, decode: decodeUser }, records);
-    this.roles = new StoredTable(authRecords.roles, { encode: encodeRole, decode: decodeRole }, records);
+    this.users = new StoredTable(authRecords.users, userCodec, records);
+    this.roles = new StoredTable(authRecords.roles, roleCodec, records);
     sessions.endAll();
   }
 
@@ -74,6 +83,11 @@ export class AuthStore {
 
   get revision(): Revision {
     return this.currentRevision;
+  }
+
+  /** An estimate of the memory of all users and roles. */
+  get memoryBytes(): number {
+    return this.users.memoryBytes + this.roles.memoryBytes;
   }
 
   user(name: string): User | undefined {
@@ -86,10 +100,22 @@ export class AuthStore {
     if (known !== undefined) return known;
     const user = this.users.get(name);
     if (user === undefined) return undefined;
-    const roles = user.roles.map((role) => this.roles.get(role)).filter((role) => role !== undefined);
-    const grants = user.roles.includes(rootName) ? everything : grantsOfRoles(roles);
-    this.grants.set(name, grants);
+    const grants = user.roles.includes(rootName) ? everything : this.grantsOfRoles(user.roles);
+    this.grants.set(user.name, grants);
     return grants;
+  }
+
+  private grantsOfRoles(names: readonly string[]): Grants {
+    const key = JSON.stringify(names);
+    const grants =
+      this.grantsByRoles.get(key) ?? grantsOfRoles(names.flatMap((name) => this.roles.get(name) ?? []));
+    this.grantsByRoles.set(key, grants);
+    return grants;
+  }
+
+  private forgetGrants(): void {
+    this.grants.clear();
+    this.grantsByRoles.clear();
   }
 
   /** Errors: RootUserNotExist, RootRoleNotExist. */
@@ -118,7 +144,8 @@ export class AuthStore {
     if (!this.isEnabled) throw storeError("AuthNotEnabled");
     const user = this.users.get(name);
     if (user === undefined || user.noPassword) throw storeError("AuthFailed");
-    if (token !== "") this.deps.sessions.begin(token, name);
+    // `name` is another copy of a text that may have a megabyte.
+    if (token !== "") this.deps.sessions.begin(token, user.name);
   }
 
   /** Errors: UserEmpty, UserAlreadyExist. */
@@ -247,7 +274,7 @@ export class AuthStore {
   }
 
   private changed(): void {
-    this.grants.clear();
+    this.forgetGrants();
     this.currentRevision++;
     this.deps.records.setState(
       authRecords.revision,

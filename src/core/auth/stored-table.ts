@@ -1,29 +1,38 @@
 /** Users or roles by name, each with its record in the store. */
 import type { Revision } from "../../base/brand.js";
+import { limits } from "../../base/limits.js";
 import type { StateRecords } from "../../base/state-records.js";
 
 interface Row<Item> {
   readonly item: Item;
   readonly recordKey: string;
+  readonly memoryBytes: number;
 }
 
 export interface RecordCodec<Item> {
   readonly encode: (item: Item) => Uint8Array;
   readonly decode: (bytes: Uint8Array) => Item;
+  /** The number of its roles or permissions. */
+  readonly listed: (item: Item) => number;
+}
+
+/** Estimates the memory of `items` users, roles or permissions with so many encoded bytes: they are kept encoded and decoded. */
+export function authMemoryBytes(items: number, encodedBytes: number): number {
+  return items * limits.authItemBytes + 3 * encodedBytes;
 }
 
 export class StoredTable<Item extends { readonly name: string }> {
   private readonly rows = new Map<string, Row<Item>>();
+  /** Of all items, for the memory budget. */
+  memoryBytes = 0;
 
   constructor(
     private readonly prefix: string,
     private readonly codec: RecordCodec<Item>,
     private readonly records: StateRecords,
   ) {
-    for (const [recordKey, bytes] of records.listState(prefix)) {
-      const item = codec.decode(bytes);
-      this.rows.set(item.name, { item, recordKey });
-    }
+    for (const [recordKey, bytes] of records.listState(prefix))
+      this.keep(codec.decode(bytes), recordKey, bytes);
   }
 
   get(name: string): Item | undefined {
@@ -40,14 +49,22 @@ export class StoredTable<Item extends { readonly name: string }> {
    */
   set(item: Item, revision: Revision): void {
     const recordKey = this.rows.get(item.name)?.recordKey ?? this.prefix + revision;
-    this.rows.set(item.name, { item, recordKey });
-    this.records.setState(recordKey, this.codec.encode(item));
+    const bytes = this.codec.encode(item);
+    this.keep(item, recordKey, bytes);
+    this.records.setState(recordKey, bytes);
   }
 
   delete(name: string): void {
     const row = this.rows.get(name);
     if (row === undefined) return;
     this.rows.delete(name);
+    this.memoryBytes -= row.memoryBytes;
     this.records.setState(row.recordKey, undefined);
+  }
+
+  private keep(item: Item, recordKey: string, encoded: Uint8Array): void {
+    const memoryBytes = authMemoryBytes(1 + this.codec.listed(item), encoded.length);
+    this.memoryBytes += memoryBytes - (this.rows.get(item.name)?.memoryBytes ?? 0);
+    this.rows.set(item.name, { item, recordKey, memoryBytes });
   }
 }

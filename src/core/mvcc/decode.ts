@@ -78,26 +78,37 @@ export function decodeDeleteRangeRequest(wire: Uint8Array): DeleteRangeRequest {
 /**
  * Errors: TooManyOps, if transactions are nested deeper than limits.txnDepthMax. etcd has a limit too,
  * because decoding and applying recurse. Also if a list of the outermost one has more than `opsMax` items: a request has room
- * for a hundred thousand, which nobody needs to decode before they are refused.
+ * for a hundred thousand, which nobody needs to decode before they are refused. `counted` is called before each compare and
+ * operation at any depth, and may throw.
  */
-export function decodeTxnRequest(wire: Uint8Array, opsMax = Number.POSITIVE_INFINITY): TxnRequest {
-  return readTxn(new ProtoReader(wire), 1, opsMax);
+export function decodeTxnRequest(
+  wire: Uint8Array,
+  opsMax = Number.POSITIVE_INFINITY,
+  counted?: () => void,
+): TxnRequest {
+  return readTxn(new ProtoReader(wire), 1, counted, opsMax);
 }
 
 export function decodeCompactionRequest(wire: Uint8Array): CompactionRequest {
   return readCompaction(new ProtoReader(wire));
 }
 
-function readTxn(reader: ProtoReader, depth: number, opsMax = Number.POSITIVE_INFINITY): TxnRequest {
+function readTxn(
+  reader: ProtoReader,
+  depth: number,
+  counted: (() => void) | undefined,
+  opsMax = Number.POSITIVE_INFINITY,
+): TxnRequest {
   if (depth > limits.txnDepthMax) throw storeError("TooManyOps");
   const compares: Compare[] = [];
   const success: RequestOp[] = [];
   const failure: RequestOp[] = [];
   while (reader.more) {
     const tag = reader.tag();
+    counted?.();
     if (tag === 1 * 8 + wireBytes) compares.push(readCompare(reader.message()));
-    else if (tag === 2 * 8 + wireBytes) success.push(readOp(reader.message(), depth));
-    else if (tag === 3 * 8 + wireBytes) failure.push(readOp(reader.message(), depth));
+    else if (tag === 2 * 8 + wireBytes) success.push(readOp(reader.message(), depth, counted));
+    else if (tag === 3 * 8 + wireBytes) failure.push(readOp(reader.message(), depth, counted));
     else reader.skip(tag);
     if (compares.length > opsMax || success.length > opsMax || failure.length > opsMax)
       throw storeError("TooManyOps");
@@ -105,7 +116,7 @@ function readTxn(reader: ProtoReader, depth: number, opsMax = Number.POSITIVE_IN
   return { compares, success, failure };
 }
 
-function readOp(reader: ProtoReader, depth: number): RequestOp {
+function readOp(reader: ProtoReader, depth: number, counted: (() => void) | undefined): RequestOp {
   let op: RequestOp = { kind: "none" };
   while (reader.more) {
     const tag = reader.tag();
@@ -113,7 +124,8 @@ function readOp(reader: ProtoReader, depth: number): RequestOp {
     else if (tag === 2 * 8 + wireBytes) op = { kind: "put", request: readPut(reader.message()) };
     else if (tag === 3 * 8 + wireBytes)
       op = { kind: "deleteRange", request: readDeleteRange(reader.message()) };
-    else if (tag === 4 * 8 + wireBytes) op = { kind: "txn", request: readTxn(reader.message(), depth + 1) };
+    else if (tag === 4 * 8 + wireBytes)
+      op = { kind: "txn", request: readTxn(reader.message(), depth + 1, counted) };
     else reader.skip(tag);
   }
   return op;

@@ -18,6 +18,8 @@ export type KeyUseVisitor = (key: string, use: Readonly<KeyUse>) => void;
 
 export class KeyIndex {
   private readonly tree = new KeyTree();
+  /** Bytes of all keys that puts have added. It never falls. */
+  addedKeyBytes = 0;
 
   /** Number of keys that exist now, after the part of a transaction that has run. */
   get live(): number {
@@ -75,6 +77,7 @@ export class KeyIndex {
       if (previous.version === 0) previous = undefined;
     } else {
       tree.insert(key);
+      this.addedKeyBytes += key.length;
     }
     if (previous === undefined) {
       tree.leaf.set(tree.slot, main, sub, main, 1, sizeBytes);

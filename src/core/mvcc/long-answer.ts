@@ -5,10 +5,11 @@
  * The key index knows sizes too, but only of the newest values, and a stored pair may have fields that it does not know.
  */
 
-import { withoutBlock } from "../../base/bytes.js";
+import { emptyBytes, withoutBlock } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { LongMessage } from "../../base/long-message.js";
+import type { MemoryAccount } from "../../base/memory-budget.js";
 import { bytesFieldSize } from "../../base/protowire.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { PairSink } from "./range-cursor.js";
@@ -28,24 +29,7 @@ export class PairMeter implements PairSink {
   }
 }
 
-/** Counts the memory of encoded answers that wait for their clients: those that are kept here, and those in `sent`. */
-export class AnswerRoom {
-  private usedBytes = 0;
-
-  constructor(
-    private readonly bytesMax: number,
-    private readonly sent: { readonly bytes: number },
-  ) {}
-
-  get isFull(): boolean {
-    return this.usedBytes + this.sent.bytes > this.bytesMax;
-  }
-
-  /** Adds to the used memory; negative: it is free again. */
-  use(bytes: number): void {
-    this.usedBytes += bytes;
-  }
-}
+type PartAccount = Pick<MemoryAccount, "chargePart" | "releasePart">;
 
 export class LongAnswer extends LongMessage {
   readonly bytes: number;
@@ -54,21 +38,16 @@ export class LongAnswer extends LongMessage {
   /** What is left of the pairs that are being read. */
   private unreadBytes = 0;
 
-  /** `closed` is called once. Errors: ResourceExhausted if the answer is longer than a gRPC message may be. */
+  /** Takes over `parts`. `closed` is called once. Errors: ResourceExhausted if the answer is longer than a gRPC message may be. */
   constructor(
-    private readonly parts: readonly AnswerPart[],
-    private readonly deps: { readonly room: AnswerRoom; readonly closed: () => void },
+    private readonly parts: AnswerPart[],
+    private readonly deps: { readonly account: PartAccount; readonly closed: () => void },
   ) {
     super();
-    let encodedBytes = 0;
-    let unreadBytes = 0;
-    for (const part of parts) {
-      if (part instanceof UnreadPairs) unreadBytes += part.bytes;
-      else encodedBytes += part.length;
-    }
-    this.bytes = encodedBytes + unreadBytes;
+    this.bytes = 0;
+    for (const part of parts) this.bytes += part instanceof UnreadPairs ? part.bytes : part.length;
     if (this.bytes > limits.answerBytesMax) throw tooLong(this.bytes);
-    deps.room.use(encodedBytes);
+    for (const part of parts) if (!(part instanceof UnreadPairs)) deps.account.chargePart(part);
   }
 
   next(): readonly Uint8Array[] {
@@ -79,8 +58,8 @@ export class LongAnswer extends LongMessage {
         taken.push(...this.read(part, limits.answerStepBytes - bytes));
         return taken;
       }
-      this.position++;
-      this.deps.room.use(-part.length);
+      this.parts[this.position++] = emptyBytes;
+      this.deps.account.releasePart(part);
       taken.push(part);
       bytes += part.length;
     }
@@ -89,7 +68,7 @@ export class LongAnswer extends LongMessage {
 
   close(): void {
     for (const part of this.parts.slice(this.position))
-      if (!(part instanceof UnreadPairs)) this.deps.room.use(-part.length);
+      if (!(part instanceof UnreadPairs)) this.deps.account.releasePart(part);
     this.position = this.parts.length;
     this.deps.closed();
   }

@@ -8,6 +8,7 @@ import { bytesToLatin1, latin1ToBytes, utf8Text } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { type KeySpan, prefixSpan } from "../../base/key-interval.js";
 import type { Logger } from "../../base/logger.js";
+import { unlimitedAccount } from "../../base/memory-budget.js";
 import { nextShare } from "../../base/next-turn.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { decodeKeyValue, type KeyValue } from "../../core/mvcc/key-value.js";
@@ -81,7 +82,10 @@ export class RecordFeed {
     const onCancel = (listener: () => void): void => {
       this.cancel = listener;
     };
-    using reader = new KeyEventReader(this.deps.member, [this.span], after + 1, { onCancel });
+    using reader = new KeyEventReader(this.deps.member, [this.span], after + 1, {
+      onCancel,
+      account: unlimitedAccount,
+    });
     while (true) {
       const { events } = await reader.next();
       const changes = events.map(({ type, kv }): RecordChange => {

@@ -4,9 +4,10 @@ import { concatBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
+import { MemoryUse, Reservation } from "../../base/memory-budget.js";
 import { finish } from "../../base/steps.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
-import type { Watch } from "../../core/mvcc/watch/watch.js";
+import { type Watch, watchMemoryBytes } from "../../core/mvcc/watch/watch.js";
 import type { WatchOutlet, WatchStream } from "../../core/mvcc/watch/watch-stream.js";
 import { WatchResponse } from "../../gen/etcdserver.js";
 import type { Event } from "../../gen/kv.js";
@@ -19,9 +20,15 @@ export interface KeyEvents {
   readonly revision: Revision;
 }
 
+/** Memory of a decoded event, beside its bytes. */
+const eventBytes = 500;
+
 export class KeyEventReader implements WatchOutlet, Disposable {
   private readonly stream: WatchStream;
   private readonly waiting: KeyEvents[] = [];
+  private readonly watches: Reservation;
+  private readonly backlog: Reservation;
+  private backlogBytes = 0;
   private failure: Error | undefined;
   private wake: () => void = () => {};
 
@@ -30,9 +37,14 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     member: Pick<Member, "keys">,
     spans: readonly KeySpan[],
     from: Revision,
-    call: Pick<CallContext, "onCancel">,
+    call: Pick<CallContext, "onCancel" | "account">,
   ) {
+    this.backlog = new Reservation(call.account, MemoryUse.Answers);
+    this.watches = new Reservation(call.account, MemoryUse.Watches);
+    // The caller keeps copies of the keys too.
+    const bytes = spans.reduce((sum, span) => sum + 2 * watchMemoryBytes(span), 0);
     this.stream = member.keys.watch(this);
+    this.watches.force(bytes);
     for (const span of spans) {
       const made = this.stream.create({ ...span, startRevision: from, watchId: 0, options: 0 });
       if (typeof made === "string") this.fail(storeError("RequestTooManyRequests"));
@@ -45,10 +57,11 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     while (true) {
       if (this.failure !== undefined) throw this.failure;
       const first = this.waiting.shift();
-      if (first !== undefined) {
-        if (this.waiting.length === 0 && this.stream.behind) this.stream.resume();
-        return first;
-      }
+      if (first !== undefined) return first;
+      // The caller is done with all batches.
+      this.backlogBytes = 0;
+      this.backlog.release();
+      if (this.stream.behind) this.stream.resume();
       await new Promise<void>((resolve) => {
         this.wake = resolve;
       });
@@ -58,8 +71,10 @@ export class KeyEventReader implements WatchOutlet, Disposable {
   events(_watch: Watch, encoded: EncodedEvents, revision: Revision): boolean {
     const { events } = WatchResponse.decode(concatBytes(encoded.parts));
     this.waiting.push({ events, revision });
+    this.backlogBytes += encoded.bytes + events.length * eventBytes;
+    this.backlog.force(this.backlogBytes);
     this.wake();
-    return this.waiting.length < limits.keyEventsWaitingMax;
+    return this.backlogBytes < limits.keyEventsWaitingBytesMax;
   }
 
   compacted(): boolean {
@@ -73,6 +88,8 @@ export class KeyEventReader implements WatchOutlet, Disposable {
 
   [Symbol.dispose](): void {
     finish(this.stream.close());
+    this.watches.release();
+    this.backlog.release();
   }
 
   private fail(reason: Error): void {

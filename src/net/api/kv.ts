@@ -8,6 +8,7 @@ import { copyBytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { type KeySpan, oneKey } from "../../base/key-interval.js";
 import type { Later } from "../../base/later.js";
+import { limits } from "../../base/limits.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { RequestTimes } from "../../core/apply/request-times.js";
 import type { ResultOf } from "../../core/apply/result.js";
@@ -58,6 +59,7 @@ import {
 } from "./range.js";
 import { ReadTimes, type ReadTimesDeps } from "./read-times.js";
 import { keepBytes, type Received } from "./received.js";
+import { opsCounter, sayApplied, storedBytes, txnMemoryBytes } from "./request-memory.js";
 import type { ServiceMethod, UnaryService } from "./service.js";
 
 export interface KvOptions {
@@ -133,7 +135,7 @@ function answerRange(
   by: RangeBy,
   times: ReadTimes,
 ): Encoded | Promise<Answered<Encoded>> {
-  if (isShort(request)) {
+  if (request.countOnly || (isShort(request) && !by.call.account.budget.isCongested)) {
     const result = times.atOnce("Range", () => member.keys.range(request, by.caller));
     return encodeRangeResponse(member.header(result.revision), result);
   }
@@ -158,8 +160,9 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
     decode: keepBytes(decodePutRequest),
     check: ({ message }) => checkPut(message),
     encode: passThrough,
-    handle: ({ body }, caller) => {
+    handle: ({ message, body }, caller, call) => {
       if (isOverQuota(member, body)) return refuseForSpace(member, caller);
+      if (message.prevKv || message.ignoreValue) call.reserve(storedBytes(member, message.key));
       return member.requests.propose(RequestField.Put, body, caller).map(encode);
     },
   };
@@ -192,12 +195,16 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
 }
 
 /**
- * Returns the error for a transaction that is nested too deeply or has too many operations. If it were thrown here, the client
+ * Returns the error for a transaction that is nested too deeply or has too many operations, by the flag or for the memory budget. If it were thrown here, the client
  * would get the status for malformed bytes and not etcd's.
  */
 function decodeTxn(bytes: Uint8Array, { txnOpsMax }: KvOptions): TxnRequest | StoreError {
   try {
-    return decodeTxnRequest(bytes, txnOpsMax);
+    return decodeTxnRequest(
+      bytes,
+      txnOpsMax,
+      bytes.length > limits.answerShortBytesMax ? opsCounter() : undefined,
+    );
   } catch (error) {
     if (error instanceof StoreError) return error;
     throw error;
@@ -251,6 +258,7 @@ function txnMethod(
     handle: (received, caller, call, renew) => {
       const { body } = received;
       const message = decodedTxn(received.message);
+      call.reserve(txnMemoryBytes(member, message));
       if (isTxnReadOnly(message)) {
         // It may be read after this call.
         const kept = keep(received);
@@ -262,7 +270,7 @@ function txnMethod(
         .propose(RequestField.Txn, body, caller)
         .map(({ txn }) =>
           isLongResult(txn)
-            ? lateAnswer(new TxnReading(txn), member.header(txn.revision), call)
+            ? lateAnswer(new TxnReading(txn), member.header(txn.revision), call).catch(sayApplied)
             : encodeTxn(member, txn),
         );
     },

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import type { LeaseId } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
+import { limits } from "../../base/limits.js";
 import { inParts } from "../../base/next-turn.js";
 import { clampedNumber, ProtoWriter } from "../../base/protowire.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../core/apply/lease-requests.js";
@@ -18,6 +19,7 @@ import {
   LeaseTimeToLiveResponse,
 } from "../../gen/etcdserver.js";
 import { generatedCodec } from "../../http2/generated-codec.js";
+import type { CallContext } from "../../http2/rpc.js";
 import type { Access, Member } from "../../member/contract.js";
 import { generatedHeader } from "./header.js";
 import { keepAliveMethod } from "./keep-alives.js";
@@ -39,24 +41,29 @@ export function leaseMethods(member: Member, options: LeaseOptions): readonly Se
   ];
 }
 
+export interface Asker {
+  readonly caller: Caller;
+  readonly call: Pick<CallContext, "account">;
+}
+
 export interface GrantedLease {
   readonly id: LeaseId;
   readonly ttlSeconds: number;
 }
 
-/** Errors: LeaseTTLTooLarge, LeaseExist, NoSpace, and those of `propose`. */
+/** Errors: LeaseTTLTooLarge, LeaseExist, NoSpace, that of the memory budget, and those of `propose`. */
 export async function grantLease(
   member: Member,
   wanted: { readonly id: LeaseId; readonly ttlSeconds: number },
   options: LeaseOptions,
-  caller: Caller,
+  { caller, call }: Asker,
 ): Promise<GrantedLease> {
   // The minimum is applied before the log, so that members with different flags hold the same leases.
   const ttlSeconds = Math.max(wanted.ttlSeconds, options.ttlSecondsMin);
   const body = encodeLeaseGrant({ id: wanted.id === 0n ? randomLeaseId() : wanted.id, ttlSeconds });
   if (isOverQuota(member, body)) await refuseForSpace(member, caller);
-  const result = await member.requests.propose(RequestField.LeaseGrant, body, caller);
-  return result;
+  call.account.takeStored(limits.leaseBytes);
+  return member.requests.propose(RequestField.LeaseGrant, body, caller);
 }
 
 /** Returns a random positive id of up to 63 bits. */
@@ -72,9 +79,9 @@ function grantMethod(member: Member, options: LeaseOptions): ServiceMethod {
     json: ["lease/grant"],
     needs: { voter: true, caller: "name" },
     logged: "each",
-    handle: async ({ ID, TTL }, caller) => {
+    handle: async ({ ID, TTL }, caller, call) => {
       const wanted = { id: ID, ttlSeconds: clampedNumber(TTL) };
-      const lease = await grantLease(member, wanted, options, caller);
+      const lease = await grantLease(member, wanted, options, { caller, call });
       return { header: generatedHeader(member), ID: lease.id, TTL: BigInt(lease.ttlSeconds), error: "" };
     },
   });
@@ -108,13 +115,14 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     logged: "refusals",
     decode: generatedCodec(LeaseTimeToLiveRequest, LeaseTimeToLiveResponse).decode,
     encode: (parts) => parts,
-    handle: async ({ ID, keys }, caller) => {
+    handle: async ({ ID, keys }, caller, call) => {
       const times = await member.leases.times(ID, { keys }, caller);
       const header = generatedHeader(member);
       const [TTL, grantedTTL] =
         times === "gone" ? [-1n, 0n] : [BigInt(times.remainingSeconds), BigInt(times.grantedSeconds)];
       const head = LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] }).finish();
       const attached = times === "gone" ? [] : times.keys;
+      call.reserve(attached.reduce((sum, key) => sum + listedKeyBytes + 2 * key.length, 0));
       const list = await encodeList(attached, (writer, keys) => {
         // Only the leader surely knows all keys of a lease, so their names are checked here and not before.
         member.access.keys.checkKeysRead(
@@ -127,6 +135,10 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     },
   };
 }
+
+/** Memory of a key and of a lease id while their list is encoded, beside the bytes of the key. */
+const listedKeyBytes = 120;
+const listedLeaseBytes = 32;
 
 /** Encodes a list of an answer in steps: it may have a million items. */
 async function encodeList<Item>(
@@ -157,9 +169,10 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
     logged: "refusals",
     decode: generatedCodec(LeaseLeasesRequest, LeaseLeasesResponse).decode,
     encode: (parts) => parts,
-    handle: async () => {
+    handle: async (_request, _caller, call) => {
       const header = headerBytes(member.header());
       const leases = await member.leases.list();
+      call.reserve(leases.length * listedLeaseBytes);
       const list = await encodeList(leases, (writer, ids) => {
         for (const id of ids) writer.bytesFieldAlways(2, encodeLeaseId(id));
       });

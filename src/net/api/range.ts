@@ -1,16 +1,17 @@
 /**
  * Reads of long ranges: in slices at one revision, with other work in between. An answer that is too long for memory is read
- * twice (mvcc/long-answer.ts).
+ * twice (mvcc/long-answer.ts), and so is every long answer while the memory budget is congested. The list of a sorted range is charged
+ * to the budget until the answer is sent.
  */
 
 import { assert } from "../../base/assert.js";
 import { partsBytes } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
+import { MemoryUse, Reservation } from "../../base/memory-budget.js";
 import { inParts } from "../../base/next-turn.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
 import type { Steps } from "../../base/steps.js";
-import { waitingOutput } from "../../base/waiting-output.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { checkRange, hasRevisionFilters, isDefaultOrdering } from "../../core/mvcc/checks.js";
 import {
@@ -24,7 +25,7 @@ import {
   RangeEncoder,
   type ResponseHeader,
 } from "../../core/mvcc/codec.js";
-import { AnswerRoom, LongAnswer, PairMeter } from "../../core/mvcc/long-answer.js";
+import { LongAnswer, PairMeter } from "../../core/mvcc/long-answer.js";
 import type { RangeCursor } from "../../core/mvcc/range-cursor.js";
 import type { RangeRequest } from "../../core/mvcc/requests.js";
 import type { DeleteRangeResult, TxnResult } from "../../core/mvcc/results.js";
@@ -48,11 +49,8 @@ type Encoded = readonly Uint8Array[];
 
 export interface RangeBy {
   readonly caller: Caller;
-  readonly call: Pick<CallContext, "cancelled">;
+  readonly call: Pick<CallContext, "cancelled" | "account">;
 }
-
-/** Memory of all long answers that wait for their clients. */
-const room = new AnswerRoom(limits.answersKeptBytesMax, waitingOutput);
 
 interface BegunTxn {
   readonly first: ReturnType<Steps<TxnResult | TxnReading>["next"]>;
@@ -67,25 +65,32 @@ export function rangeInSlices(
 ): Encoded | Promise<Answered<Encoded>> {
   const cursor = member.keys.openRange(request, caller);
   const header = member.header(cursor.revision);
+  const { isCongested } = call.account.budget;
   const encoder = new RangeEncoder(header, pairFields.range);
-  const isDone = cursor.nextInto(encoder);
-  if (isDone && (encoder.bytes <= limits.answerStepBytes || !room.isFull)) return encoder.finish(cursor);
+  const isDone = cursor.nextInto(encoder, undefined, isCongested ? limits.answerShortBytesMax : undefined);
+  const atOnceBytesMax = isCongested ? limits.answerShortBytesMax : Number.POSITIVE_INFINITY;
+  if (isDone && encoder.bytes <= atOnceBytesMax) return encoder.finish(cursor);
   cursor.hold();
-  return longRange(cursor, encoder, { header, call });
+  return longRange(cursor, isCongested ? undefined : encoder, { header, call });
 }
 
-/** Reads the rest of a range. `encoder` has the first slice. */
+/** Reads the rest of a range. `encoder` has the first slice, if the answer may be kept. */
 async function longRange(
   cursor: RangeCursor,
-  encoder: RangeEncoder,
+  encoder: RangeEncoder | undefined,
   { header, call }: Pick<RangeBy, "call"> & { readonly header: ResponseHeader },
 ): Promise<LongAnswer> {
-  const closed = (): void => cursor.release();
+  const list = new Reservation(call.account, MemoryUse.Sorts);
+  const closed = (): void => {
+    list.release();
+    cursor.release();
+  };
   try {
-    return (
-      (await keptAnswer(cursor, encoder, { call, closed })) ??
-      (await unreadAnswer(cursor.again(), { header, call, closed }))
-    );
+    list.resize(cursor.listBytes);
+    const parts =
+      (encoder && (await keptParts(cursor, encoder, { call, list }))) ??
+      (await unreadParts(cursor.again(), { header, call, list }));
+    return new LongAnswer([...parts], { account: call.account, closed });
   } catch (error) {
     closed();
     throw error;
@@ -93,39 +98,45 @@ async function longRange(
 }
 
 interface Reading extends Pick<RangeBy, "call"> {
-  readonly closed: () => void;
+  readonly list: Reservation;
 }
 
 /** Returns undefined if the answer is too long for the memory that is free. */
-async function keptAnswer(
+async function keptParts(
   cursor: RangeCursor,
   encoder: RangeEncoder,
-  { call, closed }: Reading,
-): Promise<LongAnswer | undefined> {
-  let kept = 0;
+  { call, list }: Reading,
+): Promise<readonly AnswerPart[] | undefined> {
+  const kept = new Reservation(call.account, MemoryUse.Answers);
   try {
     for (let done = false; !done; ) {
-      room.use(encoder.bytes - kept);
-      kept = encoder.bytes;
-      if (kept > limits.answerKeptBytesMax || room.isFull) return undefined;
+      if (encoder.bytes > limits.answerKeptBytesMax || call.account.budget.isCongested) {
+        encoder.takeParts();
+        return undefined;
+      }
+      kept.force(encoder.bytes);
       await nextTurnOf(call);
       done = cursor.nextInto(encoder);
+      list.resize(cursor.listBytes);
     }
-    return new LongAnswer(encoder.finish(cursor), { room, closed });
+    return encoder.finish(cursor);
   } finally {
-    room.use(-kept);
+    kept.release();
   }
 }
 
-async function unreadAnswer(
+async function unreadParts(
   cursor: RangeCursor,
-  { header, call, closed }: Reading & { readonly header: ResponseHeader },
-): Promise<LongAnswer> {
+  { header, call, list }: Reading & { readonly header: ResponseHeader },
+): Promise<readonly AnswerPart[]> {
   const meter = new PairMeter();
-  do await nextTurnOf(call);
-  while (!cursor.nextInto(meter, limits.sliceKeysMax, Number.POSITIVE_INFINITY));
+  for (let done = false; !done; ) {
+    await nextTurnOf(call);
+    done = cursor.nextInto(meter, limits.sliceKeysMax, Number.POSITIVE_INFINITY);
+    list.resize(cursor.listBytes);
+  }
   const pairs = new UnreadPairs(cursor.again(), meter.bytes, pairFields.range);
-  return new LongAnswer([...encodeHeaderOnly(header), pairs, encodeRangeEnd(cursor)], { room, closed });
+  return [...encodeHeaderOnly(header), pairs, encodeRangeEnd(cursor)];
 }
 
 /** Answers a transaction that only reads and takes more than one step. `first` is the result of the first. */
@@ -177,11 +188,18 @@ async function answerLater(
   call: RangeBy["call"],
   encode: (result: TxnResult) => Promise<readonly AnswerPart[]>,
 ): Promise<LongAnswer> {
-  const closed = (): void => reading.release();
+  const list = new Reservation(call.account, MemoryUse.Sorts);
+  const closed = (): void => {
+    list.release();
+    reading.release();
+  };
   try {
-    do await nextTurnOf(call);
-    while (!reading.measure());
-    return new LongAnswer(await encode(reading.result()), { room, closed });
+    for (let done = false; !done; ) {
+      await nextTurnOf(call);
+      done = reading.measure();
+      list.resize(reading.listBytes);
+    }
+    return new LongAnswer([...(await encode(reading.result()))], { account: call.account, closed });
   } catch (error) {
     closed();
     throw error;

@@ -12,6 +12,7 @@ import { sleepAt } from "../../base/etcd/failpoint.js";
 import type { Counter, MetricRegistry } from "../../base/etcd/metrics.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
+import { type MemoryAccount, MemoryUse } from "../../base/memory-budget.js";
 import { inSteps, nextTurn } from "../../base/next-turn.js";
 import {
   decodeWatchRequest,
@@ -22,7 +23,13 @@ import {
   type WatchRequest,
 } from "../../core/mvcc/watch/codec.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
-import { noWatchId, type Watch, type WatchCreate, type WatchId } from "../../core/mvcc/watch/watch.js";
+import {
+  noWatchId,
+  type Watch,
+  type WatchCreate,
+  type WatchId,
+  watchMemoryBytes,
+} from "../../core/mvcc/watch/watch.js";
 import { WatchOption } from "../../core/mvcc/watch/watch-options.js";
 import type { WatchOutlet, WatchRefusal, WatchStream } from "../../core/mvcc/watch/watch-stream.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -83,7 +90,10 @@ export function watchMethods(
     encode: (parts) => parts,
     encodeRequest: encodeWatchRequest,
     handle: (requests, admit, call, sink) =>
-      new WatchCall(sink, options, { ...deps, member, backlog, admit }).run(requests, call),
+      new WatchCall(sink, options, { ...deps, member, backlog, admit, account: call.account }).run(
+        requests,
+        call,
+      ),
   };
   return [method];
 }
@@ -92,7 +102,6 @@ export function watchMethods(
 const refusalReasons: Readonly<Record<WatchRefusal, string>> = {
   emptyRange: "mvcc: watcher range is empty",
   duplicateId: "mvcc: duplicate watch ID provided on the WatchStream",
-  tooMany: errorText("RequestTooManyRequests"),
 };
 
 class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
@@ -107,6 +116,8 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
   private leave: (() => void) | undefined;
   private hasMoved = false;
   private readonly openedRevision: Revision;
+  /** What the watches of this call are charged. */
+  private watchBytes = 0;
 
   constructor(
     private readonly sink: ResponseSink<Encoded>,
@@ -115,6 +126,7 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
       readonly member: Member;
       readonly backlog: Backlog;
       readonly admit: Admit<WatchRequest>;
+      readonly account: MemoryAccount;
     },
   ) {
     this.eventsSent = deps.registry.counter("etcd_debugging_mvcc_events_total");
@@ -134,6 +146,7 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
       this.stopNotifying?.();
       this.clearBacklog();
       await inSteps(this.stream.close());
+      this.charge(-this.watchBytes);
     }
   }
 
@@ -205,7 +218,7 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
         return;
       }
       case "cancel":
-        if (this.stream.cancel(request.watchId)) this.reply({ watchId: request.watchId, canceled: true });
+        this.cancel(request.watchId);
         return;
       case "progress":
         this.stream.requestProgress();
@@ -227,7 +240,9 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
   }
 
   private create(request: WatchCreate): void {
-    const reason = refusalOf(request);
+    const { account } = this.deps;
+    const bytes = watchMemoryBytes(request);
+    const reason = refusalOf(request) ?? (account.admits(bytes) ? undefined : account.refuse());
     if (reason !== undefined) {
       this.refuse(reason);
       return;
@@ -237,8 +252,22 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
       this.refuse(refusalReasons[made]);
       return;
     }
+    this.charge(bytes);
     if (made.has(WatchOption.ProgressNotify)) this.startNotifying();
     this.reply({ watchId: made.id, created: true });
+  }
+
+  private cancel(watchId: WatchId): void {
+    const watch = this.stream.watches.get(watchId);
+    if (watch === undefined) return;
+    this.stream.cancel(watchId);
+    this.charge(-watchMemoryBytes(watch));
+    this.reply({ watchId, canceled: true });
+  }
+
+  private charge(bytes: number): void {
+    this.watchBytes += bytes;
+    this.deps.account.charge(MemoryUse.Watches, bytes);
   }
 
   private refuse(cancelReason: string): void {

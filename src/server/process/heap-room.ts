@@ -27,7 +27,7 @@ const deletedKeyBytes = 90;
 const newKeyBytes = 500;
 /** New keys that may fill this part of the limit never cause a look by themselves: each may need a collection. */
 const smallestPart = 1 / 32;
-/** Arrays that grow become half longer than needed. This is also the room for requests that run. */
+/** Arrays that grow become half longer than needed. This is also the room for the memory budget of clients. */
 const growthFactor = 1.5;
 /**
  * V8's limit includes the young generation, which holds no keys: three times --max-semi-space-size, which is 8 MiB in bin/etcd
@@ -50,7 +50,8 @@ export class HeapRoom {
   private looksToCollection = 0;
   private collect: (() => void) | undefined;
   private keys = (): number => 0;
-  /** With so many keys, the heap is looked at before its next second. */
+  private addedKeyBytes = (): number => 0;
+  /** With so much `growth`, the heap is looked at before its next second. */
   private keysAtNextLook = Number.POSITIVE_INFINITY;
 
   /** `owner`: "member" if the process is a member and nothing else. */
@@ -63,16 +64,20 @@ export class HeapRoom {
 
   /** The reason why the heap has no room for more data; undefined if it has. To be read before data is added. */
   get shortage(): string | undefined {
-    if (this.keys() >= this.keysAtNextLook) {
+    if (this.growth >= this.keysAtNextLook) {
       this.looksToCollection = 0;
       this.look();
     }
     return this.reason;
   }
 
-  /** Looks at the heap now, and then every second while the member exists. `keys` returns the number of keys that exist. */
-  watch(keys: () => number): void {
+  /**
+   * Looks at the heap now, and then every second while the member exists. `keys` returns the number of keys that exist, and
+   * `addedKeyBytes` the bytes of all that were ever added.
+   */
+  watch(keys: () => number, addedKeyBytes: () => number): void {
     this.keys = keys;
+    this.addedKeyBytes = addedKeyBytes;
     this.look();
     // A program may start and stop many members, and nothing here may keep their memory.
     const room = new WeakRef(this);
@@ -81,6 +86,11 @@ export class HeapRoom {
       if (existing === undefined) stop();
       else existing.look();
     });
+  }
+
+  /** In keys. A key may have a megabyte, and then counts as many. */
+  private get growth(): number {
+    return this.keys() + this.addedKeyBytes() / newKeyBytes;
   }
 
   private look(): void {
@@ -128,7 +138,7 @@ export class HeapRoom {
     const hasRoom = this.hasRoom(aliveBytes);
     const freeBytes = this.limitBytes - this.neededBytes(aliveBytes);
     const newKeys = Math.max(freeBytes / 2, this.limitBytes * smallestPart) / newKeyBytes;
-    this.keysAtNextLook = hasRoom ? this.keys() + newKeys : Number.POSITIVE_INFINITY;
+    this.keysAtNextLook = hasRoom ? this.growth + newKeys : Number.POSITIVE_INFINITY;
     if (hasRoom === (this.reason === undefined)) return;
     const limitMib = Math.round(this.limitBytes / mib);
     const fields = {

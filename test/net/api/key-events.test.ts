@@ -12,5 +12,6 @@ test("a reader of events ends its watches when it is disposed", () => {
   const reader = new KeyEventReader(member, [range("a"), range("b")], 2, patientCall);
   expect(hub.watchCount).toBe(2);
   reader[Symbol.dispose]();
+  expect(patientCall.account.heldBytes).toBe(0);
   expect([hub.watchCount, hub.streamCount]).toEqual([0, 0]);
 });

@@ -6,7 +6,7 @@ import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
 import { LongMessage } from "../../../src/base/long-message.js";
-import { waitingOutput } from "../../../src/base/waiting-output.js";
+import { MemoryBudget, MemoryUse } from "../../../src/base/memory-budget.js";
 import { encodeRangeResponse, encodeTxnResponse } from "../../../src/core/mvcc/codec.js";
 import {
   CompareResult,
@@ -55,7 +55,7 @@ test("a long range whose call is cancelled is not read to its end", async () => 
       },
     },
   } as unknown as Member;
-  const call = { cancelled: false };
+  const call = { ...patientCall, cancelled: false };
   const by = { caller: patientClient, call };
   const answer = rangeInSlices(member, range("k", "l"), by);
   call.cancelled = true;
@@ -80,6 +80,11 @@ async function received(
   }
   message.close();
   return { bytes: Buffer.concat(steps), largestStep: Math.max(...steps.map(({ length }) => length)) };
+}
+
+function callWithin(budgetBytes: number) {
+  const budget = new MemoryBudget(budgetBytes);
+  return { budget, call: { ...patientCall, account: budget.open(() => {}) } };
 }
 
 function memberOf(store: MvccStore): Member {
@@ -120,16 +125,52 @@ test.each([
 test("an answer of a megabyte takes no memory while many clients do not read theirs", async () => {
   const { store } = freshStore();
   for (let number = 0; number < 10; number++) store.put(put(`k${number}`, "v".repeat(100_000)));
-  const ask = () =>
-    rangeInSlices(memberOf(store), range("k", "l"), { caller: patientClient, call: patientCall });
+  const { budget, call } = callWithin(2 ** 30);
+  const ask = () => rangeInSlices(memberOf(store), range("k", "l"), { caller: patientClient, call });
   expect(ask()).not.toBeInstanceOf(Promise);
-  waitingOutput.bytes += limits.answersKeptBytesMax;
-  try {
-    const { largestStep } = await received(ask());
-    expect(largestStep).toBeLessThan(2 * limits.answerStepBytes);
-  } finally {
-    waitingOutput.bytes -= limits.answersKeptBytesMax;
-  }
+  budget.open(() => {}).charge(MemoryUse.Answers, limits.answersKeptBytesMax + 1);
+  const { largestStep } = await received(ask());
+  expect(largestStep).toBeLessThan(2 * limits.answerStepBytes);
+});
+
+const byRevision = range("k", "l", { sortTarget: SortTarget.Mod, sortOrder: SortOrder.Descend });
+
+test("sorted reads beyond the memory budget are refused before they sort, and their memory is free after the answer", async () => {
+  const store = storeOfSlices(5);
+  const { budget, call } = callWithin(4 * 2 ** 20);
+  const answers = Array.from({ length: 10 }, () =>
+    rangeInSlices(memberOf(store), byRevision, { caller: patientClient, call }),
+  );
+  expect(budget.refusals).toBe(7);
+  const outcomes = await Promise.allSettled(answers.map((answer) => received(answer)));
+  expect(outcomes.filter(({ status }) => status === "fulfilled").length).toBe(3);
+  expect(outcomes.at(-1)).toMatchObject({
+    reason: { message: expect.stringContaining("memory budget of 4 MiB") },
+  });
+  expect(budget.usedBytes).toBe(0);
+  expect(store.held.holdsBelow(store.revision + 1)).toBe(false);
+});
+
+test("a transaction with many sorted ranges between two writes needs the memory of one, and survives a compaction", async () => {
+  const store = storeOfSlices(2);
+  const { budget, call } = callWithin(2 ** 20);
+  const [first, last] = ["k000001", "k000002"].map(
+    (key) => ({ kind: "put", request: put(key, "new") }) as const,
+  );
+  const reference = storeOfSlices(2);
+  reference.put(first!.request);
+  const read = { kind: "range", result: reference.range(byRevision) } as const;
+  const reads = Array(10).fill({ kind: "range", request: byRevision });
+  const result = store.txn(txn({ success: [first!, ...reads, last!] }));
+  const header = memberOf(store).header(result.revision);
+  const answer = lateAnswer(new TxnReading(result), header, call);
+  store.compact(store.revision);
+  expect(store.held.holdsBelow(store.revision)).toBe(true);
+  const responses = result.responses.map((response) => (response.kind === "range" ? read : response));
+  expect(
+    (await received(answer)).bytes.equals(Buffer.concat(encodeTxnResponse(header, { ...result, responses }))),
+  ).toBe(true);
+  expect(budget.usedBytes).toBe(0);
 });
 
 test("a part of a long answer that waits for its client keeps no block of the store in memory", async () => {

@@ -24,7 +24,7 @@ export interface WatchOutlet {
 }
 
 /** Why a watch was not created. */
-export type WatchRefusal = "emptyRange" | "duplicateId" | "tooMany";
+export type WatchRefusal = "emptyRange" | "duplicateId";
 
 /** What a stream asks of the hub that serves its watches (watch-hub.ts). */
 export interface StreamHub {
@@ -59,7 +59,6 @@ export class WatchStream implements StreamOfWatch {
     const key = request.key.length === 0 ? "\0" : bytesToLatin1(request.key);
     const rangeEnd = bytesToLatin1(request.rangeEnd);
     if (rangeEnd !== "" && rangeEnd !== "\0" && key >= rangeEnd) return "emptyRange";
-    if (this.watches.size >= limits.streamWatchesMax) return "tooMany";
     if (request.watchId !== 0 && this.watches.has(request.watchId)) return "duplicateId";
     const id = request.watchId === 0 ? this.freeId() : request.watchId;
     const next = request.startRevision > 0 ? request.startRevision : this.hub.nextRevision();

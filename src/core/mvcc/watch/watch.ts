@@ -2,6 +2,7 @@
 
 import type { Revision } from "../../../base/brand.js";
 import type { KeySpan } from "../../../base/key-interval.js";
+import { limits } from "../../../base/limits.js";
 import type { EncodedEvents } from "./event-batch.js";
 import type { WatchOption } from "./watch-options.js";
 
@@ -69,6 +70,12 @@ export class Watch {
   has(option: (typeof WatchOption)[keyof typeof WatchOption]): boolean {
     return (this.options & option) !== 0;
   }
+}
+
+/** What a watch of these keys is charged to the memory budget. */
+export function watchMemoryBytes({ key, rangeEnd }: KeySpan | Pick<Watch, "key" | "rangeEnd">): number {
+  // An empty key is kept as one zero byte. A group may keep the keys of a watch that has ended.
+  return limits.watchBytes + 2 * (Math.max(key.length, 1) + rangeEnd.length);
 }
 
 /** All watches of an index on the same key or range. */

@@ -12,6 +12,7 @@ import type { ResultOf } from "../../../core/apply/result.js";
 import { noPasswordHash, rootName } from "../../../core/auth/auth-store.js";
 import type { Caller } from "../../../core/auth/caller.js";
 import type { User } from "../../../core/auth/records.js";
+import { authMemoryBytes } from "../../../core/auth/stored-table.js";
 import { Permission_Type } from "../../../gen/auth.js";
 import { AuthDefinition, InternalAuthenticateRequest, type ResponseHeader } from "../../../gen/etcdserver.js";
 import type { CallName, GeneratedMessage, RequestOf, ResponseOf } from "../../../http2/generated-codec.js";
@@ -38,6 +39,8 @@ interface LoggedMethod<Field extends RequestField, Request, Response>
   /** Undefined: only administrators may call it. */
   readonly caller?: Permission<Request>;
   readonly field: Field;
+  /** True if a request adds to the memory that users and roles take. */
+  readonly adds?: (request: Request) => boolean;
   /** Encodes the request for the log; undefined: as its client did. */
   readonly entry?: GeneratedMessage<Request>;
   /** Makes the request that goes into the log; undefined: it goes as it came. */
@@ -64,7 +67,9 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
       about: method.about,
       handle: async (request, caller, call) => {
         const prepared = method.prepare === undefined ? request : await method.prepare(request, call);
-        const result = await member.requests.propose(method.field, entry.encode(prepared).finish(), caller);
+        const body = entry.encode(prepared).finish();
+        if (method.adds?.(prepared)) call.account.takeStored(authMemoryBytes(1, body.length));
+        const result = await member.requests.propose(method.field, body, caller);
         if (method.says !== undefined)
           logger.info(logCaller, method.says, { ...method.fields?.(request), by: nameOf(caller) });
         return method.answer(result, generatedHeader(member));
@@ -84,6 +89,11 @@ const logCaller = "api/auth";
 function nameOf({ identity }: Caller): string | undefined {
   return identity.kind === "user" ? identity.name : undefined;
 }
+
+const always = (): boolean => true;
+
+/** A bcrypt hash has 80 in base64. So a password can be changed even when the memory budget is used up. */
+const hashCharactersMax = 128;
 
 const onlyHeader = (_result: unknown, header: ResponseHeader) => ({ header });
 
@@ -121,6 +131,7 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
     logged("userAdd", {
       json: ["auth/user/add"],
       field: RequestField.AuthUserAdd,
+      adds: always,
       prepare: async (request, call) => {
         if (request.options?.noPassword) return { ...request, password: "", hashedPassword: "" };
         return { ...request, password: "", hashedPassword: await hashed(request.password, call) };
@@ -132,6 +143,7 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
     logged("userChangePassword", {
       json: ["auth/user/changepw"],
       field: RequestField.AuthUserChangePassword,
+      adds: ({ hashedPassword }) => hashedPassword.length > hashCharactersMax,
       // As in etcd, a client can send the hash itself.
       prepare: async (request, call) => {
         const { name, password, hashedPassword } = request;
@@ -165,6 +177,7 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
     logged("userGrantRole", {
       json: ["auth/user/grant"],
       field: RequestField.AuthUserGrantRole,
+      adds: always,
       answer: onlyHeader,
       says: "granted a role to a user",
       fields: ({ user, role }) => ({ "user-name": user, "added-role-name": role }),
@@ -184,6 +197,7 @@ function roleMethods(logged: Logged): readonly ServiceMethod[] {
     logged("roleAdd", {
       json: ["auth/role/add"],
       field: RequestField.AuthRoleAdd,
+      adds: always,
       answer: onlyHeader,
       says: "created a role",
       fields: ({ name }) => ({ "role-name": name }),
@@ -209,6 +223,7 @@ function roleMethods(logged: Logged): readonly ServiceMethod[] {
     logged("roleGrantPermission", {
       json: ["auth/role/grant"],
       field: RequestField.AuthRoleGrantPermission,
+      adds: always,
       entry: GrantEntry,
       about: ({ name, perm }) =>
         perm === undefined

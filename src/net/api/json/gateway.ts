@@ -9,7 +9,9 @@
 import { TLSSocket } from "node:tls";
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/long-message.js";
+import { type MemoryAccount, MemoryUse, Reservation } from "../../../base/memory-budget.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
+import { accountOf } from "../../../http2/accounts.js";
 import { commonNameOf } from "../../../http2/certificate-name.js";
 import { decodeFailure } from "../../../http2/grpc-call.js";
 import { checkMessageSize } from "../../../http2/grpc-framing.js";
@@ -43,7 +45,7 @@ export function createGateway(paths: ReadonlyMap<string, MethodPath>, service: G
     } else {
       const served = service.find(rpcPath);
       if (served === undefined) refuse(response, service.unknownMethod(rpcPath));
-      else void serve(served, service.options, { request, response });
+      else void serve(served, service.options, { request, response }, accountOf(asked.socket));
     }
   };
 }
@@ -52,6 +54,7 @@ async function serve(
   { method, meter }: ServedMethod,
   { mapError, receiveBytesMax }: GrpcService["options"],
   { request, response }: { readonly request: HttpRequest; readonly response: HttpResponse },
+  account: MemoryAccount,
 ): Promise<void> {
   const { AnswerText, messagesOf, readRequests } = await import("./conversion.js");
   const { input, output } = messagesOf(method.path);
@@ -60,17 +63,19 @@ async function serve(
       const encoded = answer instanceof LongMessage ? answer : method.encode(answer);
       const parts = encoded instanceof Uint8Array ? [encoded] : encoded;
       call.countSent(parts instanceof LongMessage ? parts.bytes : partsBytes(parts));
-      return new AnswerText(output, parts, frame);
+      return new AnswerText(output, parts, frame, account);
     },
     mapError,
     meter,
+    account,
   });
   const decode = (bytes: Uint8Array): unknown => {
     checkMessageSize(bytes.length, receiveBytesMax);
     call.countReceived(bytes.length);
     return decoded(method, bytes);
   };
-  const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax);
+  const reservation = new Reservation(account, MemoryUse.Requests);
+  const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax, reservation);
   meter.started.add();
   try {
     call.begin();
@@ -80,10 +85,13 @@ async function serve(
   } finally {
     // Discard the unread rest of the body, which comes before the connection's next request. If the connection is
     // broken, there is no next request.
-    requests.return(undefined).then(
-      () => request.resume(),
-      () => undefined,
-    );
+    requests
+      .return(undefined)
+      .finally(() => reservation.release())
+      .then(
+        () => request.resume(),
+        () => undefined,
+      );
   }
 }
 

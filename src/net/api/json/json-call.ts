@@ -1,5 +1,6 @@
 /** A call that arrives as JSON over HTTP: the context for its handler, and the responses to its client. */
 import { LongMessage } from "../../../base/long-message.js";
+import type { MemoryAccount } from "../../../base/memory-budget.js";
 import type { CallMeter } from "../../../http2/call-meter.js";
 import { deadlineExceeded, isOverdue, parseTimeoutMs } from "../../../http2/grpc-status.js";
 import { formatRemoteAddress } from "../../../http2/remote-address.js";
@@ -47,6 +48,7 @@ export interface JsonCallOptions<Response> {
   readonly textOf: (response: Answered<Response>, frame: Frame) => LongText;
   readonly mapError: ErrorMapper;
   readonly meter: CallMeter;
+  readonly account: MemoryAccount;
 }
 
 export class JsonCall<Response> extends ServedCall implements CallContext, ResponseSink<Response> {
@@ -63,7 +65,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   ) {
     super(options.meter);
     // It is too late for a status, but the error is logged.
-    this.sender = new TextSender(response, (error) => void options.mapError(error));
+    this.sender = new TextSender(response, (error) => void options.mapError(error), options.account);
     response.on("close", () => {
       if (!this.over) this.cancel();
     });
@@ -89,6 +91,10 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   /** In etcd's gateway, 0 is no time limit. */
   get timeoutMs(): number | undefined {
     return parseTimeoutMs(String(this.request.headers["grpc-timeout"] ?? "")) || undefined;
+  }
+
+  get account(): MemoryAccount {
+    return this.options.account;
   }
 
   get peer(): string {

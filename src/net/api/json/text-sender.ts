@@ -7,6 +7,7 @@
  * for memory is sent in pieces there too.
  */
 import { limits } from "../../../base/limits.js";
+import { MemoryUse, Reservation, unlimitedAccount } from "../../../base/memory-budget.js";
 import { nextShare } from "../../../base/next-turn.js";
 import type { HttpResponse } from "../../../http2/server-contract.js";
 
@@ -25,12 +26,19 @@ export class TextSender {
   /** Long texts that are not sent yet. Each waits for those before. */
   private waiting = 0;
   private last = Promise.resolve();
+  /** Text that is made and not yet written. */
+  private joinedCharacters = 0;
+  private readonly unsent: Reservation;
 
   constructor(
     private readonly response: HttpResponse,
     /** A text could not be made to its end. Its client gets JSON that is not complete. */
     private readonly failed: (error: unknown) => void,
-  ) {}
+    private readonly account = unlimitedAccount,
+  ) {
+    this.unsent = new Reservation(account, MemoryUse.Answers);
+    response.on("drain", () => this.charge()).on("close", () => this.unsent.release());
+  }
 
   /** Sends one of several texts. Its first piece is made at once. Returns false if the client is behind. */
   send(text: LongText): boolean {
@@ -45,6 +53,7 @@ export class TextSender {
     if (text.isOver) {
       this.response.setHeader("Content-Length", first.length);
       this.response.end(first, encoding);
+      this.charge();
       return;
     }
     this.last = this.sendLong(first, text, 0);
@@ -80,7 +89,9 @@ export class TextSender {
   private async sendPieces(first: string, text: LongText, joinedMax: number): Promise<void> {
     let joined = first;
     for (let untilMs = 0; !text.isOver; joined += text.next()) {
-      if (joined.length > joinedMax) {
+      this.joinedCharacters = joined.length;
+      this.charge();
+      if (joined.length > joinedMax || !this.account.admits(0)) {
         this.write(joined);
         joined = "";
         await this.room();
@@ -100,7 +111,15 @@ export class TextSender {
     if (response.destroyed || response.writableEnded) return false;
     // Since Node.js 24, all that is written in one turn would be one chunk.
     if (response.writableCorked > 0) response.uncork();
-    return response.write(text, encoding);
+    const keepsUp = response.write(text, encoding);
+    this.joinedCharacters = 0;
+    this.charge();
+    return keepsUp;
+  }
+
+  private charge(): void {
+    const { destroyed, writableLength } = this.response;
+    this.unsent.force(destroyed ? 0 : this.joinedCharacters + writableLength);
   }
 
   private async room(): Promise<void> {

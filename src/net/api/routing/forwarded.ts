@@ -5,6 +5,7 @@
  * release that does not know forwarding answers Unimplemented, instead of running it under the certificate of the forwarding member.
  * The client's token travels with it. What only the forwarding member knows of the client counts if the receiver trusts that member.
  */
+import { clientMemory, type MemoryAccount, unlimitedAccount } from "../../../base/memory-budget.js";
 import type { CallMetadata } from "../../../http2/client.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { tokenOf } from "../auth/identification.js";
@@ -47,6 +48,9 @@ export function namesClient(call: CallContext): boolean {
   return call.metadata(nameKey) !== undefined && tokenOf(call) === undefined;
 }
 
+/** For all calls that other members forward. Their connections are not charged, and must stay open. */
+const forwardedAccount = clientMemory.openPermanent();
+
 /** The call as the client has made it. It never has the certificate of the forwarding member. */
 export class ForwardedCall implements CallContext {
   readonly peer: string;
@@ -85,6 +89,15 @@ export class ForwardedCall implements CallContext {
 
   /** The connection belongs to the forwarding member. */
   sendAway(): void {}
+
+  get account(): MemoryAccount {
+    return this.call.account === unlimitedAccount ? forwardedAccount : this.call.account;
+  }
+
+  reserve(bytes: number): void {
+    if (!this.account.admits(bytes)) throw this.account.refusal();
+    this.call.reserve(bytes);
+  }
 }
 
 function decoded(text: string | undefined): string | undefined {

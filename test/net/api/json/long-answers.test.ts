@@ -202,6 +202,8 @@ describe("an answer of many megabytes", () => {
         chunk += text;
         return true;
       },
+      writableLength: 0,
+      on: () => response,
       uncork() {
         response.writableCorked = 0;
         flush();
