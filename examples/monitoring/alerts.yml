@@ -93,3 +93,25 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A machine of the group {{ $labels.group }} has waited {{ $value | humanizeDuration }} to reboot."
+
+      # The next three are for two sites (docs/standby.md). Scrape the members of both.
+      - alert: StandbyLagging
+        expr: quorate_standby_age_seconds{job="quorate"} > 30
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The standby {{ $labels.instance }} is {{ $value | humanizeDuration }} behind. A failover would lose those writes."
+
+      - alert: SplitBrain
+        expr: quorate_standby_split_brain{job="quorate"} > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "Both sites accept writes. Run quorate why at {{ $labels.instance }}, and choose the one to keep."
+
+      - alert: FailoverAtRisk
+        expr: quorate_standby_failover_risks{job="quorate"} > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "A failover or a failback would fail. Run quorate why at {{ $labels.instance }}."

@@ -114,6 +114,11 @@ export class StandbyCalls {
     return response;
   }
 
+  /** Makes this cluster forget the site that has one of these client URLs, because it is gone for good. A standby that reconnects is known again. */
+  async forget(endpoints: readonly string[], options: CallOptions = {}): Promise<void> {
+    await this.confirm({ history: "", revision: 0n, left: [...endpoints] }, options);
+  }
+
   /** A standby says what it has on its disks. */
   confirm(request: StandbyConfirmRequest, options: CallOptions = {}): Promise<StandbyConfirmResponse> {
     return this.connection.unary(methods.confirm, request, options);

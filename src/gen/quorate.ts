@@ -549,11 +549,27 @@ export interface FollowedCluster {
   endpoints: string[];
 }
 
-/** An entry of the log about the place of this cluster beside another one. The last release does not know it. */
+/** Like StandbyEntry, for steps of feature level 3. */
 export interface PlaceEntry {
   step: { $case: "followBegun"; value: FollowBegun } | { $case: "storeSwitched"; value: StoreSwitched } | //
   /** One that leaves out revisions. */
   { $case: "promotion"; value: Promotion } | undefined;
+}
+
+/** Like PlaceEntry, for steps of feature level 4. */
+export interface SiteEntry {
+  step: { $case: "timelineStarted"; value: TimelineStarted } | //
+  /** The cluster forgets each other site that has one of these client URLs. */
+  { $case: "forgotten"; value: FollowedCluster } | undefined;
+}
+
+/** A primary continues above the diverged writes of the other side of a split brain. */
+export interface TimelineStarted {
+  /** As in Promotion. */
+  history: string;
+  firstRevision: bigint;
+  /** Nothing happens if the store is above this revision already. */
+  divergedRevision: bigint;
 }
 
 /** The cluster follows another one from now on, and takes no writes. */
@@ -4995,6 +5011,139 @@ export const PlaceEntry: MessageFns<PlaceEntry> = {
             }
 
             message.step = { $case: "promotion", value: Promotion.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSiteEntry(): SiteEntry {
+  return { step: undefined };
+}
+
+export const SiteEntry: MessageFns<SiteEntry> = {
+  encode(message: SiteEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    switch (message.step?.$case) {
+      case "timelineStarted":
+        TimelineStarted.encode(message.step.value, writer.uint32(10).fork()).join();
+        break;
+      case "forgotten":
+        FollowedCluster.encode(message.step.value, writer.uint32(18).fork()).join();
+        break;
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SiteEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSiteEntry();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.step = { $case: "timelineStarted", value: TimelineStarted.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.step = { $case: "forgotten", value: FollowedCluster.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTimelineStarted(): TimelineStarted {
+  return { history: "", firstRevision: 0n, divergedRevision: 0n };
+}
+
+export const TimelineStarted: MessageFns<TimelineStarted> = {
+  encode(message: TimelineStarted, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.history !== "") {
+      writer.uint32(10).string(message.history);
+    }
+    if (message.firstRevision !== 0n) {
+      if (BigInt.asIntN(64, message.firstRevision) !== message.firstRevision) {
+        throw new globalThis.Error("value provided for field message.firstRevision of type int64 too large");
+      }
+      writer.uint32(16).int64(message.firstRevision);
+    }
+    if (message.divergedRevision !== 0n) {
+      if (BigInt.asIntN(64, message.divergedRevision) !== message.divergedRevision) {
+        throw new globalThis.Error("value provided for field message.divergedRevision of type int64 too large");
+      }
+      writer.uint32(24).int64(message.divergedRevision);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TimelineStarted {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTimelineStarted();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.history = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.firstRevision = reader.int64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.divergedRevision = reader.int64() as bigint;
             continue;
           }
         }

@@ -48,7 +48,7 @@ import { makeCore } from "./start/make-core.js";
 import { Publisher } from "./start/publisher.js";
 import { restoreState } from "./start/restore-state.js";
 import { StoreKeeper } from "./store-keeper.js";
-import { StoreSwitch, tidyIntervalMs } from "./switch-store.js";
+import { StoreSwitch } from "./switch-store.js";
 import { MemberTimelines } from "./timelines.js";
 import { autoCompact } from "./upkeep/auto-compaction.js";
 import { Compactor } from "./upkeep/compactor.js";
@@ -222,7 +222,6 @@ function startTimers(options: AssembleOptions & MemberIdentity, deps: TimedParts
     checks.start(),
     autoCompact(options.autoCompaction, deps),
     keepQuotaAlarm(options, deps),
-    repeat(tidyIntervalMs, () => stores.tidy(), deps).stop,
     () => stores.close(),
     () => deps.monitor.stop(),
     () => deps.election.stop(),

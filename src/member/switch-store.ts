@@ -27,6 +27,7 @@ import type { Stores } from "./contract.js";
 import { DivergedWrites } from "./diverged-writes.js";
 import type { Ground } from "./ground.js";
 import { pause } from "./pause.js";
+import { type RepeatedTask, repeat } from "./repeat.js";
 import type { Settings } from "./settings.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
@@ -35,7 +36,7 @@ const caller = "member/switch-store";
 const emptyId = "empty";
 /** A member that lacks the store asks the others this often. */
 const askMs = 1_000;
-export const tidyIntervalMs = 10_000;
+const tidyIntervalMs = 10_000;
 /** For the question. The store itself may take long. */
 const answerMsMax = 2_000;
 
@@ -52,6 +53,8 @@ export class StoreSwitch implements Stores {
   private isClosed = false;
   /** The last switch of which nobody needs the next store any more. */
   private tidied = "";
+  /** Runs only while there is something to tidy. */
+  private tidying: RepeatedTask | undefined;
 
   constructor(
     private readonly options: Settings<"memberId">,
@@ -61,6 +64,8 @@ export class StoreSwitch implements Stores {
   ) {
     deps.driver.on("behind", ({ replacement }) => {
       if (replacement !== undefined) this.switchTo(replacement);
+      if (deps.core.state.standby.switchedTo === this.tidied || this.isClosed) return;
+      this.tidying ??= repeat(tidyIntervalMs, () => this.tidy(), deps);
     });
   }
 
@@ -110,7 +115,7 @@ export class StoreSwitch implements Stores {
   }
 
   /** Removes next stores once all members have switched. One that is away may need them when it comes back. */
-  async tidy(): Promise<void> {
+  private async tidy(): Promise<void> {
     const { core, peers, nextStores } = this.deps;
     const { switchedTo, replacement } = core.state.standby;
     if (switchedTo === this.tidied || replacement !== undefined) return;
@@ -119,10 +124,13 @@ export class StoreSwitch implements Stores {
     if (answers.some(({ answer }) => answer === "silent" || answer.switchedTo !== switchedTo)) return;
     await nextStores.removeUpTo(switchedTo);
     this.tidied = switchedTo;
+    this.tidying?.stop();
+    this.tidying = undefined;
   }
 
   close(): void {
     this.isClosed = true;
+    this.tidying?.stop();
   }
 
   private switchTo(replacement: Replacement): void {

@@ -22,6 +22,23 @@ const known: readonly (readonly [kind: TroubleKind, sentence: string, advice: st
   [{ $case: "successor", value: place }, `handed over to ${urls}`, "quorate standby resume"],
   [{ $case: "saved", value: { file: "/a", count: 2 } }, "gave up 2 writes: /a", "Remove the file"],
   [{ $case: "flag", value: "--standby-of x has no effect" }, "--standby-of x has no effect", "the flag"],
+  [{ $case: "fenced", value: "bad certificate" }, "fenced: bad certificate", "quorate standby resume"],
+  [
+    { $case: "unreachable", value: place },
+    `cannot reach the other site at ${urls}: ${state}`,
+    `standby forget ${urls}`,
+  ],
+  [
+    { $case: "login", value: place },
+    `cannot log in to the other site at ${urls}: ${state}`,
+    "--standby flags",
+  ],
+  [{ $case: "clock", value: place }, `clock of the other site at ${urls}: ${state}`, "NTP"],
+  [
+    { $case: "quota", value: place },
+    `quota too small for a failover with ${urls}: ${state}`,
+    "--quota-backend-bytes",
+  ],
 ];
 
 function adviceFor(said: Partial<MemberStatus>): string {

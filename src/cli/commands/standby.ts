@@ -1,4 +1,4 @@
-/** `standby`: what a cluster is beside another one, and how its place changes. */
+/** `standby`: replication status, failover, switchover and failback. */
 import { switchFlag, textFlag } from "../../base/go/flags.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
@@ -108,28 +108,24 @@ function megabytes(bytes: bigint): string {
 
 const promoteCommand: Subcommand = {
   use: "promote [options]",
-  summary: "Makes a standby a cluster of its own, which takes writes",
-  description: `From now on, the standby is a cluster of its own, and follows the first cluster no more. What the first cluster has written
-after the revision and time that are printed is not in it.
+  summary: "Makes a standby the primary: a failover, or a switchover",
+  description: `A failover: the standby stops replicating and accepts writes. What the old primary wrote after the printed revision and time
+is lost.
 
-If the first cluster still works, --after-last-write loses nothing: it first refuses all writes there, and takes the last one. If that
-fails, the first cluster takes writes again by itself. The command can be repeated, at any member.
+If the primary still works, --after-last-write makes it a switchover, which loses nothing: the primary stops its writes, and the standby
+replicates the last one. If that fails, the primary resumes by itself. The command can be repeated, at any member.
 
 $ quorate standby promote --endpoints=http://10.1.0.1:2379`,
   flags: [
-    switchFlag("after-last-write", "end the writes of the first cluster, and take all that it has"),
-    switchFlag(
-      "practice",
-      "for a copy: the first cluster goes on, and has nothing to do with this one any more",
-    ),
+    switchFlag("after-last-write", "switchover: stop the primary's writes, and replicate all of them first"),
+    switchFlag("practice", "for a drill: the primary continues, and forgets this copy"),
   ],
   async run(context) {
     if (context.positional.length > 0) throw badArguments("standby promote command requires no arguments");
     const session = await context.session();
     const afterLastWrite = context.flags.bool("after-last-write");
     const isPractice = context.flags.bool("practice");
-    if (afterLastWrite && isPractice)
-      throw badArguments("practice must not end the writes of the first cluster");
+    if (afterLastWrite && isPractice) throw badArguments("practice must not end the writes of the primary");
     const promoted = await session.client().standby.promote({ afterLastWrite, isPractice });
     const { revision, timeMs, wasPromoted } = promoted;
     const time = new Date(Number(timeMs)).toISOString();
@@ -144,17 +140,15 @@ $ quorate standby promote --endpoints=http://10.1.0.1:2379`,
 
 const followCommand: Subcommand = {
   use: "follow <client URLs>",
-  summary: "Makes a cluster a standby of another one, which takes the writes",
+  summary: "Makes a cluster a standby of another one, the primary",
   description: `Makes this cluster a standby of the one at these URLs. It keeps its members, and serves its old data until it has those of the other
-cluster. Writes that only this cluster has are saved in a file of each member, whose name \`standby status\` shows.
+cluster. Each member saves the diverged writes of this cluster in a file, whose name \`standby status\` shows.
 
-Use it to bring an old first cluster back, and to choose between two clusters that both take writes.
+Use it to bring an old primary back as a standby, and to resolve a split brain.
 
 $ quorate standby follow http://10.1.0.1:2379 --endpoints=http://10.0.0.1:2379`,
   async run(context) {
-    const endpoints = context.positional.flatMap((text) => text.split(",")).filter((url) => url !== "");
-    if (endpoints.length === 0)
-      throw badArguments("standby follow command needs the client URLs of a cluster");
+    const endpoints = urlsIn(context.positional, "follow");
     const session = await context.session();
     const response = await session.client().standby.begin(endpoints);
     session.printer.print({ kind: "done", text: `Follows ${endpoints.join(",")}`, response });
@@ -164,8 +158,8 @@ $ quorate standby follow http://10.1.0.1:2379 --endpoints=http://10.0.0.1:2379`,
 const waitCommand: Subcommand = {
   use: "wait [revision]",
   summary: "Waits until a standby has a revision on its disks",
-  description: `Returns when a standby has this revision on its disks; by default, the newest one. Whoever must not lose a write, also if this place
-is lost, goes on only then. It fails after --command-timeout.
+  description: `Returns when a standby has this revision on its disks; by default, the newest one. Such a write survives the loss of this
+site. The command fails after --command-timeout, and for a write that a failover has lost.
 
 $ quorate put payment/17 done && quorate standby wait`,
   flags: [
@@ -194,7 +188,7 @@ $ quorate put payment/17 done && quorate standby wait`,
 
 const resumeCommand: Subcommand = {
   use: "resume",
-  summary: "Lets a cluster take writes again after promote --after-last-write has ended them",
+  summary: "Lets a demoted or fenced primary accept writes again",
   description: `Lets a demoted or fenced cluster accept writes again. It asks the other site first, and is refused if that one is a primary.
 If the other site does not answer, make sure yourself that it accepts no writes.`,
   flags: [switchFlag("force", "resume although the other site is a primary; this causes a split brain")],
@@ -206,7 +200,33 @@ If the other site does not answer, make sure yourself that it accepts no writes.
   },
 };
 
+const forgetCommand: Subcommand = {
+  use: "forget <client URLs>",
+  summary: "Forgets a site that is gone for good",
+  description: `A cluster remembers its standbys and its former primary. It asks them after a start whether they were promoted, and
+'quorate why' reports one that it cannot reach. This ends both for the site with one of these URLs.`,
+  async run(context) {
+    const endpoints = urlsIn(context.positional, "forget");
+    const session = await context.session();
+    await session.client().standby.forget(endpoints);
+    session.printer.print({ kind: "done", text: `Forgot ${endpoints.join(",")}`, response: {} });
+  },
+};
+
+function urlsIn(words: readonly string[], command: string): readonly string[] {
+  const urls = words.flatMap((text) => text.split(",")).filter((url) => url !== "");
+  if (urls.length === 0) throw badArguments(`standby ${command} command needs the client URLs of a cluster`);
+  return urls;
+}
+
 export const standbyCommand: CommandSpec = {
   use: "standby <subcommand>",
-  children: subcommands(statusCommand, promoteCommand, followCommand, waitCommand, resumeCommand),
+  children: subcommands(
+    statusCommand,
+    promoteCommand,
+    followCommand,
+    waitCommand,
+    resumeCommand,
+    forgetCommand,
+  ),
 };

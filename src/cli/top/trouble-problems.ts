@@ -1,4 +1,4 @@
-/** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with a second place. */
+/** What members say of themselves in their status: who serves no data, whose backups fail, and what is wrong with replication. */
 import { shell } from "../../base/printed-text.js";
 import type { OtherPlace, Trouble } from "../../gen/trouble.js";
 import { type MemberStatus, type MemberView, type Problem, shownName } from "./cluster-view.js";
@@ -57,7 +57,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       const other = kind.value.endpoints.join(",");
       return {
         about: other,
-        text: `This cluster and the one at ${other} come from the same data, and both take writes`,
+        text: `This cluster and the one at ${other} come from the same data, and both take writes (split brain)`,
         advice: shell`Choose one; the writes of the other are saved in a file. To keep this one: quorate standby follow ${own} --endpoints=${other}. To keep that one: quorate standby follow ${other} --endpoints=${own}`,
       };
     }
@@ -66,7 +66,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return {
         about: other,
         text: `The standby at ${other} is ${kind.value.state}`,
-        advice: shell`Look at it and at the line between both: quorate standby status --endpoints=${other}`,
+        advice: shell`Look at it and at the network between both sites: quorate standby status --endpoints=${other}`,
       };
     }
     case "following": {

@@ -21,7 +21,7 @@ import {
   ClusterVersionSetRequest,
   DowngradeInfoSetRequest,
 } from "../../gen/membership.js";
-import { PlaceEntry, StandbyEntry, UsageLimit } from "../../gen/quorate.js";
+import { PlaceEntry, SiteEntry, StandbyEntry, UsageLimit } from "../../gen/quorate.js";
 import { checkAdmin } from "../auth/access.js";
 import type { AuthStore } from "../auth/auth-store.js";
 import type { Identity } from "../auth/caller.js";
@@ -248,6 +248,9 @@ export class Applier {
       }
       case RequestField.Place:
         return this.deps.standby.applyPlace(PlaceEntry.decode(body)) ?? { kind: "done" };
+      case RequestField.Site:
+        this.deps.standby.applySite(SiteEntry.decode(body));
+        return { kind: "done" };
       // No member proposes it.
       case RequestField.Range:
         throw storeError("NotCapable");

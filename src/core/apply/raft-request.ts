@@ -66,6 +66,8 @@ const ownFields = {
   Standby: 20_001,
   /** The same, for what the release of commit c6811559 does not know. */
   Place: 20_002,
+  /** The same, for what c430cf51 does not know. */
+  Site: 20_003,
 } as const;
 
 /** request-table.ts has a row for each. */

@@ -138,6 +138,7 @@ export const requestTable: { readonly [Field in RequestField]: Row<Field> } = {
   [RequestField.UsageLimitSet]: { ...ofStore, subject: "usage limits", level: 1 },
   [RequestField.Standby]: { ...ofMembers, subject: "standbys and their first clusters", level: 2 },
   [RequestField.Place]: { ...ofMembers, subject: "changes between two places", level: 3 },
+  [RequestField.Site]: { ...ofMembers, subject: "changes to the known sites", level: 4 },
 };
 
 /** Undefined for a request of a later release. */

@@ -1,8 +1,4 @@
-/**
- * What a cluster is beside others, as its store has it. The record has the same fields as in the last release, so members of both
- * read it.
- */
-
+/** A cluster's replication role and timelines, as its store keeps them. Members of earlier releases read the same record. */
 import type { EpochMs, Index, Term } from "../../base/brand.js";
 import { newMessage } from "../../base/new-message.js";
 import {
@@ -16,8 +12,10 @@ import type { Timeline } from "../timeline/history.js";
 import { otherHandOver } from "./elsewhere.js";
 
 export const standbyKey = "standby/state";
+/** A cluster that has known more sites than this remembers only the newest ones. */
+const relativesMax = 8;
 
-/** Where a standby is in the log of the first cluster. */
+/** Where a standby is in the log of the primary. */
 export interface FollowedPlace {
   /** 0: nowhere, because the store is not of that cluster, or not whole. */
   readonly index: Index;
@@ -26,7 +24,7 @@ export interface FollowedPlace {
   readonly timeMs: EpochMs;
 }
 
-/** A cluster has ended its writes. `handOverId`: of the planned change. Before it is final, the hand-over ends by itself. */
+/** A primary has stopped its writes. `handOverId`: of the switchover. Until that is final, writes resume by themselves. */
 export interface HandedOver {
   readonly handOverId: string;
   readonly isFinal: boolean;
@@ -37,27 +35,25 @@ interface Following {
   readonly begunMs: EpochMs;
   /** The next part of what the store lacks (TakenRevisions.part); 0: none is on its way. */
   readonly nextPart: bigint;
-  /** Set while the first cluster refuses the writes that come next in its log, because it has handed over. */
-  readonly firstHandOver: HandedOver | undefined;
+  /** Set while the primary refuses the writes that come next in its log, because it has handed over. */
+  readonly primaryHandOver: HandedOver | undefined;
 }
 
-/** One role at a time, and all members know it. Only "alone" and "first" take writes. */
+/** All members agree on it. extras/standby/transition.ts derives the role of a running member from it. */
 export type Role =
-  /** No other cluster has ever followed this one. */
-  | { readonly kind: "alone" }
-  /** It has or had standbys, or was one and was promoted. */
-  | { readonly kind: "first" }
-  /** It follows another cluster, and has no whole store to show yet. */
-  | ({ readonly kind: "taking" } & Following)
-  | ({ readonly kind: "following" } & Following)
-  /** Another cluster has taken its place. `sinceMs`: 0 if that is not known. */
-  | ({ readonly kind: "handed over"; readonly sinceMs: EpochMs } & HandedOver);
+  /** A primary, or a standalone cluster. */
+  | { readonly kind: "writable" }
+  /** A standby that has no complete store yet. */
+  | ({ readonly kind: "syncing" } & Following)
+  | ({ readonly kind: "standby" } & Following)
+  /** Another cluster has replaced it, or is about to. `sinceMs`: 0 if that is not known. */
+  | ({ readonly kind: "demoted"; readonly sinceMs: EpochMs } & HandedOver);
 
 export interface StandbyRecord {
   readonly role: Role;
-  /** Of the data in the store, the newest last. */
+  /** The store's timelines, oldest first. */
   readonly histories: readonly Timeline[];
-  /** Clients find there the cluster that takes the writes. */
+  /** Client URLs of the primary, if that is another cluster. */
   readonly others: readonly string[];
   /** The last store that replaced another one (StoreSwitched.id). */
   readonly switchedTo: string;
@@ -72,17 +68,16 @@ export function decodeStandbyRecord(bytes: Uint8Array | undefined): StandbyRecor
 }
 
 function roleOf(state: StandbyState): Role {
-  const { follows, isPartial, isHandedOver, handOverId, isProvisional, histories, begunMs } = state;
+  const { follows, isPartial, isHandedOver, handOverId, isProvisional, begunMs } = state;
   if (follows) {
     const { index, term, timeMs, nextPart, isFirstClosed } = state;
-    const firstHandOver = handOverIn({ isClosed: isFirstClosed, handOverId, isProvisional });
+    const primaryHandOver = handOverIn({ isClosed: isFirstClosed, handOverId, isProvisional });
     const place = { index: Number(index), term: Number(term), timeMs: Number(timeMs) };
-    const kind = isPartial ? "taking" : "following";
-    return { kind, place, begunMs: Number(begunMs), nextPart, firstHandOver };
+    const kind = isPartial ? "syncing" : "standby";
+    return { kind, place, begunMs: Number(begunMs), nextPart, primaryHandOver };
   }
-  if (isHandedOver)
-    return { kind: "handed over", handOverId, isFinal: !isProvisional, sinceMs: Number(begunMs) };
-  return { kind: histories.length === 0 ? "alone" : "first" };
+  if (isHandedOver) return { kind: "demoted", handOverId, isFinal: !isProvisional, sinceMs: Number(begunMs) };
+  return { kind: "writable" };
 }
 
 export function encodeStandbyRecord({ role, ...record }: StandbyRecord): Uint8Array {
@@ -92,9 +87,9 @@ export function encodeStandbyRecord({ role, ...record }: StandbyRecord): Uint8Ar
     others: [...record.others],
     relatives: [...record.relatives],
   };
-  if (role.kind !== "taking" && role.kind !== "following") {
+  if (role.kind !== "syncing" && role.kind !== "standby") {
     const handedOver =
-      role.kind === "handed over"
+      role.kind === "demoted"
         ? {
             isHandedOver: true,
             handOverId: role.handOverId,
@@ -104,19 +99,19 @@ export function encodeStandbyRecord({ role, ...record }: StandbyRecord): Uint8Ar
         : {};
     return StandbyState.encode(newMessage(StandbyState, { ...common, ...handedOver })).finish();
   }
-  const { place, begunMs, nextPart, firstHandOver } = role;
+  const { place, begunMs, nextPart, primaryHandOver } = role;
   const state = newMessage(StandbyState, {
     ...common,
     follows: true,
-    isPartial: role.kind === "taking",
+    isPartial: role.kind === "syncing",
     index: BigInt(place.index),
     term: BigInt(place.term),
     timeMs: BigInt(place.timeMs),
     begunMs: BigInt(begunMs),
     nextPart,
-    isFirstClosed: firstHandOver !== undefined,
-    handOverId: firstHandOver?.handOverId ?? "",
-    isProvisional: firstHandOver?.isFinal === false,
+    isFirstClosed: primaryHandOver !== undefined,
+    handOverId: primaryHandOver?.handOverId ?? "",
+    isProvisional: primaryHandOver?.isFinal === false,
   });
   return StandbyState.encode(state).finish();
 }
@@ -143,11 +138,22 @@ export function placeIn({
   return { index: Number(index), term: Number(term), timeMs: Number(timeMs) };
 }
 
-/** The hand-over of the first cluster, as it was at the place in this head. */
+/** The hand-over of the primary, as it was at the place in this head. */
 export function handOverIn({
   isClosed,
   handOverId,
   isProvisional,
 }: Pick<StandbyTakeHead, "isClosed" | "handOverId" | "isProvisional">): HandedOver | undefined {
   return isClosed ? { handOverId, isFinal: !isProvisional } : undefined;
+}
+
+/** Remembers the site at `endpoints` as the newest one. */
+export function withSite(sites: readonly FollowedCluster[], endpoints: readonly string[]): FollowedCluster[] {
+  const others = sites.filter((site) => site.endpoints.join() !== endpoints.join());
+  return [...others, { endpoints: [...endpoints] }].slice(-relativesMax);
+}
+
+/** Forgets each site that has one of the URLs of `gone`. */
+export function withoutSite(sites: readonly FollowedCluster[], gone: FollowedCluster): FollowedCluster[] {
+  return sites.filter(({ endpoints }) => !endpoints.some((url) => gone.endpoints.includes(url)));
 }

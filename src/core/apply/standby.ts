@@ -1,20 +1,18 @@
 /**
- * The place of a cluster beside others. A standby is a cluster that follows another one, the first cluster, and can take its place.
+ * A cluster's stored replication role, and the log entries that change it. A standby replicates a primary and can replace it.
  *
- * The leader of the standby reads the log of the first cluster, and puts each entry that concerns the store into its own log, as it
- * stands. All members of the standby apply it with the code that applied it there (applier.ts). So revisions, versions, leases, users
- * and hashes are the same. Each such entry names the one before it, so it has its effect once and in order, whoever repeats it.
+ * The standby's leader reads the primary's log, and copies each entry that concerns the store into its own log. All members of the standby
+ * apply it with the code that applied it there (applier.ts), so revisions, versions, leases, users and hashes are the same. Each such
+ * entry names the one before it, so it takes effect once and in order, whoever repeats it.
  *
- * If the first cluster no longer has the next entry, the standby takes what it lacks of the store (taken-store.ts). If that is not enough,
- * its members get a whole new store beside the one in use, and one entry switches all of them to it (member/switch-store.ts).
+ * If the primary no longer has the next entry, the standby fetches what its store lacks (taken-store.ts). If that is not enough, it does a
+ * full resync: its members get a new store beside the one in use, and one entry switches all of them (member/switch-store.ts).
  *
- * Example: a standby has entry 7 of the first cluster. Entries 8 (a new leader) and 9 (a member's name) do not concern the store. So the
- * next one in the log of the standby is "10, after 7".
+ * Example: a standby has entry 7 of the primary. Entries 8 (a new leader) and 9 (a member's name) do not concern the store. So the next
+ * one in the standby's log is "10, after 7".
  *
- * **A revision has one meaning for ever.** A promotion after a loss leaves out all revisions that the lost cluster may have given to
- * writes that nobody has any more (mvcc/gaps.ts).
+ * **A revision has one meaning for ever.** A failover skips all revisions that the old primary may have given to lost writes (mvcc/gaps.ts).
  */
-
 import { assert } from "../../base/assert.js";
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import type { StoreError } from "../../base/etcd/errors.js";
@@ -27,6 +25,7 @@ import type {
   HandOver,
   PlaceEntry,
   Promotion,
+  SiteEntry,
   StandbyEntry,
   StandbyTakeHead,
 } from "../../gen/quorate.js";
@@ -44,26 +43,26 @@ import {
   type Role,
   type StandbyRecord,
   standbyKey,
+  withoutSite,
+  withSite,
 } from "./standby-record.js";
 import { copyRecords, copyRevisions, endTake, type StandbyDeps } from "./taken-store.js";
 
-/** An entry of the first cluster that is to be applied now. */
+/** An entry of the primary that is to be applied now. */
 export interface EntryToApply {
   readonly index: Index;
   readonly data: Uint8Array;
 }
 
-/** The store that is to take the place of this one: one that the members have got, or an empty one. */
+/** The store that is to replace this one: one that the members have got, or an empty one. */
 export type Replacement = { readonly id: string; readonly head: StandbyTakeHead } | "empty";
 
-/** A cluster that has had more relatives than this asks only the newest ones. */
-const relativesMax = 8;
 const nowhere: FollowedPlace = { index: 0, term: 0, timeMs: 0 };
 
 export class Standby {
   /** Replaced at each change, never modified. */
   record: StandbyRecord;
-  /** Set until another store has taken the place of this one (member/switch-store.ts). The next entries wait meanwhile. */
+  /** Set until another store has replaced this one (member/switch-store.ts). The next entries wait meanwhile. */
   replacement: Replacement | undefined;
   /**
    * True while this member knows that the stored role is current. After a start or a long time without a leader, the standby may have been
@@ -94,24 +93,24 @@ export class Standby {
 
   /** True while there is no whole store to read from. */
   get isPartial(): boolean {
-    return this.role.kind === "taking";
+    return this.role.kind === "syncing";
   }
 
   get isHandedOver(): boolean {
-    return this.role.kind === "handed over";
+    return this.role.kind === "demoted";
   }
 
-  /** The cluster that takes the writes. */
+  /** Client URLs of the primary, if that is another cluster. */
   get others(): readonly string[] {
     return this.record.others;
   }
 
-  /** Of the data in the store, the newest last. None: no standby was ever there. */
+  /** The store's timelines, oldest first; none until the first one is named. */
   get histories(): readonly Timeline[] {
     return this.record.histories;
   }
 
-  /** Of the store: reads before it fail. A standby must have the same as the first cluster. */
+  /** Of the store: reads before it fail. A standby must have the same as the primary. */
   get compactedRevision(): Revision {
     return this.deps.store.compactedRevision;
   }
@@ -128,14 +127,14 @@ export class Standby {
     return this.record.switchedTo;
   }
 
-  /** Standbys that this cluster has had, and clusters that it has followed. */
+  /** The other sites: standbys that this cluster has had, and primaries that it has followed. */
   get relatives(): readonly FollowedCluster[] {
     return this.record.relatives;
   }
 
   /**
    * `awaited`: the cluster that this one may be about to follow. Errors for a request that would change the store: FailedPrecondition
-   * while another cluster takes the writes, Unavailable while this one does not know it yet.
+   * while another cluster is the primary, Unavailable while this one does not know it yet.
    */
   checkOpen(field: number, body: Uint8Array, awaited?: readonly string[]): void {
     if ((!this.isClosed && awaited === undefined) || !changesStore(field, body)) return;
@@ -152,7 +151,7 @@ export class Standby {
     return this.arrivals.get(endpoints.join()) ?? 0;
   }
 
-  /** Waits until another store has taken the place of this one. That one has another object of this class. */
+  /** Waits until another store has replaced this one. That one has another object of this class. */
   private *replace(replacement: Replacement): Steps<ApplyResult> {
     this.replacement = replacement;
     while (this.replacement !== undefined) yield;
@@ -160,16 +159,16 @@ export class Standby {
     return { kind: "done" };
   }
 
-  /** The record for the store that takes the place of this one. */
+  /** The record for the store that replaces this one. */
   recordAfter(replacement: Replacement, givenUp: GivenUpWrites | undefined): Uint8Array {
     const common = { begunMs: this.following?.begunMs ?? 0, nextPart: 0n };
     if (replacement === "empty") {
-      const role = { kind: "taking", place: nowhere, firstHandOver: undefined, ...common } as const;
+      const role = { kind: "syncing", place: nowhere, primaryHandOver: undefined, ...common } as const;
       return encodeStandbyRecord({ ...this.record, role });
     }
     const { id, head } = replacement;
-    const firstHandOver = handOverIn(head);
-    const role = { kind: "following", place: placeIn(head), firstHandOver, ...common } as const;
+    const primaryHandOver = handOverIn(head);
+    const role = { kind: "standby", place: placeIn(head), primaryHandOver, ...common } as const;
     const { histories } = head;
     return encodeStandbyRecord({
       ...this.record,
@@ -178,8 +177,8 @@ export class Standby {
   }
 
   /**
-   * Applies an entry about the standby. Returns the entry of the first cluster that it has, if that is to be applied now, or the steps of a
-   * long one. Errors: FailedPrecondition for a hand-over that has ended.
+   * Applies an entry about the standby. Returns the entry of the primary that it has, if that is to be applied now, or the steps of a
+   * long one. Errors: FailedPrecondition for a switchover that has ended.
    */
   apply({ step }: StandbyEntry): EntryToApply | Steps<ApplyResult> | undefined {
     switch (step?.$case) {
@@ -215,7 +214,7 @@ export class Standby {
     return undefined;
   }
 
-  /** The same for the entries that the last release does not know. */
+  /** The same for the entries of feature level 3. */
   applyPlace({ step }: PlaceEntry): Steps<ApplyResult> | undefined {
     switch (step?.$case) {
       case "followBegun":
@@ -235,71 +234,72 @@ export class Standby {
     return undefined;
   }
 
-  /** True for a request in the log of the first cluster that was refused there. */
-  wasRefused(field: number, body: Uint8Array): boolean {
-    return this.following?.firstHandOver !== undefined && changesStore(field, body);
+  /** The same for the entries of feature level 4. */
+  applySite({ step }: SiteEntry): void {
+    if (step?.$case === "forgotten") this.keep({ relatives: withoutSite(this.relatives, step.value) });
+    else if (step !== undefined && !this.isClosed && this.deps.store.revision <= step.value.divergedRevision)
+      this.startTimeline({ ...step.value, isPractice: false }, 0);
   }
 
-  /** The first cluster has handed over, or takes writes again. Errors: as there. */
+  /** True for a request in the log of the primary that was refused there. */
+  wasRefused(field: number, body: Uint8Array): boolean {
+    return this.following?.primaryHandOver !== undefined && changesStore(field, body);
+  }
+
+  /** The primary was demoted, or accepts writes again. Errors: as there. */
   followHandOver({ step }: StandbyEntry): void {
     if (step?.$case !== "handOver" || this.following === undefined) return;
-    this.checkHistory(step.value);
-    const firstHandOver = afterHandOver(this.following.firstHandOver, step.value);
-    this.keep({ role: { ...this.following, firstHandOver } });
+    this.checkTimeline(step.value);
+    const primaryHandOver = afterHandOver(this.following.primaryHandOver, step.value);
+    this.keep({ role: { ...this.following, primaryHandOver } });
   }
 
   private get following() {
     const { role } = this.record;
-    return role.kind === "taking" || role.kind === "following" ? role : undefined;
+    return role.kind === "syncing" || role.kind === "standby" ? role : undefined;
   }
 
   private welcome({ history, endpoints }: { readonly history: string; readonly endpoints: string[] }): void {
-    if (this.histories.length === 0) this.keep({ role: { kind: "first" } });
     if (!isNamed(this.histories)) this.keep({ histories: named(this.histories, history) });
     if (endpoints.length === 0) return;
     this.arrivals.set(endpoints.join(), this.arrivalsOf(endpoints) + 1);
-    this.meet(endpoints);
-  }
-
-  private meet(endpoints: readonly string[]): void {
-    const others = this.relatives.filter((one) => one.endpoints.join() !== endpoints.join());
-    this.keep({ relatives: [...others, { endpoints: [...endpoints] }].slice(-relativesMax) });
+    this.keep({ relatives: withSite(this.relatives, endpoints) });
   }
 
   private beginToFollow({ endpoints, atMs, isNew }: FollowBegun): void {
     const isEmpty = this.deps.store.revision === 1 && this.histories.length === 0;
     if (this.follows) this.keep({ others: endpoints });
     else if (isEmpty || !isNew) {
-      const kind = isEmpty ? "taking" : "following";
+      const kind = isEmpty ? "syncing" : "standby";
       const { role: before } = this;
       // It lacks everything since then.
-      const sinceMs = before.kind === "handed over" ? before.sinceMs : 0;
+      const sinceMs = before.kind === "demoted" ? before.sinceMs : 0;
       const role = {
         kind,
         place: nowhere,
         begunMs: Math.min(sinceMs || Number(atMs), Number(atMs)),
         nextPart: 0n,
-        firstHandOver: undefined,
+        primaryHandOver: undefined,
       } as const;
       this.keep({ role, others: endpoints });
     }
   }
 
-  /** Errors: FailedPrecondition in a cluster that has begun to follow another one meanwhile, and for a hand-over that has ended. */
+  /** Errors: FailedPrecondition in a cluster that has begun to follow another one meanwhile, and for a switchover that has ended. */
   private handOver(value: HandOver): void {
     if (this.follows) throw writesElsewhere(this);
-    this.checkHistory(value);
+    this.checkTimeline(value);
     const { role } = this;
-    const before = role.kind === "handed over" ? role : undefined;
+    const before = role.kind === "demoted" ? role : undefined;
     const after = afterHandOver(before, value);
     const sinceMs = before?.sinceMs || Number(value.atMs);
     if (after !== undefined)
-      this.keep({ others: value.successors, role: { kind: "handed over", sinceMs, ...after } });
-    else this.keep({ others: [], role: { kind: this.histories.length === 0 ? "alone" : "first" } });
+      this.keep({ others: value.successors, role: { kind: "demoted", sinceMs, ...after } });
+    else this.keep({ others: [], role: { kind: "writable" } });
   }
 
-  /** Somebody may have promoted this cluster since a member has found another one in its place. */
-  private checkHistory({ ofHistory }: HandOver): void {
+  /** Somebody may have promoted this cluster since a member has found that it was replaced. */
+  private checkTimeline({ ofHistory }: HandOver): void {
     if (ofHistory !== "" && ofHistory !== this.histories.at(-1)?.id) throw otherHandOver(false);
   }
 
@@ -315,14 +315,14 @@ export class Standby {
 
   private beginTake({ histories, fromRevision, firstPart }: StandbyTakeHead): void {
     const isWhole = fromRevision === 0n;
-    // The store may have changed since the first cluster was asked. An empty one has revision 1.
+    // The store may have changed since the primary was asked. An empty one has revision 1.
     if (this.deps.store.revision !== (isWhole ? 1 : Number(fromRevision))) return;
-    // An attempt that goes on with the part of an earlier one still has no older state to show.
-    const kind = isWhole || this.isPartial ? "taking" : "following";
+    // An attempt that continues with the part of an earlier one still has no older state to show.
+    const kind = isWhole || this.isPartial ? "syncing" : "standby";
     const { begunMs = 0 } = this.following ?? {};
-    const role = { kind, place: nowhere, begunMs, nextPart: firstPart, firstHandOver: undefined } as const;
+    const role = { kind, place: nowhere, begunMs, nextPart: firstPart, primaryHandOver: undefined } as const;
     this.keep({ histories, role });
-    // Before the revisions behind a gap come: a watch that has seen a lost one must not get them.
+    // Before the revisions after a gap come: a watch that has seen a lost one must not get them.
     this.deps.store.leaveOut(gapsIn(histories));
   }
 
@@ -341,22 +341,22 @@ export class Standby {
     this.keep({
       histories,
       role: {
-        kind: "following",
+        kind: "standby",
         place: placeIn(head),
         begunMs,
         nextPart: 0n,
-        firstHandOver: handOverIn(head),
+        primaryHandOver: handOverIn(head),
       },
     });
     this.deps.store.leaveOut(gapsIn(histories));
   }
 
-  /** The history of the first cluster ends here. Leases get their full time, and alarms of its members go. */
+  /** The old primary's timeline ends here. Leases get their full time, and alarms of its members go. */
   private promote(promotion: Promotion): void {
     const { leases, alarms, auth, usage } = this.deps;
     const { following, role } = this;
-    // It takes writes again, and the next cluster may have taken some too.
-    if (role.kind === "handed over") this.beginHistory(promotion, 0);
+    // It resumes, and its successor may have accepted writes too.
+    if (role.kind === "demoted") this.startTimeline(promotion, 0);
     if (following === undefined || this.isPartial) return;
     leases.forgetCheckpoints();
     // A part of newer records may have come already.
@@ -366,20 +366,20 @@ export class Standby {
       alarms.reload();
     }
     for (const alarm of alarms.list()) alarms.deactivate(alarm);
-    this.beginHistory(promotion, following.place.timeMs);
+    this.startTimeline(promotion, following.place.timeMs);
   }
 
-  /** `endedMs`: of the last history; 0 if it is not known. */
-  private beginHistory({ history, firstRevision, isPractice }: Promotion, endedMs: EpochMs): void {
+  /** `endedMs`: of the last timeline; 0 if it is not known. */
+  private startTimeline({ history, firstRevision, isPractice }: Promotion, endedMs: EpochMs): void {
     const { store } = this.deps;
     const lastRevision = store.revision;
     const first = Number(firstRevision) > lastRevision + 1 ? Number(firstRevision) : 0;
     const before = { timelines: this.histories, revision: lastRevision };
     const histories = branch(before, newTimeline(history, first), endedMs);
-    if (isPractice) this.keep({ histories: [], role: { kind: "alone" }, others: [], relatives: [] });
+    if (isPractice) this.keep({ histories: [], role: { kind: "writable" }, others: [], relatives: [] });
     else {
-      this.meet(this.others);
-      this.keep({ histories, role: { kind: "first" }, others: [] });
+      if (this.isClosed) this.keep({ relatives: withSite(this.relatives, this.others) });
+      this.keep({ histories, role: { kind: "writable" }, others: [] });
     }
     store.leaveOut(gapsIn(histories));
     if (first !== 0) store.raise(first);

@@ -1,5 +1,6 @@
 /** A cluster that accepts writes after another one starts a timeline above every revision that clients may have seen there. */
 import type { Revision } from "../../base/brand.js";
+import { StoreError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import type { Random } from "../../base/prng.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -7,8 +8,9 @@ import type { Clock } from "../../core/ports/clock.js";
 import { firstUnusedRevision, type LastKnown } from "../../core/timeline/first-revision.js";
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
+import { startTimelineByPause } from "./last-release/timeline-by-pause.js";
 import { standbyLimits } from "./limits.js";
-import { clientUrlsOf, refused, writePlace, writeStep } from "./steps.js";
+import { refused, writePlace, writeSite } from "./steps.js";
 
 export interface TimelineDeps {
   readonly member: Member;
@@ -33,21 +35,19 @@ export async function promoteWithGap(
  * So this primary continues above them, unless it is there already. Errors: InvalidArgument, and those of `Requests.propose`.
  */
 export async function continueAbove(deps: TimelineDeps, revision: Revision, caller: Caller): Promise<void> {
-  const { member, random, logger } = deps;
+  const { member, clock, random, logger } = deps;
   if (revision > standbyLimits.reportedRevisionMax)
     throw refused("InvalidArgument", `revision ${revision} is too large`);
   await member.requests.linearize(caller);
   if (member.access.standby.isClosed || member.header().revision > revision) return;
-  const ofHistory = member.access.standby.histories.at(-1)?.id ?? "";
-  const pause = {
-    successors: clientUrlsOf(member),
-    id: randomId(random),
-    isFinal: false,
-    atMs: 0n,
-    ofHistory,
-  };
-  await writeStep(member, { $case: "handOver", value: pause }, caller);
-  await promoteWithGap(deps, { revision, ageMs: 0 }, caller);
+  const firstRevision = BigInt(firstUnusedRevision({ revision, ageMs: 0 }, clock.nowMs()));
+  const value = { history: randomId(random), firstRevision, divergedRevision: BigInt(revision) };
+  try {
+    await writeSite(member, { $case: "timelineStarted", value }, caller);
+  } catch (error) {
+    if (!(error instanceof StoreError) || error.shown[0] !== "FailedPrecondition") throw error;
+    await startTimelineByPause(member, value, caller);
+  }
   logger.warn("extras/standby", "started a new timeline above the diverged writes of the other cluster", {
     "diverged-revision": revision,
     revision: member.header().revision,

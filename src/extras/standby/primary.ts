@@ -21,7 +21,7 @@ import { encodeEntries, LogReader, type SentEntries } from "./log-reader.js";
 import { continueAbove, type TimelineDeps } from "./new-timeline.js";
 import { survey } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
-import { writeStep } from "./steps.js";
+import { writeSite, writeStep } from "./steps.js";
 import { lackingIn } from "./store-sender.js";
 
 interface LeftStandby {
@@ -209,11 +209,16 @@ export class Primary {
     });
   }
 
-  /** The standby does not come back, and is not missed. Its stream may end after this call. */
-  private async forget(endpoints: readonly string[], _caller: Caller): Promise<void> {
+  /** The site at `endpoints` does not come back, and is not missed. Its stream may end after this call. */
+  private async forget(endpoints: string[], caller: Caller): Promise<void> {
+    const { member } = this.deps;
+    const isGone = (urls: readonly string[]): boolean => urls.some((url) => endpoints.includes(url));
     this.left.delete(endpoints.join());
     for (const reader of this.readers)
       if (reader.request.endpoints.join() === endpoints.join()) this.readers.delete(reader);
+    await member.requests.linearize(caller);
+    if (member.access.standby.relatives.some((site) => isGone(site.endpoints)))
+      await writeSite(member, { $case: "forgotten", value: { endpoints } }, caller);
   }
 
   private wait(): ServiceMethod {

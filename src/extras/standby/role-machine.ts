@@ -142,7 +142,7 @@ export class RoleMachine {
   private stored(): StoredRole {
     const { role, follows, relatives, histories } = this.standby;
     if (follows) return { kind: "standby" };
-    if (role.kind === "handed over")
+    if (role.kind === "demoted")
       return role.isFinal ? { kind: "demoted" } : { kind: "switching", switchoverId: role.handOverId };
     const isEmpty = histories.length === 0 && this.deps.member.header().revision === 1;
     return { kind: "writable", hasOtherSite: relatives.length > 0, isEmpty };

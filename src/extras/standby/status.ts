@@ -56,7 +56,7 @@ export class StandbyStatus {
   lag(): { readonly ageMs: number; readonly behind: number } {
     const { member, clock, roles, replicator, probe } = this.deps;
     const { role } = member.access.standby;
-    if (role.kind !== "following" && role.kind !== "taking") return { ageMs: 0, behind: 0 };
+    if (role.kind !== "standby" && role.kind !== "syncing") return { ageMs: 0, behind: 0 };
     const { timeMs } = role.place;
     // Without any data, it is as old as the wait for them.
     const byClockMs = timeMs === 0 ? clock.nowMs() - role.begunMs : probe.primaryNowMs - timeMs;

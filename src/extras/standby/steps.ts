@@ -5,7 +5,7 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { commonPosition } from "../../core/timeline/history.js";
-import { PlaceEntry, StandbyEntry, type StoreHistory } from "../../gen/quorate.js";
+import { PlaceEntry, SiteEntry, StandbyEntry, type StoreHistory } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 
 export type StandbyStep = NonNullable<StandbyEntry["step"]>;
@@ -19,6 +19,15 @@ export async function writeStep(member: Member, step: StandbyStep, caller: Calle
 /** The same for entries of feature level 3. */
 export async function writePlace(member: Member, step: PlaceStep, caller: Caller): Promise<void> {
   await member.requests.propose(RequestField.Place, PlaceEntry.encode({ step }).finish(), caller);
+}
+
+/** The same for entries of feature level 4. Errors: also FailedPrecondition while a member runs c430cf51, or may. */
+export async function writeSite(
+  member: Member,
+  step: NonNullable<SiteEntry["step"]>,
+  caller: Caller,
+): Promise<void> {
+  await member.requests.propose(RequestField.Site, SiteEntry.encode({ step }).finish(), caller);
 }
 
 /**

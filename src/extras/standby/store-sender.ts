@@ -42,9 +42,9 @@ export async function* lackingIn(
       compactRevision: BigInt(compactRevision),
       fromRevision: BigInt(from),
       firstPart: 0n,
-      isClosed: role.kind === "handed over",
-      handOverId: role.kind === "handed over" ? role.handOverId : "",
-      isProvisional: role.kind === "handed over" && !role.isFinal,
+      isClosed: role.kind === "demoted",
+      handOverId: role.kind === "demoted" ? role.handOverId : "",
+      isProvisional: role.kind === "demoted" && !role.isFinal,
       wholeBytes: BigInt(hasCommon ? 0 : storeBytes),
     },
   };

@@ -72,10 +72,10 @@ export class Verification {
       );
       if (signal.aborted) return false;
       if (successor.length > 0) return this.demote(successor, timeline);
-      // A cluster that replicates from this one was not promoted.
-      if (answers.length > 0 || hasStandby()) return true;
+      // A cluster that says so, or that replicates from this one, is no primary.
+      if (answers.some(({ status }) => status.role !== "active") || hasStandby()) return true;
       const blocked = failures.find(({ isTls }) => isTls);
-      if (blocked === undefined) return clock.monotonicMs() > untilMs;
+      if (blocked === undefined) return answers.length > 0 || clock.monotonicMs() > untilMs;
       this.noteFence(withRemedy(blocked.error));
       return false;
     });

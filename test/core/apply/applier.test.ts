@@ -294,6 +294,6 @@ test("the state keeps the level that a member needs for the log, so that no olde
   state.apply(RequestField.UsageLimitSet, emptyBytes);
   expect(state.membership.level).toBe(firstLevel);
   // The entry counts although it is refused here.
-  state.apply(RequestField.Place, emptyBytes);
+  state.apply(RequestField.Site, emptyBytes);
   expect(new Membership({ records: state.records }).level).toBe(ownLevel);
 });

@@ -1,0 +1,127 @@
+/** Changes of role that meet a fault or a mistake. If this fails, revisions fall, two sites accept writes, or a command lies. */
+import { expect, onTestFinished, test } from "vitest";
+import { WatchCanceledError } from "../../../src/client/errors.js";
+import { startCluster } from "../../../src/embedded/testing.js";
+import { lastingSite, outcomeOfPut, replicated, typed } from "./sites.js";
+import { caughtUp, server, startPlaces } from "./two-places.js";
+
+test("the winner of a split brain continues above the loser's revisions, and tells the watches that saw them", async () => {
+  const { first, standby } = await startPlaces();
+  const [a, b] = [first.client(), standby.client()];
+  await b.standby.promote();
+  const seen = (await b.kv.put("x", "diverged")).header!.revision;
+  const next = (startRevision: bigint) => a.watch("x", { startRevision })[Symbol.asyncIterator]().next();
+  const ofLoser = next(seen + 1n).catch((error: unknown) => error);
+  const ofWinner = next((await a.kv.put("y", "kept")).header!.revision + 1n);
+
+  await b.standby.begin([first.endpoint]);
+  const { header } = await a.kv.put("x", "kept");
+  expect(header!.revision).toBeGreaterThan(seen);
+  expect(await ofLoser).toBeInstanceOf(WatchCanceledError);
+  expect((await ofWinner).value.events).toMatchObject([{ kv: { modRevision: header!.revision } }]);
+  await caughtUp(a, b);
+  await b.standby.begin([first.endpoint]);
+  expect((await a.standby.status()).histories).toHaveLength(2);
+});
+
+test("a primary that regains its majority asks the standby again, although one member never stopped", async () => {
+  const primary = await startCluster();
+  onTestFinished(() => primary.stop());
+  const [survivor, ...lost] = primary.members;
+  const standby = await server({ standbyOf: primary.members.map(({ endpoint }) => endpoint) });
+  await replicated(primary.client(), standby.endpoint);
+  await Promise.all(lost.map((member) => member.kill()));
+  const a = survivor!.client();
+  await expect
+    .poll(async () => (await fetch(`${survivor!.endpoint}/readyz`)).text())
+    .toContain("had no leader");
+  await standby.client().standby.promote();
+  await Promise.all(lost.map((member) => member.start()));
+  for (const member of primary.members) expect(await outcomeOfPut(member.client())).not.toBe("accepted");
+  await expect.poll(async () => (await a.standby.status()).role).toBe("handed over");
+});
+
+test("a standby that is down delays the start of its primary, which reports it until somebody forgets it", async () => {
+  const flags = await lastingSite();
+  const before = await server(flags);
+  const standby = await server({ standbyOf: [before.endpoint] });
+  await replicated(before.client(), standby.endpoint);
+  await Promise.all([before.stop(), standby.stop()]);
+  const primary = await server(flags);
+  await expect.poll(() => outcomeOfPut(primary.client())).toBe("accepted");
+  await expect
+    .poll(() => typed(primary, "why"))
+    .toContain(`cannot reach the other site at ${standby.endpoint}`);
+  expect(await typed(primary, "standby", "forget", standby.endpoint)).toContain("Forgot");
+  await expect.poll(() => typed(primary, "why")).toContain("Nothing is wrong");
+});
+
+test("a demoted cluster is not promoted, and resumes only when its successor is no primary", async () => {
+  const { first, standby } = await startPlaces();
+  await standby.client().standby.promote({ afterLastWrite: true });
+  await first.client().standby.begin([standby.endpoint]);
+  await caughtUp(standby.client(), first.client());
+  await first.client().standby.promote({ afterLastWrite: true });
+
+  expect(await typed(standby, "standby", "promote")).toMatch(/^Error: .*quorate standby resume/);
+  expect(await typed(standby, "standby", "resume")).toContain("would cause a split brain");
+  expect(await outcomeOfPut(standby.client())).toContain("handed over");
+  await first.stop();
+  expect(await typed(standby, "standby", "resume")).toContain("Writes resumed");
+  expect(await outcomeOfPut(standby.client())).toBe("accepted");
+});
+
+test("a wait counts no drill, and only the standby that it names", async () => {
+  const { first, standby } = await startPlaces();
+  const a = first.client();
+  const second = await server({ standbyOf: [first.endpoint] });
+  const drill = await server({ standbyOf: [first.endpoint], standbyPractice: true });
+  await replicated(a, standby.endpoint);
+  await standby.stop();
+  await a.kv.put("precious", "1");
+  await replicated(a, second.endpoint);
+  const wait = (...flags: string[]) => typed(first, "standby", "wait", "--command-timeout=500ms", ...flags);
+  expect(await wait(`--standby=${standby.endpoint}`)).toContain("Error");
+
+  await second.stop();
+  await a.kv.put("precious", "2");
+  await caughtUp(a, drill.client());
+  expect(await wait()).toContain("Error");
+  expect(await typed(drill, "standby", "promote", "--after-last-write")).toContain("must not end the writes");
+  await drill.client().standby.promote();
+  expect(await drill.client().standby.status()).toMatchObject({ role: "active", histories: [] });
+});
+
+test("a switchover to a standby above its quota is refused while the primary still accepts writes", async () => {
+  const primary = await server();
+  const standby = await server({ standbyOf: [primary.endpoint], quotaBackendBytes: 100_000 });
+  const a = primary.client();
+  for (let at = 0; at < 4; at++)
+    await a.kv.put(`large/${at}`, crypto.getRandomValues(new Uint8Array(60_000)));
+  await replicated(a, standby.endpoint);
+  expect(await typed(standby, "standby", "promote", "--after-last-write")).toContain("--quota-backend-bytes");
+  expect(await outcomeOfPut(a)).toBe("accepted");
+  for (const site of [primary, standby])
+    await expect.poll(() => typed(site, "why")).toContain("quota is too small");
+});
+
+test("a cluster without a login at the other site says so beforehand, and follows once it has one", async () => {
+  const flags = { ...(await lastingSite()), bcryptCost: 4 };
+  const primary = await server(flags);
+  const { auth } = primary.client();
+  await auth.userAdd("root", { password: "pw" });
+  await auth.userGrantRole("root", "root");
+  await auth.enable();
+  const login = { auth: { user: "root", password: "pw" } };
+  const standby = await server({ standbyOf: [primary.endpoint], standbyUser: "root:pw" });
+  await replicated(primary.client(login), standby.endpoint);
+  await expect.poll(() => typed(primary, "why", "--user=root:pw")).toMatch(/cannot log in.*--standby-user/s);
+
+  await standby.client(login).standby.promote({ afterLastWrite: true });
+  const follow = ["standby", "follow", standby.endpoint, "--user=root:pw"];
+  expect(await typed(primary, ...follow)).toMatch(/^Error: .*--standby-user/);
+  await primary.stop();
+  const again = await server({ ...flags, standbyUser: "root:pw" });
+  expect(await typed(again, ...follow)).toContain("Follows");
+  await replicated(standby.client(login), again.endpoint);
+});

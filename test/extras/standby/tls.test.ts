@@ -1,0 +1,62 @@
+/** Only the standby has --standby-* flags for TLS. If this fails, the old primary accepts writes beside the new one, or never again. */
+import { readFileSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
+import { writeTlsFiles } from "../../support/certificates.js";
+import { makeTempDir } from "../../support/temp-dir.js";
+import { lastingSite, outcomeOfPut, replicated, typed } from "./sites.js";
+import { server } from "./two-places.js";
+
+async function sites({ isMutual }: { readonly isMutual: boolean }) {
+  const { path, remove } = await makeTempDir("tls");
+  onTestFinished(remove);
+  const files = await writeTlsFiles(path);
+  const served = {
+    ...{ certFile: files.server.cert, keyFile: files.server.key },
+    ...(isMutual ? { trustedCaFile: files.ca, clientCertAuth: true } : {}),
+  };
+  const flags = { ...(await lastingSite("https")), ...served };
+  const [caPem, certPem, keyPem] = [files.ca, files.client.cert, files.client.key].map((file) =>
+    readFileSync(file),
+  );
+  const tls = { caPem, certPem, keyPem };
+  const primary = await server(flags);
+  const standby = await server({
+    ...(await lastingSite("https")),
+    ...served,
+    standbyOf: [primary.endpoint],
+    ...{
+      standbyTrustedCaFile: files.ca,
+      standbyCertFile: files.client.cert,
+      standbyKeyFile: files.client.key,
+    },
+  });
+  await replicated(primary.client({ tls }), standby.endpoint);
+  const words = [`--cacert=${files.ca}`, `--cert=${files.client.cert}`, `--key=${files.client.key}`];
+  return { primary, standby, flags, tls, words };
+}
+
+test("a primary that lacks the CA says so, and is still demoted when it returns after a failover", async () => {
+  const { primary, standby, flags, tls, words } = await sites({ isMutual: false });
+  await expect.poll(() => typed(primary, "why", ...words)).toContain("--standby-trusted-ca-file");
+  await primary.stop();
+  await standby.client({ tls }).standby.promote();
+  const a = (await server(flags)).client({ tls });
+  await expect.poll(async () => (await a.standby.status()).role).toBe("handed over");
+});
+
+test("a primary that the standby does not let in accepts writes once that one connects, or an operator says so", async () => {
+  const { primary, standby, flags, tls, words } = await sites({ isMutual: true });
+  await primary.stop();
+  const restarted = await server(flags);
+  await expect.poll(() => outcomeOfPut(restarted.client({ tls }))).toBe("accepted");
+
+  await restarted.stop();
+  await standby.client({ tls }).standby.promote();
+  const replaced = await server(flags);
+  await expect
+    .poll(() => typed(replaced, "why", ...words))
+    .toContain("cannot ask whether its standby was promoted");
+  expect(await outcomeOfPut(replaced.client({ tls }))).not.toBe("accepted");
+  expect(await typed(replaced, "standby", "resume", ...words)).toContain("Writes resumed");
+  expect(await outcomeOfPut(replaced.client({ tls }))).toBe("accepted");
+});
