@@ -381,6 +381,8 @@ export interface StandbyStatusResponse {
   nowMs: bigint;
   /** --quota-backend-bytes of the member; 0 if it has none. */
   quotaBytes: bigint;
+  /** Changes with the users and roles; 0 while authentication is off. The other site then tries its login again. */
+  authRevision: bigint;
 }
 
 /** Writes that only one cluster had when it began to follow another one. Each member has saved them in a file. */
@@ -3332,6 +3334,7 @@ function createBaseStandbyStatusResponse(): StandbyStatusResponse {
     rivals: [],
     nowMs: 0n,
     quotaBytes: 0n,
+    authRevision: 0n,
   };
 }
 
@@ -3402,6 +3405,12 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
         throw new globalThis.Error("value provided for field message.quotaBytes of type uint64 too large");
       }
       writer.uint32(120).uint64(message.quotaBytes);
+    }
+    if (message.authRevision !== 0n) {
+      if (BigInt.asUintN(64, message.authRevision) !== message.authRevision) {
+        throw new globalThis.Error("value provided for field message.authRevision of type uint64 too large");
+      }
+      writer.uint32(128).uint64(message.authRevision);
     }
     return writer;
   },
@@ -3537,6 +3546,14 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
             }
 
             message.quotaBytes = reader.uint64() as bigint;
+            continue;
+          }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.authRevision = reader.uint64() as bigint;
             continue;
           }
         }

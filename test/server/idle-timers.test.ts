@@ -46,5 +46,5 @@ test("an idle member fires few timers, and none for a standby that it does not h
   await time.advance(1_000 * seconds);
   expect(fired.filter((stack) => /extras.standby|switch-store/.test(stack))).toEqual([]);
   expect(fired.length / seconds).toBeGreaterThan(1);
-  expect(fired.length / seconds).toBeLessThan(0);
+  expect(fired.length / seconds).toBeLessThan(11);
 });

@@ -209,7 +209,11 @@ const forgetCommand: Subcommand = {
     const endpoints = urlsIn(context.positional, "forget");
     const session = await context.session();
     await session.client().standby.forget(endpoints);
-    session.printer.print({ kind: "done", text: `Forgot ${endpoints.join(",")}`, response: {} });
+    session.printer.print({
+      kind: "done",
+      text: `Forgot ${endpoints.join(",")}`,
+      response: { header: undefined },
+    });
   },
 };
 

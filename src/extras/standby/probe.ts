@@ -122,12 +122,12 @@ export class Probe {
     this.primaryClockOffsetMs = differs ? aheadMs + wallMinusMonotonicMs : undefined;
   }
 
-  /** Both sites have the same users, so this store tells when a login may have another outcome. */
   private async loginRisk(verified: readonly Answer[]): Promise<readonly TroubleKind[]> {
     const { member, clock, connect } = this.deps;
-    const { enabled, revision: authRevision } = member.access.auth;
-    const endpoints = verified.map(({ url }) => url);
-    if (!enabled || endpoints.length === 0) return [];
+    const revisionOf = (answer: Answer): number => authRevisionOf(answer, member);
+    const authRevision = Math.max(0, ...verified.map(revisionOf));
+    if (authRevision === 0) return [];
+    const endpoints = verified.filter((one) => revisionOf(one) === authRevision).map(({ url }) => url);
     const { login } = this;
     const atMs = clock.monotonicMs();
     if (login?.authRevision !== authRevision || (login.error !== "" && atMs - login.atMs > loginRetryMs)) {
@@ -142,6 +142,13 @@ export class Probe {
     const error = this.login?.error ?? "";
     return error === "" ? [] : [risk("login", endpoints, error)];
   }
+}
+
+/** 0: no login is needed there. An earlier release does not say it, and has the users of this store once it has any data. */
+function authRevisionOf({ status }: Answer, { access: { auth } }: Member): number {
+  if (status.nowMs > 0n) return Number(status.authRevision);
+  const hasData = status.role !== "standby" || status.timeMs > 0n;
+  return auth.enabled && hasData ? auth.revision : 0;
 }
 
 /** One member that answers is enough, but a TLS error is a mistake of the setup wherever it occurs. */

@@ -118,6 +118,7 @@ export class StandbyStatus {
       givenUp: file === undefined ? undefined : { ...givenUp!, file },
       rivals: [...probe.otherPrimary],
       nowMs: BigInt(Math.round(clock.nowMs())),
+      authRevision: BigInt(member.access.auth.enabled ? member.access.auth.revision : 0),
       quotaBytes: BigInt(Math.max(0, member.upkeep.status().quotaBytes)),
     };
   }

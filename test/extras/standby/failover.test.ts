@@ -18,7 +18,7 @@ test("the winner of a split brain continues above the loser's revisions, and tel
   const { header } = await a.kv.put("x", "kept");
   expect(header!.revision).toBeGreaterThan(seen);
   expect(await ofLoser).toBeInstanceOf(WatchCanceledError);
-  expect((await ofWinner).value.events).toMatchObject([{ kv: { modRevision: header!.revision } }]);
+  expect((await ofWinner).value).toMatchObject({ events: [{ kv: { modRevision: header!.revision } }] });
   await caughtUp(a, b);
   await b.standby.begin([first.endpoint]);
   expect((await a.standby.status()).histories).toHaveLength(2);
