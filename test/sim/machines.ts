@@ -39,6 +39,7 @@ export interface MachinesDeps {
   readonly founders: readonly Founder[];
   /** Called when a process serves clients, in an event of that process. */
   readonly started: (process: MemberProcess) => void;
+  readonly backups?: ProcessDeps["backups"];
   readonly books: Map<MemberId, LogBook>;
   /** Call this if a check failed. It ends the run. */
   readonly violated: (error: unknown) => void;
@@ -252,6 +253,7 @@ export class Machines {
       coverage,
       trace,
       checks: stateChecks,
+      backups: this.deps.backups,
       sabotage: sabotageOf(options.bug),
       links: (process) =>
         new PeerLinks(process, this.deps.network(), [...this.places.keys()], (message) => {

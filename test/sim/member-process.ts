@@ -11,12 +11,19 @@ import { RequestTimes } from "../../src/core/apply/request-times.js";
 import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import type { Effects } from "../../src/core/member/events.js";
 import { Acquaintances } from "../../src/core/membership/lineage.js";
+import type { MemberBackups } from "../../src/core/ports/backups.js";
 import { ampleRoom } from "../../src/core/ports/disk-room.js";
 import type { LogAppend, RecoveredLog } from "../../src/core/ports/durable-log.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import type { Role } from "../../src/core/raft/node.js";
 import { assembleMember } from "../../src/member/assemble.js";
-import { type MemberObserver, type MemberPorts, noBackups, type OpenedLog } from "../../src/member/ports.js";
+import {
+  type MemberObserver,
+  type MemberPorts,
+  noBackups,
+  type OpenedLog,
+  type SavedMember,
+} from "../../src/member/ports.js";
 import type { AssembleOptions } from "../../src/member/settings.js";
 import { decodeIdentity, encodeIdentity } from "../../src/member/start/log-identity.js";
 import { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
@@ -61,6 +68,8 @@ export interface ProcessDeps {
   /** May crash the process at this point, with the given probability. */
   readonly mayCrash: (process: MemberProcess, where: Branch, probability: number) => void;
   readonly started: (process: MemberProcess) => void;
+  /** Absent: no --backup-dir. */
+  readonly backups?: ((process: MemberProcess, member: SavedMember) => MemberBackups) | undefined;
   /** Called after each turn of the driver. */
   readonly observed: (process: MemberProcess, effects: Effects) => void;
 }
@@ -194,7 +203,7 @@ export class MemberProcess implements Process {
       room: { ...ampleRoom, logIsLarge: this.hasFullDisk() },
       nextStores: new SimulatedNextStores(this, deps),
       saveWrites: (name, lines) => saveLines(this, `given-up/${name}.jsonl`, lines),
-      backups: () => noBackups,
+      backups: (member) => deps.backups?.(this, member) ?? noBackups,
       memoryShortage: () => undefined,
       founders: async () => machine.founders,
       peers: () => deps.links(this),

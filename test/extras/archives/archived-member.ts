@@ -29,7 +29,7 @@ import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 
 export const startMs = Date.UTC(2026, 11, 19, 18);
 
-function stateOf(store: LevelRevisionStore): Promise<ReplicatedState> {
+export function stateOf(store: LevelRevisionStore): Promise<ReplicatedState> {
   const flags = { learnersMax: 1, leaseTtlSecondsMin: 2, hashPassword: String };
   return restoreState(store, flags, {
     leaseMetrics: leaseMetrics(new MetricRegistry()),

@@ -5,6 +5,7 @@
  *
  * Each write leaves a mark, a key that nobody changes or deletes. So a look at all marks shows which writes are there.
  */
+import type { Position } from "../../../src/core/timeline/history.js";
 import type { StandbyPromoteResponse, StoreHistory } from "../../../src/gen/quorate.js";
 import { startMs } from "./cluster.js";
 import type { Findings } from "./findings.js";
@@ -14,7 +15,8 @@ export interface Acknowledged {
   /** The name of the write, which is unique. */
   readonly tag: string;
   readonly revision: number;
-  /** When its client got the answer. */
+  /** When its client sent it, and got the answer. */
+  readonly sentMs: number;
   readonly atMs: number;
 }
 
@@ -36,6 +38,12 @@ export class Chronicle {
   private readonly atStandby = new Set<Acknowledged>();
   /** True while the last command was one for a planned change. */
   private isPlanned = false;
+  /** When the operator last made one cluster follow the other, and the highest revision until then. */
+  private choice = { atMs: 0, revision: 0 };
+  /** The timeline that must get no more writes, and since when. */
+  private fence: { readonly timeline: string; readonly sinceMs: number } | undefined;
+  /** The revisions that the operator has compacted at. */
+  readonly compactions = new Set<number>();
 
   constructor(
     private readonly origins: Origins,
@@ -46,7 +54,31 @@ export class Chronicle {
 
   acknowledged(write: Acknowledged): void {
     this.writes.push(write);
+    const { tag, revision, sentMs } = write;
+    const { choice, fence } = this;
+    if (sentMs > choice.atMs && revision <= choice.revision)
+      this.findings.add(
+        "rising",
+        `${tag} has revision ${revision}, after a client has seen ${choice.revision}`,
+      );
+    if (this.origins.historyOf(tag) === fence?.timeline && sentMs > fence.sinceMs)
+      this.findings.add("fenced", `the old primary has accepted ${tag}, although the new one answers`);
     for (const end of this.taken.get(this.origins.historyOf(write.tag)) ?? []) this.check(write, end);
+  }
+
+  /** One cluster is the primary now, and the other one its standby. */
+  chosen(atMs: number): void {
+    this.choice = { atMs, revision: Math.max(0, ...this.writes.map(({ revision }) => revision)) };
+  }
+
+  /** Undefined lifts the fence: the old primary may not reach the new one. */
+  setFence(fence: Chronicle["fence"]): void {
+    this.fence = fence;
+  }
+
+  /** The position of a write. */
+  positionOf({ tag, revision }: Acknowledged): Position {
+    return { timeline: this.origins.historyOf(tag), revision };
   }
 
   /** A standby has said that it has this write on its disks. */

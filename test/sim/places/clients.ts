@@ -78,6 +78,7 @@ export class Program {
     const txn = this.clients[at].txn();
     if (isConditional) txn.if(compare(key, "mod", "=", known?.modRevision ?? 0));
     txn.then(get(key), change, put(`${markPrefix}${tag}`, key)).else(get(key));
+    const sentMs = world.nowMs;
     const response = await txn.commit({ timeoutMs });
     const found = this.foundIn(response, key);
     if (!response.succeeded) return;
@@ -87,7 +88,7 @@ export class Program {
     }
     const revision = Number(response.header!.revision);
     memory.write(tag, revision);
-    const written = { tag, revision, atMs: world.nowMs };
+    const written = { tag, revision, sentMs, atMs: world.nowMs };
     chronicle.acknowledged(written);
     if (!dice.chance(0.1)) return;
     await this.clients[at].standby.wait(revision, { timeoutMs });

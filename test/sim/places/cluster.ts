@@ -1,7 +1,13 @@
 /** One of the two clusters: its machines, the network between them, and what its members serve to clients. */
+
 import type { MemberId } from "../../../src/base/brand.js";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
+import { type LogFields, silentLogger } from "../../../src/base/logger.js";
 import { QuorateClient } from "../../../src/client/client.js";
+import type { MemberBackups } from "../../../src/core/ports/backups.js";
+import { openBackups } from "../../../src/extras/archives/backups.js";
+import type { SavedMember } from "../../../src/member/ports.js";
+import { autoCompact } from "../../../src/member/upkeep/auto-compaction.js";
 import type { Coverage } from "../coverage.js";
 import { Dice } from "../dice.js";
 import { History } from "../history.js";
@@ -15,10 +21,12 @@ import { RaftChecks } from "../raft-checks.js";
 import type { Scheduler } from "../scheduler.js";
 import type { Trace } from "../trace.js";
 import { Agreement } from "./agreement.js";
+import { type BackupFileMap, backupDirectory, simulatedBackupDisk } from "./backup-disk.js";
 import { SimulatedConnection } from "./connection.js";
 import { SimulatedKeptLog } from "./kept-log.js";
 import type { PlaceName } from "./line.js";
 import { MemberServer } from "./member-server.js";
+import { keptRevisions, type PlaceFault } from "./options.js";
 import type { Origins } from "./origins.js";
 import { type PlantedPlaceBug, plant } from "./planted-bugs.js";
 import { urlOf, type Wires } from "./wires.js";
@@ -30,6 +38,7 @@ export interface ClusterDeps {
   readonly wires: () => Wires;
   readonly origins: Origins;
   readonly bug: PlantedPlaceBug | undefined;
+  readonly faults: readonly PlaceFault[];
   readonly violated: (error: unknown) => void;
 }
 
@@ -40,6 +49,7 @@ export class SimulatedCluster {
   readonly machines: Machines;
   readonly network: Network;
   readonly history = new History();
+  readonly backupFiles: BackupFileMap = new Map();
   /** --standby-of of members that start from now on. */
   standbyOf: readonly string[] = [];
   /** Undefined while its members suffer no faults. */
@@ -68,6 +78,9 @@ export class SimulatedCluster {
       leaseChecks: { sent: () => {} },
       founders: foundersOf(options.members, firstIds[name]),
       started: (process) => this.serve(process),
+      backups: deps.faults.includes("backups")
+        ? (process, member) => this.backups(process, member)
+        : undefined,
       books,
       violated,
     });
@@ -107,9 +120,9 @@ export class SimulatedCluster {
     this.nemesis = undefined;
   }
 
-  /** Switches the whole place off. Nothing starts there before `comeBack`. */
-  lose(): void {
-    for (const place of this.machines.places.values()) {
+  /** Switches the whole site off, but for `survivors` members. The others do not start before `comeBack`. */
+  lose(survivors = 0): void {
+    for (const place of [...this.machines.places.values()].slice(survivors)) {
       this.machines.crash(place, { power: true, why: "its place is lost" });
       place.state = "lost";
     }
@@ -156,11 +169,36 @@ export class SimulatedCluster {
     if (running !== undefined) this.raftChecks.afterEvent(running.core.raft, running.seen);
   }
 
+  private backups({ name, clock, sleep }: MemberProcess, member: SavedMember): MemberBackups {
+    const { trace } = this.deps;
+    const say = (_caller: string, text: string, fields?: LogFields): void =>
+      trace.event(`${name} ${text} ${fields?.error ?? fields?.path ?? ""}`);
+    // With the long interval, the first snapshot is the only one that the schedule asks for.
+    const intervalMs = Dice.of(this.options.seed, `backups ${this.name}`).pick([10_000, 3_600_000]);
+    return openBackups({ directory: backupDirectory, intervalMs, kept: 5, name }, member, {
+      clock,
+      logger: { ...silentLogger, info: say, error: say },
+      disk: simulatedBackupDisk(this.backupFiles, sleep),
+    });
+  }
+
+  /** As --auto-compaction-mode revision, which looks every three seconds here instead of every five minutes. */
+  private compactByRevision({ running, clock }: MemberProcess): void {
+    const { core, requests } = running!;
+    const fast = Object.assign(Object.create(clock), {
+      every: (intervalMs: number, fire: () => void) => clock.every(intervalMs / 100, fire),
+    });
+    const deps = { core, requests, clock: fast, logger: silentLogger, fail: this.deps.violated };
+    autoCompact({ mode: "revision", revisions: keptRevisions }, deps);
+  }
+
   private serve(process: MemberProcess): void {
     for (const other of this.servers.keys()) if (!other.alive) this.servers.delete(other);
     const { trace, wires, violated } = this.deps;
     const seat = { place: this.name, process };
     plant(this.deps.bug, process);
+    if (this.deps.faults.includes("retention")) this.compactByRevision(process);
+    void process.running!.backups.look();
     const ports = {
       connect: (endpoints: readonly string[]) =>
         new QuorateClient(new SimulatedConnection(endpoints, seat, wires())),
@@ -180,5 +218,5 @@ export class SimulatedCluster {
   }
 }
 
-/** In 2027, because revisions after a promotion count the time (extras/standby/limits.ts). */
+/** In 2027, because revisions after a promotion count the time (core/timeline/first-revision.ts). */
 export const startMs = 1_800_000_000_000;

@@ -1,4 +1,5 @@
 /** The checks after all faults have ended: one cluster takes the writes, the other one follows it, and both have the same store. */
+
 import { utf8Text } from "../../../src/base/bytes.js";
 import type { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import { seconds } from "./chronicle.js";
@@ -7,6 +8,7 @@ import { differenceBetween } from "./equal-stores.js";
 import { otherPlace, type PlaceName } from "./line.js";
 import type { Operator } from "./operator.js";
 import { markPrefix } from "./origins.js";
+import type { Restores } from "./restores.js";
 
 const recoveryMs = 40_000;
 const equalMs = 5_000;
@@ -14,10 +16,12 @@ const equalMs = 5_000;
 const noticeMs = 12_000;
 
 export class PlacesEnding {
-  constructor(private readonly deps: ProgramDeps & { readonly operator: Operator }) {}
+  constructor(
+    private readonly deps: ProgramDeps & { readonly operator: Operator; readonly restores: Restores },
+  ) {}
 
   async run(): Promise<void> {
-    const { world, operator, findings } = this.deps;
+    const { world, operator, findings, options, restores } = this.deps;
     await this.checkRivals();
     await operator.settle();
     const { active } = operator;
@@ -33,6 +37,7 @@ export class PlacesEnding {
         const difference = await this.lastDifference();
         if (difference !== undefined) findings.add("hashes", difference);
         await this.checkGivenUp(active);
+        if (options.faults.includes("backups")) await restores.checkBackups(active);
         return;
       }
     }

@@ -21,7 +21,10 @@ export async function differenceBetween(world: World): Promise<string | undefine
       const { hash, hashRevision, compactRevision } = await world
         .client(cluster.name, [url])
         .maintenance.hashKv();
-      hashes.push({ process, text: `${hash} at revision ${hashRevision}, compacted at ${compactRevision}` });
+      hashes.push({
+        process,
+        text: `${hash} at revision ${hashRevision}, compacted at ${compactRevision}, with users at revision ${process.running!.core.state.auth.revision}`,
+      });
     }
   }
   const [first, ...others] = hashes as [MemberHash, ...MemberHash[]];

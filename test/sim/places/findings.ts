@@ -17,8 +17,15 @@ export const promises = {
   "whole reads": "no read shows an empty or half store, or keys of two histories",
   "two active": "two clusters that both take writes and can reach each other say so within some seconds",
   age: "a standby has everything that is older than its age",
+  "lost wait": "a wait for a write that was lost fails",
+  timeline: "a position is included in a history exactly if the store has the write there",
+  rising: "after the operator has ended a split brain, writes get higher revisions than all before",
+  fenced: "a primary that gets its majority back accepts no write while its promoted standby answers",
+  retention: "compaction by revision keeps that many writes",
+  snapshot: "a snapshot has the revision and the writes of its member",
+  backup: "backups restore a state that the cluster had or refuse, and the primary's have every write",
   "way back": "in the end, one cluster takes writes and the other follows it",
-  hashes: "in the end, both clusters have the same hash",
+  hashes: "in the end, both clusters have the same hash and the same users",
 } as const;
 
 export type Promised = keyof typeof promises;

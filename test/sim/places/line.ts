@@ -44,6 +44,14 @@ export class Line {
     return this.cutSinceUs !== undefined;
   }
 
+  /** Neither cut nor slow. */
+  get isSound(): boolean {
+    const { delayUs, bytesPerSecond } = this.conditions;
+    return (
+      !this.isCut && delayUs === usualConditions.delayUs && bytesPerSecond === usualConditions.bytesPerSecond
+    );
+  }
+
   /** How long it has been cut. */
   get cutUs(): number {
     return this.cutSinceUs === undefined ? 0 : this.scheduler.nowUs - this.cutSinceUs;

@@ -10,6 +10,7 @@ import type { StandbyPorts } from "../../../src/extras/standby/ports.js";
 import { type RpcMethod, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
 import { Identification } from "../../../src/net/api/auth/identification.js";
+import { authMethods } from "../../../src/net/api/auth/service.js";
 import { simpleTokens } from "../../../src/net/api/auth/tokens.js";
 import { clusterMethods } from "../../../src/net/api/cluster.js";
 import { kvMethods } from "../../../src/net/api/kv.js";
@@ -81,6 +82,13 @@ export class MemberServer {
       ...watchMethods(seen, watchOptions, { clock, registry, random: () => random.fraction() }),
       ...leaseMethods(seen, { ttlSecondsMin: 1 }),
       ...clusterMethods(seen),
+      // No user has a password.
+      ...authMethods({
+        member: seen,
+        passwords: undefined as never,
+        tokens: simpleTokens(seen),
+        logger: silentLogger,
+      }),
       ...timelineMethods(seen),
       ...maintenanceMethods(seen, { serverVersion: "3.7.0", whileDefragmenting: (work) => work() }),
       ...guest.methods!(joined),

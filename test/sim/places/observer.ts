@@ -1,18 +1,28 @@
 /** Looks at one place all the time, as readers and monitoring do, and compares what it says with what the clients know. */
+
 import { utf8Text } from "../../../src/base/bytes.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
+import { clientMethod } from "../../../src/client/method.js";
 import type { RangeResponse } from "../../../src/gen/etcdserver.js";
 import type { StandbyStatusResponse, StoreHistory } from "../../../src/gen/quorate.js";
+import { TimelineCheckRequest, TimelineCheckResponse, TimelineVerdict } from "../../../src/gen/timeline.js";
 import { Dice } from "../dice.js";
 import { seconds } from "./chronicle.js";
 import type { ProgramDeps } from "./clients.js";
 import type { PlaceName } from "./line.js";
+import { keptRevisions } from "./options.js";
 import { markPrefix } from "./origins.js";
 
 const lookEveryUs = 400_000;
 const timeoutMs = 1_000;
 /** The clocks of all members are right to this degree, and an answer takes time. */
 const slackMs = 50;
+const timelineCheck = clientMethod(
+  "/quorate.v1.Timelines/TimelineCheck",
+  "read",
+  TimelineCheckRequest,
+  TimelineCheckResponse,
+);
 
 export class Observer {
   private readonly dice: Dice;
@@ -34,7 +44,11 @@ export class Observer {
     while (!this.stopped) {
       await world.pause(this.dice.exponential(lookEveryUs));
       try {
-        await this.look(this.dice.pick(world.clusters[this.place].urls));
+        const url = this.dice.pick(world.clusters[this.place].urls);
+        await this.look(url);
+        if (this.dice.chance(0.5)) await this.askAboutWrite(url);
+        if (this.deps.options.faults.includes("retention") && this.dice.chance(0.3))
+          await this.checkRetention(url);
       } catch (error) {
         if (!(error instanceof QuorateClientError)) throw error;
       }
@@ -49,6 +63,49 @@ export class Observer {
     const isSame = namesOf(before.histories) === namesOf(after.histories) && before.role === after.role;
     if (isSame) this.checkWhole(url, marks, before);
     this.checkAge(url, after);
+  }
+
+  /** Asks whether an earlier write is in the history, waits for it, and compares both answers with the store. */
+  private async askAboutWrite(url: string): Promise<void> {
+    const { world, chronicle, findings } = this.deps;
+    const { kv, standby } = world.client(this.place, [url]);
+    const before = await standby.status({ timeoutMs });
+    const included = new Set(chronicle.expected(before.histories, Number.POSITIVE_INFINITY));
+    // Lost writes are few.
+    const lost = chronicle.all.filter((write) => !included.has(write));
+    const write = this.dice.pick(lost.length > 0 && this.dice.chance(0.5) ? lost : chronicle.all);
+    if (write === undefined) return;
+    const { timeline, revision } = chronicle.positionOf(write);
+    const request = { timeline, revision: BigInt(revision) };
+    const { verdict } = await world
+      .connection(this.place, [url])
+      .unary(timelineCheck, request, { timeoutMs });
+    const isConfirmed = await standby.wait(revision, { timeoutMs }).then(
+      () => true,
+      (error: unknown) => (error instanceof QuorateClientError ? false : Promise.reject(error)),
+    );
+    const isThere = (await kv.get(`${markPrefix}${write.tag}`, { timeoutMs })).kvs.length > 0;
+    const after = await standby.status({ timeoutMs });
+    if (namesOf(before.histories) !== namesOf(after.histories) || before.role !== after.role) return;
+    const about = `${write.tag} of revision ${revision}, which it ${isThere ? "has" : "lacks"}`;
+    if (isConfirmed && !isThere) findings.add("lost wait", `${url} confirms ${about}`);
+    if (verdict === (isThere ? TimelineVerdict.DIVERGED : TimelineVerdict.INCLUDED))
+      findings.add("timeline", `${url} says ${TimelineVerdict[verdict]} of ${about}`);
+  }
+
+  /** Each write leaves one mark. */
+  private async checkRetention(url: string): Promise<void> {
+    const { world, chronicle, findings } = this.deps;
+    const { kv, standby, maintenance } = world.client(this.place, [url]);
+    const before = await standby.status({ timeoutMs });
+    const { compactRevision } = await maintenance.hashKv(0, { timeoutMs });
+    const { kvs } = await kv.get(markPrefix, { prefix: true, keysOnly: true, timeoutMs });
+    const after = await standby.status({ timeoutMs });
+    if (namesOf(before.histories) !== namesOf(after.histories)) return;
+    if (compactRevision <= 0n || chronicle.compactions.has(Number(compactRevision))) return;
+    const kept = kvs.filter(({ modRevision }) => modRevision > compactRevision).length;
+    if (kept < keptRevisions)
+      findings.add("retention", `${url} has kept ${kept} writes after ${compactRevision}`);
   }
 
   private checkWhole(

@@ -3,6 +3,7 @@
  * first place lives, a command typed twice or at all members, a forgotten flag. Whoever knows less than the members needs the commands
  * to say in which state they end.
  */
+
 import { GrpcCode, QuorateClientError } from "../../../src/client/errors.js";
 import type { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import { Dice } from "../dice.js";
@@ -21,6 +22,8 @@ type Outcome = "promoted" | "refused";
 export class Operator {
   /** The cluster that shall take the writes. */
   active: PlaceName = "a";
+  /** Called as soon as `promote` has succeeded. */
+  onPromoted: (site: PlaceName) => void = () => {};
   private readonly dice: Dice;
   private stopped = false;
   /** True if the standby has once had a complete store. */
@@ -112,6 +115,21 @@ export class Operator {
       await this.pause(8_000_000);
       await this.change(otherPlace(lost));
     },
+    majority: async () => {
+      const { world } = this.deps;
+      const cluster = world.clusters[this.active];
+      const next = otherPlace(this.active);
+      cluster.calm();
+      await world.pause(2_000_000);
+      cluster.lose(Math.floor(cluster.urls.length / 2));
+      await world.pause(3_000_000);
+      const outcome = await this.promoteNow(next);
+      await world.pause(3_000_000);
+      if (outcome === "promoted") await this.comeBackFenced(cluster);
+      else cluster.comeBack();
+      if (!this.stopped) cluster.trouble();
+      if (outcome === "promoted") await this.change(next);
+    },
     mistake: async () => {
       const mistaken = otherPlace(this.active);
       if ((await this.promoteNow(mistaken)) === "refused") return;
@@ -146,6 +164,23 @@ export class Operator {
     return this.deps.world.pause(this.dice.exponential(meanUs));
   }
 
+  /** The old primary returns. As long as it can reach the new one, it must accept no write. */
+  private async comeBackFenced(old: SimulatedCluster): Promise<void> {
+    const { world, chronicle } = this.deps;
+    const promoted = world.clusters[otherPlace(old.name)];
+    promoted.calm();
+    await world.pause(2_000_000);
+    const timeline = (await this.status(promoted.name))?.histories.at(-2)?.id;
+    if (timeline !== undefined) chronicle.setFence({ timeline, sinceMs: world.nowMs });
+    const { epoch } = world.line;
+    old.comeBack();
+    const untilMs = world.nowMs + 5_000;
+    while (world.nowMs < untilMs && world.line.isSound && world.line.epoch === epoch)
+      await world.pause(20_000);
+    chronicle.setFence(undefined);
+    if (!this.stopped) promoted.trouble();
+  }
+
   /** `next` takes the writes from now on, and the other place follows it: after a start with the flag, or by a command. */
   private async change(next: PlaceName): Promise<void> {
     const { world } = this.deps;
@@ -160,7 +195,7 @@ export class Operator {
     while (!this.stopped && world.nowMs < untilMs) {
       await this.pause(1_000_000);
       const status = await this.status(follower.name);
-      if (status?.role === "standby") return;
+      if (status?.role === "standby") return this.deps.chronicle.chosen(world.nowMs);
       if (status !== undefined) await this.askToFollow(follower.name);
     }
   }
@@ -206,6 +241,7 @@ export class Operator {
     while (world.nowMs < untilMs) {
       const url = this.dice.pick(cluster.urls);
       const printed = await this.type(place, url, how);
+      if (printed !== undefined) this.onPromoted(place);
       const client = world.client(place, [url]);
       const status = await client.standby.status({ timeoutMs: statusMs }).catch(unanswered);
       if (status?.role === "active") {
@@ -253,6 +289,7 @@ export class Operator {
         .get("k", { prefix: true, countOnly: true, timeoutMs: statusMs })
         .catch(unanswered);
       const revision = Number(newest?.header?.revision ?? 0) - this.dice.pick([0, 10, 100]);
+      this.deps.chronicle.compactions.add(revision);
       if (revision > 1) await kv.compact(revision, { timeoutMs: statusMs }).catch(unanswered);
     }
   }

@@ -9,11 +9,16 @@ const memberFaults = ["kill", "power", "pause", "partition", "slowDisk", "stop"]
 /** What happens to the line (line-trouble.ts). */
 const lineFaults = ["cut", "slow", "reset"] as const;
 /** What operators do, and what happens to a whole place (operator.ts). */
-export const chapters = ["planned", "loss", "mistake", "restart", "leaders"] as const;
+export const chapters = ["planned", "loss", "mistake", "restart", "leaders", "majority"] as const;
 /** How they do it. */
 const habits = ["repeat", "forget", "compact"] as const;
+/** What a change of role meets. Like all faults they are drawn independently, so each pair meets in every fourth seed. */
+const features = ["backups", "snapshots", "users", "retention"] as const;
 
-export const placeFaults = [...memberFaults, ...lineFaults, ...chapters, ...habits] as const;
+/** --auto-compaction-retention, with "retention". */
+export const keptRevisions = 30;
+
+export const placeFaults = [...memberFaults, ...lineFaults, ...chapters, ...habits, ...features] as const;
 export type PlaceFault = (typeof placeFaults)[number];
 export type Chapter = (typeof chapters)[number];
 

@@ -2,6 +2,7 @@
  * To which history each write belongs. A client cannot know it, because an answer may come late, when its cluster has begun another
  * history already. So the members are watched: a write belongs to the history that their store names when they apply it.
  */
+import { newTimeline } from "../../../src/core/timeline/history.js";
 import type { StoreHistory } from "../../../src/gen/quorate.js";
 
 /** Keys with this prefix are the marks that writes leave, one for each (chronicle.ts). */
@@ -27,6 +28,11 @@ export class Origins {
     }
     const tag = markIn.exec(text)?.[1];
     if (tag !== undefined && !this.byTag.has(tag)) this.byTag.set(tag, newest?.id ?? unnamed);
+  }
+
+  /** The timelines of a store from before the first one had an id. */
+  get first(): readonly StoreHistory[] {
+    return [newTimeline(this.firstId ?? unnamed)];
   }
 
   /** The id of the history in which this write was applied first. */

@@ -1,30 +1,36 @@
 /** The simulator must find each planted mistake of a second place within a given number of seeds. If not, it would miss real ones too. */
 import { describe, expect, test } from "vitest";
 import type { Promised } from "./findings.js";
-import type { PlacesOverrides } from "./options.js";
+import type { PlaceFault } from "./options.js";
 import { type PlantedPlaceBug, plantedPlaceBugs } from "./planted-bugs.js";
 import { type PlacesSummary, runPlacesSeeds } from "./run-seeds.js";
 
-/** Few and small clusters, one place lost after the other. */
-const overrides: PlacesOverrides = {
-  members: { a: 1, b: 1 },
-  durationMs: 30_000,
-  faults: ["loss", "cut", "mistake"],
-};
+interface Search {
+  /** The promises that the mistake breaks. */
+  readonly promises: readonly Promised[];
+  readonly faults: readonly PlaceFault[];
+}
 
-/** The promises that each mistake breaks. */
-const foundBy: Readonly<Record<PlantedPlaceBug, readonly Promised[]>> = {
-  "no-gap": ["one value", "compare", "watch"],
-  "no-file": ["given up"],
-  "empty-early": ["promotable"],
+const losses = ["loss", "cut", "mistake"] as const;
+
+const searches: Readonly<Record<PlantedPlaceBug, Search>> = {
+  "no-gap": { promises: ["one value", "compare", "watch"], faults: losses },
+  "no-file": { promises: ["given up"], faults: losses },
+  "empty-early": { promises: ["promotable"], faults: losses },
+  "one-archive": { promises: ["backup"], faults: ["mistake", "planned", "backups"] },
+  "snapshot-without-gap": { promises: ["snapshot"], faults: ["loss", "snapshots"] },
+  "wait-ignores-gaps": { promises: ["lost wait"], faults: losses },
+  "retention-counts-gaps": { promises: ["retention"], faults: ["loss", "retention"] },
 };
 const seeds = 20;
 
-describe("a planted mistake of a second place", () => {
+describe("a planted mistake of a standby", () => {
   test.each(plantedPlaceBugs)("%s is found", async (bug) => {
+    const { promises, faults } = searches[bug];
     const range = { from: 1, to: seeds, limitMs: Number.POSITIVE_INFINITY };
+    const overrides = { members: { a: 1, b: 1 }, durationMs: 30_000, faults, bug };
     const isFound = ({ breaches }: PlacesSummary): boolean =>
-      foundBy[bug].some((promise) => breaches.has(promise));
-    expect(isFound(await runPlacesSeeds(range, { ...overrides, bug }, isFound))).toBe(true);
+      promises.some((promise) => breaches.has(promise));
+    expect(isFound(await runPlacesSeeds(range, overrides, isFound))).toBe(true);
   });
 });

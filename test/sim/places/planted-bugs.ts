@@ -1,6 +1,8 @@
 /** Known mistakes of a second place, each with the promise that it breaks. The simulator must find them (planted-bugs.test.ts). */
+
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { ownServer } from "../../../src/core/auth/caller.js";
+import { revisionKey } from "../../../src/core/member/replicated-state.js";
 import { writeStep } from "../../../src/extras/standby/steps.js";
 import { PlaceEntry } from "../../../src/gen/quorate.js";
 import type { MemberProcess } from "../member-process.js";
@@ -12,14 +14,30 @@ export const plantedPlaceBugs = [
   "no-file",
   /** A standby empties its store before it has got the new one. */
   "empty-early",
+  /** The archive continues across a failback, without a new snapshot. */
+  "one-archive",
+  /** A snapshot between a failover and the first write has the revision from before the failover. */
+  "snapshot-without-gap",
+  /** `standby wait` takes a revision in a gap for one that the standby has. */
+  "wait-ignores-gaps",
+  /** Compaction by revision counts the revisions of a gap. */
+  "retention-counts-gaps",
 ] as const;
 export type PlantedPlaceBug = (typeof plantedPlaceBugs)[number];
 
+const plants: Readonly<Record<PlantedPlaceBug, (process: MemberProcess) => void>> = {
+  "no-gap": leaveNoGap,
+  "no-file": saveNoWrites,
+  "empty-early": emptyEarly,
+  "one-archive": keepOneArchive,
+  "snapshot-without-gap": snapshotWithoutGap,
+  "wait-ignores-gaps": hideGaps,
+  "retention-counts-gaps": countGaps,
+};
+
 /** Call this when the member works, and before any client comes. */
 export function plant(bug: PlantedPlaceBug | undefined, process: MemberProcess): void {
-  if (bug === "no-gap") leaveNoGap(process);
-  else if (bug === "no-file") saveNoWrites(process);
-  else if (bug === "empty-early") emptyEarly(process);
+  if (bug !== undefined) plants[bug](process);
 }
 
 function leaveNoGap({ running }: MemberProcess): void {
@@ -59,4 +77,46 @@ function emptyEarly({ running, sleep }: MemberProcess): void {
       upkeep.openStore = openStore;
     }
   };
+}
+
+function keepOneArchive({ running }: MemberProcess): void {
+  Object.assign(running!.backups, { isOnThisTimeline: () => true });
+}
+
+function snapshotWithoutGap({ running }: MemberProcess): void {
+  const { upkeep } = running!.member;
+  const openStore = upkeep.openStore.bind(upkeep);
+  upkeep.openStore = async () => {
+    const view = await openStore();
+    const state = view.state.bind(view);
+    const heads = view.heads.bind(view);
+    // A standby gets the same kind of view, but only a snapshot asks for its heads.
+    let isSnapshot = false;
+    return Object.assign(view, {
+      heads: () => {
+        isSnapshot = true;
+        return heads();
+      },
+      async *state() {
+        for await (const slice of state()) yield slice.filter(([key]) => !isSnapshot || key !== revisionKey);
+      },
+    });
+  };
+}
+
+function hideGaps({ running }: MemberProcess): void {
+  const { core, timelines } = running!;
+  Object.defineProperty(timelines, "history", {
+    get: () => ({
+      timelines: core.state.standby.histories.map((timeline) => ({ ...timeline, firstRevision: 0n })),
+      revision: core.state.mvcc.revision,
+    }),
+  });
+}
+
+function countGaps({ running }: MemberProcess): void {
+  const { core, driver } = running!;
+  driver.on("note", () => {
+    core.state.mvcc.gaps.writesBack = (revision, count) => revision - count;
+  });
 }

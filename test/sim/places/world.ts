@@ -9,8 +9,8 @@ import { type Violation, violationOf } from "../violation.js";
 import { type ClusterDeps, SimulatedCluster, startMs } from "./cluster.js";
 import { SimulatedConnection } from "./connection.js";
 import { Line, type PlaceName } from "./line.js";
+import type { PlacesOptions } from "./options.js";
 import { Origins } from "./origins.js";
-import type { PlantedPlaceBug } from "./planted-bugs.js";
 import { Wires } from "./wires.js";
 
 export const placeNames = ["a", "b"] as const;
@@ -29,7 +29,7 @@ export class World {
   /** The options of each cluster. */
   constructor(
     private readonly options: Readonly<Record<PlaceName, SimOptions>>,
-    bug?: PlantedPlaceBug,
+    { bug, faults }: Pick<PlacesOptions, "bug" | "faults"> = { bug: undefined, faults: [] },
   ) {
     const scheduler = new Scheduler((owner) => this.afterEvent(owner));
     this.scheduler = scheduler;
@@ -54,6 +54,7 @@ export class World {
       wires: () => this.wires,
       origins: this.origins,
       bug,
+      faults,
       violated: (error: unknown) => this.violated(error),
     };
     this.clusters = {

@@ -1,0 +1,56 @@
+/** The backup directory that the members of one site share. It is a network file system: a member's crash loses nothing that it wrote. */
+import { basename } from "node:path";
+import { concatBytes } from "../../../src/base/bytes.js";
+import type { BackupDisk } from "../../../src/storage/backups/backup-disk.js";
+import { fileBytes } from "../../storage/etcd/database-file.js";
+
+export const backupDirectory = "backups";
+const writeUs = 2_000;
+
+/** By path. */
+export type BackupFileMap = Map<string, Uint8Array>;
+
+/** `sleep` never resolves in a process that has ended, so that one writes no more. */
+export function simulatedBackupDisk(files: BackupFileMap, sleep: (us: number) => Promise<void>): BackupDisk {
+  const read = (path: string): Uint8Array => {
+    const bytes = files.get(path);
+    if (bytes === undefined) throw Object.assign(new Error(`${path} was removed`), { code: "ENOENT" });
+    return bytes;
+  };
+  const write = async (path: string, content: () => Uint8Array): Promise<void> => {
+    await sleep(writeUs);
+    files.set(path, content());
+  };
+  return {
+    makeDirectory: async () => {},
+    list: async () => [...files.keys()].map((path) => basename(path)),
+    space: async () => ({ freeBytes: 2 ** 40, totalBytes: 2 ** 40 }),
+    create: async (path) => {
+      await write(path, () => new Uint8Array());
+      return {
+        writeFile: (bytes) => write(path, () => concatBytes([files.get(path) ?? new Uint8Array(), bytes])),
+        datasync: () => sleep(writeUs),
+        close: async () => {},
+      };
+    },
+    replace: async (path, content) => {
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of content) chunks.push(Uint8Array.from(chunk));
+      await write(path, () => concatBytes(chunks));
+    },
+    remove: async (path) => void files.delete(path),
+    open: async (path) => {
+      const bytes = read(path);
+      return {
+        stat: async () => ({ size: bytes.length }),
+        read: async (into, offset, length, position) => {
+          const part = bytes.subarray(position, position + length);
+          into.set(part, offset);
+          return { bytesRead: part.length };
+        },
+        close: async () => {},
+      };
+    },
+    openSnapshot: (path) => ({ ...fileBytes(read(path)), close: () => {} }),
+  };
+}
