@@ -37,3 +37,12 @@ export function isRoleEntry({ type, data }: Pick<Entry, "type" | "data">): boole
   const field = requestFieldOf(data);
   return field === RequestField.Standby || field === RequestField.Place;
 }
+
+/** True if the writes after this entry are on another timeline, or come from another cluster. */
+export function leavesTimeline(entry: Pick<Entry, "type" | "data">): boolean {
+  if (!isRoleEntry(entry)) return false;
+  const { field, body } = decodeRaftRequest(entry.data);
+  if (field !== RequestField.Standby) return true;
+  const step = StandbyEntry.decode(body).step?.$case;
+  return step !== "came" && step !== "handOver";
+}

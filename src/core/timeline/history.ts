@@ -83,7 +83,7 @@ export function gapsIn(timelines: readonly Timeline[]): Gap[] {
   return timelines.flatMap(({ firstRevision }, at) =>
     firstRevision === 0n
       ? []
-      : { last: Number(timelines[at - 1]?.lastRevision ?? 1n), next: Number(firstRevision) },
+      : { last: Number(timelines[at - 1]?.lastRevision ?? 0n), next: Number(firstRevision) },
   );
 }
 

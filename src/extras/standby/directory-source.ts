@@ -1,19 +1,15 @@
 /**
- * The first cluster as its backups show it, where only files get through: the directory of its --backup-dir, or a copy that is kept up to
+ * The primary as its backups show it, where only files get through: the directory of its --backup-dir, or a copy that is kept up to
  * date. The log is read as it grows. A copy may have any file half, and may get a later file before an earlier one.
  */
+
 import type { ClusterId, EpochMs } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
 import { inSteps } from "../../base/next-turn.js";
 import type { FollowedPlace } from "../../core/apply/standby-record.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type {
-  StandbyTakeHead,
-  StandbyTakeResponse,
-  StoreHistory,
-  StoreRecord,
-  StoreRevision,
-} from "../../gen/quorate.js";
+import { newTimeline, type Timeline } from "../../core/timeline/history.js";
+import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision } from "../../gen/quorate.js";
 import { formatId } from "../../member/ids.js";
 import { pause } from "../../member/pause.js";
 import { type BackupFiles, listBackups } from "../../storage/backups/backup-files.js";
@@ -34,7 +30,7 @@ const lookMs = 100;
 const copyMsMax = 30_000;
 
 export class DirectorySource implements Source {
-  /** The client URLs of the first cluster, once a snapshot was read. */
+  /** The client URLs of the primary, once a snapshot was read. */
   names: readonly string[];
   hasUrls = false;
   readonly isConfigured = true;
@@ -49,12 +45,12 @@ export class DirectorySource implements Source {
     this.names = [directory];
   }
 
-  async timelines(): Promise<readonly StoreHistory[]> {
+  async timelines(): Promise<readonly Timeline[]> {
     const pieces = (await this.backups()).flatMap((backup) => backup.pieces);
     for (const { path } of pieces.reverse()) {
       try {
         await using piece = await PieceReader.open(path);
-        return [historyOf(piece.head.clusterId)];
+        return [firstTimelineOf(piece.head.clusterId)];
       } catch (error) {
         if (!isUnfinished(error)) throw error;
       }
@@ -92,7 +88,7 @@ export class DirectorySource implements Source {
     const snapshot = await this.snapshots.open(backups.filter((files) => this.helps(files)));
     if (snapshot === undefined) throw new Error(`no backup in ${this.directory}`);
     try {
-      yield* this.answers(snapshot, [...(await this.timelines())]);
+      yield* this.answers(snapshot, (await this.timelines())[0]!);
     } finally {
       snapshot.file.close();
     }
@@ -108,9 +104,10 @@ export class DirectorySource implements Source {
 
   private async *answers(
     { file, savedMs, checkUnchanged }: WholeSnapshot,
-    histories: StoreHistory[],
+    first: Timeline,
   ): AsyncGenerator<StandbyTakeResponse> {
-    const { applied, revision } = placeOf(file);
+    const { applied, revision, timelines } = placeOf(file);
+    const histories = [{ ...(timelines[0] ?? first), id: first.id }, ...timelines.slice(1)];
     const head: StandbyTakeHead = {
       histories,
       index: BigInt(applied.index),
@@ -139,6 +136,9 @@ export class DirectorySource implements Source {
       yield { ...nothing, records: records.slice(at, at + standbyLimits.partRecords) };
     let revisions: StoreRevision[] = [];
     const append: ImportTarget["append"] = (main, sub, tombstone, keyValue) => {
+      // Only the snapshot has this record, to carry its revision.
+      if (keyValue.length === 0 && histories.some(({ firstRevision }) => firstRevision === BigInt(main)))
+        return;
       revisions.push({ main: BigInt(main), sub, tombstone, keyValue });
     };
     // Each step has about standbyLimits.partBytes.
@@ -165,7 +165,7 @@ export class DirectorySource implements Source {
   }
 }
 
-/** A cluster that nobody has followed over the network has no other name for its history. */
-function historyOf(clusterId: ClusterId): StoreHistory {
-  return { id: `cluster ${formatId(clusterId)}`, lastRevision: 0n, endedMs: 0n, firstRevision: 0n };
+/** The first timeline of the primary may have no id in its backups, or get one later. So its standby names it after the cluster. */
+function firstTimelineOf(clusterId: ClusterId): Timeline {
+  return newTimeline(`cluster ${formatId(clusterId)}`);
 }

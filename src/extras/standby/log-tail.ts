@@ -5,7 +5,7 @@
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import type { FollowedPlace } from "../../core/apply/standby-record.js";
-import { storeEntryKind } from "../../core/apply/store-entries.js";
+import { leavesTimeline, storeEntryKind } from "../../core/apply/store-entries.js";
 import type { FollowedEntry } from "../../gen/quorate.js";
 import { type BackupFiles, newestFirst, type PieceFile } from "../../storage/backups/backup-files.js";
 import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/piece-format.js";
@@ -27,6 +27,8 @@ export class LogTail {
   private after: bigint;
   private revision: Revision = 0;
   private knownMs: EpochMs;
+  /** True once the primary has left the timeline. It then saves a new snapshot, and only that one helps. */
+  private hasEnded = false;
   /** By path: of the pieces that may have the next entry. */
   private readonly readings = new Map<string, Reading>();
 
@@ -46,6 +48,7 @@ export class LogTail {
    * order, so the next call may find what is missing.
    */
   async *next(backups: readonly BackupFiles[]): AsyncGenerator<Batch> {
+    if (this.hasEnded) throw this.gone();
     for (let read = ""; ; ) {
       const paths = this.piecesNow(backups);
       if (paths.join() === read) break;
@@ -121,6 +124,7 @@ export class LogTail {
         reading.place = piece.place;
         const news = reading.follows ? this.newIn(batch) : undefined;
         if (news !== undefined) yield news;
+        if (this.hasEnded) throw this.gone();
       }
     } catch (error) {
       if (!isUnfinished(error)) throw error;
@@ -145,13 +149,17 @@ export class LogTail {
   }
 
   private newIn(batch: Batch): Batch | undefined {
-    const entries = batch.entries.filter(({ index }) => index > this.last.index);
+    const all = batch.entries.filter(({ index }) => index > this.last.index);
+    const end = all.findIndex(leavesTimeline);
+    this.hasEnded = end >= 0;
+    const entries = this.hasEnded ? all.slice(0, end) : all;
+    const revision = this.hasEnded ? undefined : batch.revision;
     const newest = entries.at(-1);
     // After a correction of the clock, new entries have an older time.
-    const isLater = batch.revision !== undefined && (newest !== undefined || batch.timeMs > this.knownMs);
+    const isLater = revision !== undefined && (newest !== undefined || batch.timeMs > this.knownMs);
     if (isLater) this.knownMs = batch.timeMs;
     if (newest !== undefined) this.last = idOf(newest);
-    return newest !== undefined || isLater ? { ...batch, entries } : undefined;
+    return newest !== undefined || isLater ? { ...batch, revision, entries } : undefined;
   }
 
   private gone(): LogGone {

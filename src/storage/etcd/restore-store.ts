@@ -82,7 +82,9 @@ export async function startTimeline(
   // A store without a write or a timeline may still become a standby.
   if (revision + bump > 1 || timelines.length > 0) {
     const next = { ...newTimeline(id, bump > 1 ? revision + bump : 0), isProvisional: true };
-    const record = newMessage(StandbyState, { histories: branch({ timelines, revision }, next, 0) });
+    // The timeline before the restore may have had no id.
+    const before = timelines.length > 0 ? timelines : [newTimeline(`before-${id}`)];
+    const record = newMessage(StandbyState, { histories: branch({ timelines: before, revision }, next, 0) });
     store.setState(standbyKey, StandbyState.encode(record).finish());
   } else store.setState(standbyKey, undefined);
   // Replayed entries have raised it, but the new log does not have them.

@@ -101,10 +101,15 @@ export class ArchivedMember implements ArchivedLog {
   }
 
   applyData(data: Uint8Array): void {
+    this.state.applier.apply(data, this.applied + 1);
+    this.log(data);
+  }
+
+  /** Adds an entry without applying it. */
+  log(data: Uint8Array): void {
     this.nowMs += this.requestMs;
     const entry = { index: this.applied + 1, term: this.term, type: EntryType.Normal, data };
     this.entries.push(entry);
-    this.state.applier.apply(data, entry.index);
     this.state.seal(entry);
     this.archiver.applied();
   }

@@ -1,0 +1,55 @@
+/** If these fail, a client keeps its cache or its lock across a restore, or reads everything again after each restart. */
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { startServer, type TestServer } from "../../../src/embedded/testing.js";
+import { run } from "../../cli/fake-host.js";
+import { makeTempDir } from "../../support/temp-dir.js";
+
+async function server(dataDir: string): Promise<TestServer> {
+  const started = await startServer({ dataDir });
+  onTestFinished(() => started.stop());
+  return started;
+}
+
+async function check({ endpoint }: TestServer, position: object = {}): Promise<Record<string, string>> {
+  const answer = await fetch(`${endpoint}/v3/timeline/check`, {
+    method: "POST",
+    body: JSON.stringify(position),
+  });
+  return (await answer.json()) as Record<string, string>;
+}
+
+test("a restart keeps the timeline, and each restore of one file starts another", async () => {
+  const directory = await makeTempDir("timelines");
+  onTestFinished(() => directory.remove());
+  const [file, dataDir] = [join(directory.path, "backup.db"), join(directory.path, "original")];
+  const original = await server(dataDir);
+  expect((await check(original)).timeline).toBeUndefined();
+  await original.client().kv.put("a", "saved");
+  const answers = await Promise.all([check(original), check(original)]);
+  const { timeline } = answers[0];
+  expect(answers.map((answer) => answer.timeline)).toEqual([expect.any(String), timeline]);
+  await run(["snapshot", "save", file, `--endpoints=${original.endpoint}`]);
+  await original.client().kv.put("a", "lost");
+  await original.stop();
+  expect(await check(await server(dataDir), { timeline, revision: 3 })).toMatchObject({
+    timeline,
+    verdict: "INCLUDED",
+  });
+
+  const ids = new Set([timeline]);
+  for (const [at, flags] of [[], [], ["--bump-revision=100", "--mark-compacted"]].entries()) {
+    const copy = join(directory.path, `copy-${at}`);
+    const restore = await run(["snapshot", "restore", file, "--data-dir", copy, ...flags], {
+      program: "etcdutl",
+    });
+    expect(restore.exitCode, restore.error).toBe(0);
+    const restored = await server(copy);
+    await restored.client().kv.put("a", "other");
+    expect(await check(restored, { timeline, revision: 2 })).toMatchObject({ verdict: "INCLUDED" });
+    const answer = await check(restored, { timeline, revision: 3 });
+    expect(answer).toMatchObject({ verdict: "DIVERGED", common_revision: "2" });
+    ids.add(answer.timeline);
+  }
+  expect(ids.size).toBe(4);
+});
