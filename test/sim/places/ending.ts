@@ -1,6 +1,8 @@
 /** The checks after all faults have ended: one cluster takes the writes, the other one follows it, and both have the same store. */
 
 import { utf8Text } from "../../../src/base/bytes.js";
+import { QuorateClientError } from "../../../src/client/errors.js";
+import type { RangeResponse } from "../../../src/gen/etcdserver.js";
 import type { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import { seconds } from "./chronicle.js";
 import type { ProgramDeps } from "./clients.js";
@@ -74,12 +76,23 @@ export class PlacesEnding {
     }
   }
 
+  /** A primary is fenced for a moment after a start. */
+  private async marksAt(site: PlaceName): Promise<RangeResponse> {
+    const { world } = this.deps;
+    const { kv } = world.client(site, world.clusters[site].urls);
+    for (const untilMs = world.nowMs + equalMs; ; await world.pause(500_000)) {
+      try {
+        return await kv.get(markPrefix, { prefix: true });
+      } catch (error) {
+        if (!(error instanceof QuorateClientError) || world.nowMs > untilMs) throw error;
+      }
+    }
+  }
+
   /** A write that is not there must be in a file of a member. */
   private async checkGivenUp(active: PlaceName): Promise<void> {
     const { world, chronicle, findings } = this.deps;
-    const { kvs } = await world
-      .client(active, world.clusters[active].urls)
-      .kv.get(markPrefix, { prefix: true });
+    const { kvs } = await this.marksAt(active);
     const found = new Set(kvs.map(({ key }) => utf8Text(key).slice(markPrefix.length)));
     const missing = chronicle.all.filter(({ tag }) => !found.has(tag));
     if (missing.length === 0) return;

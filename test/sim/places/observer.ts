@@ -2,10 +2,9 @@
 
 import { utf8Text } from "../../../src/base/bytes.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
-import { clientMethod } from "../../../src/client/method.js";
 import type { RangeResponse } from "../../../src/gen/etcdserver.js";
 import type { StandbyStatusResponse, StoreHistory } from "../../../src/gen/quorate.js";
-import { TimelineCheckRequest, TimelineCheckResponse, TimelineVerdict } from "../../../src/gen/timeline.js";
+import { TimelineVerdict } from "../../../src/gen/timeline.js";
 import { Dice } from "../dice.js";
 import { seconds } from "./chronicle.js";
 import type { ProgramDeps } from "./clients.js";
@@ -17,12 +16,6 @@ const lookEveryUs = 400_000;
 const timeoutMs = 1_000;
 /** The clocks of all members are right to this degree, and an answer takes time. */
 const slackMs = 50;
-const timelineCheck = clientMethod(
-  "/quorate.v1.Timelines/TimelineCheck",
-  "read",
-  TimelineCheckRequest,
-  TimelineCheckResponse,
-);
 
 export class Observer {
   private readonly dice: Dice;
@@ -68,7 +61,7 @@ export class Observer {
   /** Asks whether an earlier write is in the history, waits for it, and compares both answers with the store. */
   private async askAboutWrite(url: string): Promise<void> {
     const { world, chronicle, findings } = this.deps;
-    const { kv, standby } = world.client(this.place, [url]);
+    const { kv, standby, timelines } = world.client(this.place, [url]);
     const before = await standby.status({ timeoutMs });
     const included = new Set(chronicle.expected(before.histories, Number.POSITIVE_INFINITY));
     // Lost writes are few.
@@ -76,10 +69,7 @@ export class Observer {
     const write = this.dice.pick(lost.length > 0 && this.dice.chance(0.5) ? lost : chronicle.all);
     if (write === undefined) return;
     const { timeline, revision } = chronicle.positionOf(write);
-    const request = { timeline, revision: BigInt(revision) };
-    const { verdict } = await world
-      .connection(this.place, [url])
-      .unary(timelineCheck, request, { timeoutMs });
+    const { verdict } = await timelines.check({ timeline, revision: BigInt(revision) }, { timeoutMs });
     const isConfirmed = await standby.wait(revision, { timeoutMs }).then(
       () => true,
       (error: unknown) => (error instanceof QuorateClientError ? false : Promise.reject(error)),

@@ -9,6 +9,8 @@ interface Search {
   /** The promises that the mistake breaks. */
   readonly promises: readonly Promised[];
   readonly faults: readonly PlaceFault[];
+  /** At each site. Default: 1. */
+  readonly members?: number;
 }
 
 const losses = ["loss", "cut", "mistake"] as const;
@@ -21,14 +23,15 @@ const searches: Readonly<Record<PlantedPlaceBug, Search>> = {
   "snapshot-without-gap": { promises: ["snapshot"], faults: ["loss", "snapshots"] },
   "wait-ignores-gaps": { promises: ["lost wait"], faults: losses },
   "retention-counts-gaps": { promises: ["retention"], faults: ["loss", "retention"] },
+  "no-fence": { promises: ["fenced"], faults: ["majority"], members: 3 },
 };
 const seeds = 20;
 
 describe("a planted mistake of a standby", () => {
   test.each(plantedPlaceBugs)("%s is found", async (bug) => {
-    const { promises, faults } = searches[bug];
+    const { promises, faults, members = 1 } = searches[bug];
     const range = { from: 1, to: seeds, limitMs: Number.POSITIVE_INFINITY };
-    const overrides = { members: { a: 1, b: 1 }, durationMs: 30_000, faults, bug };
+    const overrides = { members: { a: members, b: members }, durationMs: 30_000, faults, bug };
     const isFound = ({ breaches }: PlacesSummary): boolean =>
       promises.some((promise) => breaches.has(promise));
     expect(isFound(await runPlacesSeeds(range, overrides, isFound))).toBe(true);

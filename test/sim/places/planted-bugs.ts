@@ -22,6 +22,8 @@ export const plantedPlaceBugs = [
   "wait-ignores-gaps",
   /** Compaction by revision counts the revisions of a gap. */
   "retention-counts-gaps",
+  /** A primary asks for its successor only after a start, not after a long time without a leader. */
+  "no-fence",
 ] as const;
 export type PlantedPlaceBug = (typeof plantedPlaceBugs)[number];
 
@@ -33,6 +35,7 @@ const plants: Readonly<Record<PlantedPlaceBug, (process: MemberProcess) => void>
   "snapshot-without-gap": snapshotWithoutGap,
   "wait-ignores-gaps": hideGaps,
   "retention-counts-gaps": countGaps,
+  "no-fence": hideLeaderLoss,
 };
 
 /** Call this when the member works, and before any client comes. */
@@ -119,4 +122,14 @@ function countGaps({ running }: MemberProcess): void {
   driver.on("note", () => {
     core.state.mvcc.gaps.writesBack = (revision, count) => revision - count;
   });
+}
+
+/** The role machine, which comes after this call, sees no turn without a leader. */
+function hideLeaderLoss({ running }: MemberProcess): void {
+  const { driver, cluster } = running!;
+  const on = driver.on.bind(driver);
+  driver.on = (step, listener) =>
+    on(step, (effects) => {
+      if (cluster.leader !== 0n) listener(effects);
+    });
 }
