@@ -51,6 +51,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not answer {{ $value | humanize }} writes in 15 minutes."
 
+      # Clients may notice nothing, but the cluster has no member to spare.
+      - alert: MemberDegraded
+        expr: avg_over_time(quorate_member_degraded{job="quorate"}[10m]) > 0.3
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is degraded ({{ $labels.cause }}). See quorate why."
+
       - alert: StoreAlmostFull
         expr: >-
           etcd_mvcc_db_total_size_in_use_in_bytes{job="quorate"}

@@ -95,6 +95,8 @@ export interface ServerFlags {
   readonly clusterVersionMax?: "3.5" | "3.6" | "3.7" | undefined;
   /** Work with etcd members of a release that this one was not tested with. Not in etcd. Default: false */
   readonly allowUntestedEtcd?: boolean | undefined;
+  /** While this member is degraded, move its leadership and its clients' calls to healthy members. Not in etcd. Default: true */
+  readonly degradedMitigation?: boolean | undefined;
   /** Ask for votes before increasing the term (Raft thesis, section 9.6). Default: true */
   readonly preVote?: boolean | undefined;
   /** History to keep: a duration or a number of revisions; 0: all. Default: 0 */
@@ -225,6 +227,8 @@ export interface ServerFlags {
   readonly standbyCertFile?: string | undefined;
   /** Key of that certificate. */
   readonly standbyKeyFile?: string | undefined;
+  /** While this cluster is not the primary, forward to it the calls that only it can answer. Default: false */
+  readonly standbyForward?: boolean | undefined;
   /** This standby is a copy for a drill: it does not count for 'standby wait', and the primary does not remember it. Default: false */
   readonly standbyPractice?: boolean | undefined;
   /** Groups of machines, with the number that may reboot at once: default=1,workers=2. */

@@ -246,6 +246,15 @@ export interface StoreHistory {
   isProvisional?: boolean | undefined;
 }
 
+export interface StandbyTokenUserRequest {
+  token: string;
+}
+
+export interface StandbyTokenUserResponse {
+  /** Empty if the token is not valid. */
+  name: string;
+}
+
 export interface StandbyFollowRequest {
   history: string;
   /** The last entry that the standby has. */
@@ -2429,6 +2438,98 @@ export const StoreHistory: MessageFns<StoreHistory> = {
             }
 
             message.isProvisional = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStandbyTokenUserRequest(): StandbyTokenUserRequest {
+  return { token: "" };
+}
+
+export const StandbyTokenUserRequest: MessageFns<StandbyTokenUserRequest> = {
+  encode(message: StandbyTokenUserRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.token !== "") {
+      writer.uint32(10).string(message.token);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StandbyTokenUserRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStandbyTokenUserRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.token = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStandbyTokenUserResponse(): StandbyTokenUserResponse {
+  return { name: "" };
+}
+
+export const StandbyTokenUserResponse: MessageFns<StandbyTokenUserResponse> = {
+  encode(message: StandbyTokenUserResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StandbyTokenUserResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStandbyTokenUserResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
             continue;
           }
         }
@@ -5744,6 +5845,15 @@ export const StandbyDefinition = {
       requestType: StandbyWaitRequest as typeof StandbyWaitRequest,
       requestStream: false,
       responseType: StandbyWaitResponse as typeof StandbyWaitResponse,
+      responseStream: false,
+      options: {},
+    },
+    /** At the primary: the user of a token that a client has shown to a standby. */
+    standbyTokenUser: {
+      name: "StandbyTokenUser",
+      requestType: StandbyTokenUserRequest as typeof StandbyTokenUserRequest,
+      requestStream: false,
+      responseType: StandbyTokenUserResponse as typeof StandbyTokenUserResponse,
       responseStream: false,
       options: {},
     },

@@ -41,6 +41,9 @@ export interface Trouble {
     /** A flag has no effect, for this reason. */
     { $case: "flag"; value: string }
     | //
+    /** The member is much worse off than a majority of the others: "its disk has stalled". */
+    { $case: "degraded"; value: Degraded }
+    | //
     /** This primary rejects writes, because it cannot ask whether its standby was promoted, for this reason. */
     { $case: "fenced"; value: string }
     | //
@@ -52,6 +55,12 @@ export interface Trouble {
     { $case: "clock"; value: OtherPlace }
     | { $case: "quota"; value: OtherPlace }
     | undefined;
+}
+
+export interface Degraded {
+  reason: string;
+  /** False with --degraded-mitigation=false. */
+  isMitigated: boolean;
 }
 
 export interface OtherPlace {
@@ -97,6 +106,9 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "flag":
         writer.uint32(66).string(message.kind.value);
+        break;
+      case "degraded":
+        Degraded.encode(message.kind.value, writer.uint32(74).fork()).join();
         break;
       case "fenced":
         writer.uint32(162).string(message.kind.value);
@@ -194,6 +206,14 @@ export const Trouble: MessageFns<Trouble> = {
             message.kind = { $case: "flag", value: reader.string() };
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.kind = { $case: "degraded", value: Degraded.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 20: {
             if (tag !== 162) {
               break;
@@ -232,6 +252,63 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "quota", value: OtherPlace.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDegraded(): Degraded {
+  return { reason: "", isMitigated: false };
+}
+
+export const Degraded: MessageFns<Degraded> = {
+  encode(message: Degraded, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.reason !== "") {
+      writer.uint32(10).string(message.reason);
+    }
+    if (message.isMitigated !== false) {
+      writer.uint32(16).bool(message.isMitigated);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Degraded {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDegraded();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.reason = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isMitigated = reader.bool();
             continue;
           }
         }

@@ -6,6 +6,7 @@ import type { Clock } from "../core/ports/clock.js";
 import { RpcStatus, StatusCode } from "../http2/rpc.js";
 import type { Member } from "../member/contract.js";
 import type { RunningMember } from "../member/member.js";
+import { reportDegradation } from "../net/api/degradation.js";
 import { DegradedDetour } from "../net/api/routing/degraded.js";
 import { ForwardedCall, namesClient } from "../net/api/routing/forwarded.js";
 import { type AdmitForwarded, Router } from "../net/api/routing/router.js";
@@ -62,6 +63,7 @@ export function openRouting(
   );
   const times = { electionMs: config.electionMs, requestTimeoutMs: config.member.requestTimeoutMs };
   const degraded = new DegradedDetour(times, { health, clock, target });
+  const stopReports = reportDegradation(health, deps);
   const stopping = new StoppingDetour();
   return {
     router: new Router([stopping, ...guests.flatMap(({ detour }) => detour ?? []), degraded], deps),
@@ -69,7 +71,10 @@ export function openRouting(
       stopping.begin();
       member.refuseNewRequests();
     },
-    close: () => degraded.close(),
+    close: () => {
+      stopReports();
+      degraded.close();
+    },
   };
 }
 

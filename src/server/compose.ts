@@ -147,7 +147,10 @@ async function openAll(
   const { member, bootstrap, storeDeps, connect } = opened.add(await openMember(config, common));
   await checkData(config, member, logger);
 
-  const tokens = tokensOf(member);
+  const tokens = guests.reduce(
+    (inner, guest) => guest.wrapTokens?.(inner, member) ?? inner,
+    tokensOf(member),
+  );
   const { router, refuseNewCalls } = opened.add(openRouting(config, member, { ...common, connect }));
   const peers = peerServices(config, member, { ...ground, storeDeps, tokens, router });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);

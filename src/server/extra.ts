@@ -17,6 +17,7 @@ import type { Clock } from "../core/ports/clock.js";
 import type { ErrorMapper } from "../http2/rpc.js";
 import type { Member, Requests } from "../member/contract.js";
 import type { MemberPorts } from "../member/ports.js";
+import type { Tokens } from "../net/api/auth/tokens.js";
 import type { Endpoint } from "../net/api/http/health.js";
 import type { Detour } from "../net/api/routing/detour.js";
 import type { ServiceMethod } from "../net/api/service.js";
@@ -98,6 +99,8 @@ export interface Guest {
   wrapRequests?(requests: Requests): Requests;
   /** Why another cluster takes the writes; undefined: this one does, as far as the extra knows. Load balancers then send no clients here. */
   refusal?(): string | undefined;
+  /** Returns what the client API uses to issue and check tokens. */
+  wrapTokens?(tokens: Tokens, member: Member): Tokens;
   /** Sends the calls that this cluster cannot serve to another one. */
   readonly detour?: Detour;
   /** Called for each method of the API. The result takes its place. It may see or refuse the calls: `heard`, net/api/hear.ts. */

@@ -15,6 +15,11 @@ const urls = place.endpoints.join(",");
 /** Each kind with its words for etcd's clients, and the advice of `why`. */
 const known: readonly (readonly [kind: TroubleKind, sentence: string, advice: string])[] = [
   [{ $case: "apart", value: "it is new" }, "apart from the cluster: it is new", "It says: it is new"],
+  [
+    { $case: "degraded", value: { reason: "its disk has stalled", isMitigated: true } },
+    "degraded: its disk has stalled",
+    "m1 is degraded: its disk has stalled",
+  ],
   [{ $case: "backup", value: "no space" }, "backup failed: no space", "--backup-dir"],
   [{ $case: "rival", value: place }, `rival at ${urls}: takes writes too`, `quorate standby follow ${urls}`],
   [{ $case: "standby", value: place }, `standby at ${urls}: ${state}`, "quorate standby status"],

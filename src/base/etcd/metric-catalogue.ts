@@ -236,6 +236,7 @@ export const metricCatalogue = {
   quorate_backup_age_seconds: gauge(
     "Age of the newest backup; only with --backup-dir, and +Inf without a backup",
   ),
+  quorate_member_degraded: gauge("1 while this member is degraded for this cause", ["cause"]),
   quorate_routed_calls_total: counter("Calls that this member has forwarded or redirected", [
     "reason",
     "route",

@@ -47,6 +47,14 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
         advice: `It says: ${kind.value.replaceAll('"', "'")}`,
         page: "members",
       };
+    case "degraded":
+      return {
+        about: name,
+        text: `${name} is degraded: ${kind.value.reason}`,
+        advice: kind.value.isMitigated
+          ? "The others serve its clients, but one more failure would slow or stop the cluster. Repair its host, or replace the member"
+          : "Its clients feel that, because it has --degraded-mitigation=false. Repair its host, or stop the member",
+      };
     case "backup":
       return {
         about: name,

@@ -4,16 +4,18 @@
  */
 import type { Clock } from "../../core/ports/clock.js";
 import type { StatusResponse } from "../../gen/etcdserver.js";
+import type { Tokens } from "../../net/api/auth/tokens.js";
 import type { ServiceMethod } from "../../net/api/service.js";
 import { type TroubleKind, withTroubles } from "../../net/api/troubles.js";
 import type { Extra, Guest, MemberGround } from "../../server/extra.js";
-import { CallGuard } from "./call-guard.js";
 import { StandbyCommands } from "./commands.js";
 import { Conditions } from "./conditions.js";
+import { type Forwarding, StandbyDetour } from "./detour.js";
 import { DirectorySource } from "./directory-source.js";
-import { standbyLimits } from "./limits.js";
 import { type StandbyPorts, serverPorts } from "./ports.js";
 import { Primary } from "./primary.js";
+import { forwardingOf } from "./primary-link.js";
+import { PrimaryTokens, tokenUserMethod } from "./primary-tokens.js";
 import { Probe } from "./probe.js";
 import { Replicator } from "./replicator.js";
 import { RoleMachine, type Tasks } from "./role-machine.js";
@@ -29,55 +31,75 @@ export const standby: Extra = {
   metrics: standbyMetrics,
   configure: (values) => {
     const settings = readStandbySettings(values);
-    return ({ clock }) => standbyGuest(settings, { ...serverPorts(settings), clock });
+    return (ground) =>
+      standbyGuest(
+        settings,
+        { ...serverPorts(settings), clock: ground.clock },
+        { forwarding: forwardingOf(settings, ground), ttlMs: settings.tokenTtlMs },
+      );
   },
 };
 
-/** The guard measures the silence itself, and must find it over when the timer of the role machine fires. */
-const timerSlackMs = 100;
-
+/** `primarySide`: absent in the simulator, which forwards no calls between sites. */
 export function standbyGuest(
   settings: SourceSettings,
   ports: StandbyPorts & { readonly clock: Clock },
+  primarySide?: { readonly forwarding: Forwarding; readonly ttlMs: number },
 ): Guest {
   let parts: Parts | undefined;
   const partsOn = (ground: MemberGround): Parts => {
     if (parts?.member !== ground.member) parts = partsOf(settings, ground, ports);
     return parts;
   };
-  const guard = new CallGuard({
-    clock: ports.clock,
-    standby: () => parts?.member.access.standby,
-    awaited: () => parts?.roles.awaited,
-    silentMsMax:
-      flagOf(settings) === "directory"
-        ? Number.POSITIVE_INFINITY
-        : standbyLimits.primarySilentMsMax - timerSlackMs,
-  });
+  const detour = new StandbyDetour(ports.clock, primarySide?.forwarding);
+  let ownTokens: Tokens | undefined;
   return {
-    refusal: () => guard.refusal?.message,
+    detour,
+    refusal: () => detour.refusal?.message,
     turned: () => {
       parts?.roles.turned();
       parts?.conditions.check();
     },
-    wrapRequests: (requests) => guard.wrapRequests(requests),
-    wrapMethod: (method, member) =>
+    wrapRequests: (requests) => ({
+      propose: (field, body, caller) => {
+        parts?.member.access.standby.checkOpen(field, body, parts.roles.awaited);
+        return requests.propose(field, body, caller);
+      },
+      linearize: (caller) => requests.linearize(caller),
+    }),
+    wrapTokens: (own, member) => {
+      ownTokens = own;
+      if (primarySide === undefined) return own;
+      return new PrimaryTokens(primarySide, {
+        own,
+        member,
+        primary: primarySide.forwarding.target,
+        clock: ports.clock,
+      });
+    },
+    wrapMethod: (method) =>
       method.path === "/etcdserverpb.Maintenance/Status"
         ? reporting(method, () => parts?.status.troubles() ?? [])
-        : guard.wrapMethod(method, member),
+        : method,
     methods: (ground) => {
       const { primary, status, commands } = partsOn(ground);
-      return [...primary.methods, status.method, ...commands.methods];
+      return [
+        ...primary.methods,
+        status.method,
+        ...commands.methods,
+        tokenUserMethod(ground.member, () => ownTokens),
+      ];
     },
     join: (ground) => {
       const joined = partsOn(ground);
       const { roles, status, switchover, conditions, source } = joined;
-      roles.onChange(() => guard.look());
+      detour.follow(ground.member, roles);
       roles.start(tasksOf(joined));
       return {
         refreshMetrics: () => status.showMetrics(ground.registry.with(standbyMetrics)),
         close: async () => {
           roles.stop();
+          detour.close();
           switchover.close();
           conditions.close();
           await source.close?.();

@@ -27,10 +27,20 @@ export const standbyLimits = {
    */
   keepAwayMs: 700,
   /**
-   * Attempts of one call of Go's clientv3. It makes 100, and pauses between them, so at most half of them come to one of two endpoints. They are
-   * needed while no connection to the other one is there yet, or while both sites refuse in a switchover.
+   * Attempts in a row of one call of clientv3, before it may get the real error. It makes 100, and pauses between them. They are needed while
+   * it has no connection to the other site yet, or while both sites refuse in a switchover.
    */
-  attemptsHereMax: 50,
-  /** Connections whose refused calls are counted: more than people use at a time. */
-  refusedClientsMax: 1_024,
+  attemptsHereMax: 40,
+  /** npm's etcd3 avoids an endpoint for 5 s after three refusals. After a switchover, that endpoint is the primary, so its calls wait. */
+  breakerMs: 5_300,
+  /** A call waits so long at a fenced primary without a leader, ms: the usual request timeout. */
+  fencedHoldMs: 7_000,
+  /** The same for each attempt of clientv3. Its 100 attempts then last as long. */
+  fencedAttemptMs: 50,
+  /** Forwarded calls wait so long while the other site refuses them too, ms. A switchover takes less. */
+  forwardPatienceMs: 3_000,
+  /** Time for a connection to one member of the primary, before the next one is tried, ms. */
+  forwardConnectMsMax: 2_000,
+  /** A login, or a question about a token, waits so long for the primary, ms. etcdctl gives up after 2 s, and must work on the day of a failover. */
+  primaryAnswerMsMax: 1_200,
 } as const;

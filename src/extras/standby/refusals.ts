@@ -1,92 +1,64 @@
 /**
- * What a client gets from a cluster that does not take writes. The error names the cluster that does, and our own client finds that one by
- * itself, if it is among its endpoints.
+ * How a cluster that accepts no writes sends each kind of client to its next endpoint. The text names the primary, for people and for
+ * quorate/client.
  *
- * Go's clientv3 would give up with such an error. All its releases repeat a call at the next endpoint, also a write, after the text that
- * there is no connection (retry.go, isSafeRetryMutableRPC). That of a learner has the same effect only from 3.5.17 on, and with another code
- * from 3.6 on. But people with etcdctl shall read where the writes are. So a call that comes again, because its client knows no other
- * endpoint, gets the real error.
+ * Go's clientv3 repeats a write only after `noConnection`, which names nothing. So a call that has no other endpoint, such as one of
+ * etcdctl, gets the text in the end.
  */
-
 import type { StoreError } from "../../base/etcd/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { MethodPath } from "../../gen/descriptors.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
-import type { ServiceMethod } from "../../net/api/service.js";
+import { isGoClient, noConnection, refused, wantsRedirects } from "../../net/api/routing/clients.js";
+import type { RoutedCall } from "../../net/api/routing/detour.js";
+import { Retries } from "../../net/api/routing/retries.js";
 import { standbyLimits } from "./limits.js";
 
-const noConnection = "there is no connection available";
-
-/** A call that was refused, maybe several times. */
-interface RefusedCall {
-  readonly path: MethodPath;
-  /** Of the call, with all its attempts. */
-  readonly deadlineMs: number;
-  readonly countedMs: number;
-  readonly attempts: number;
-}
-
-/**
- * Attempts of one call have the same deadline, up to the time that they were on their way. Other calls may match too, but in this time
- * they are fewer than `attemptsHereMax`, because only one is counted in each pause of clientv3.
- */
-const deadlineSlackMs = 200;
-const pauseMsMin = 15;
+/** A login is served here after so many attempts in a row, or in all: its client knows no other site. */
+const loginAttempts = { inRow: 3, all: 12 };
 
 export class Refusals {
-  /** By connection. */
-  private readonly refused = new Map<string, RefusedCall>();
+  private readonly retries: Retries;
 
-  constructor(private readonly clock: Pick<Clock, "monotonicMs">) {}
-
-  /**
-   * Returns what the client gets instead of `refusal`. It also connects again, because its name for the server may lead to another place by
-   * now. `closedMs`: how long this cluster has taken no writes.
-   */
-  turnAway(
-    refusal: StoreError,
-    { kind, path }: ServiceMethod,
-    call: CallContext,
-    closedMs: number,
-  ): StoreError | RpcStatus {
-    const { sendAwayMsMin, keepAwayMs, attemptsHereMax } = standbyLimits;
-    const isGo = isGoClient(call);
-    const isGoStream = isGo && kind === "bidi";
-    call.sendAway({
-      ageMsMin: Math.min(closedMs, isGoStream ? keepAwayMs : sendAwayMsMin),
-      awayMs: isGoStream ? keepAwayMs : 0,
-    });
-    if (call.way === "json") return refusal;
-    // Clients open a stream again after this status alone.
-    if (kind === "bidi") return new RpcStatus(StatusCode.Unavailable, refusal.shown[1]);
-    if (!isGo) return refusal;
-    if (this.attemptsOf(path, call) > attemptsHereMax) return refusal;
-    return new RpcStatus(StatusCode.Unavailable, noConnection);
+  constructor(clock: Pick<Clock, "monotonicMs">) {
+    this.retries = new Retries(clock);
   }
 
-  /** How often this call has come here, if its connection had no other one meanwhile. */
-  private attemptsOf(path: MethodPath, { peer, timeoutMs }: CallContext): number {
-    if (timeoutMs === undefined) return 1;
-    const atMs = this.clock.monotonicMs();
-    const deadlineMs = atMs + timeoutMs;
-    const last = this.refused.get(peer);
-    const isSame = last?.path === path && Math.abs(last.deadlineMs - deadlineMs) < deadlineSlackMs;
-    if (isSame && atMs - last.countedMs < pauseMsMin) return last.attempts;
-    const attempts = isSame ? last.attempts + 1 : 1;
-    this.refused.delete(peer);
-    this.refused.set(peer, {
-      path,
-      deadlineMs: isSame ? last.deadlineMs : deadlineMs,
-      countedMs: atMs,
-      attempts,
-    });
-    const [oldest] = this.refused.keys();
-    if (this.refused.size > standbyLimits.refusedClientsMax) this.refused.delete(oldest!);
-    return attempts;
+  /** The error for a call that has had no effect. */
+  ofNewCall(refusal: StoreError, routed: RoutedCall): Error {
+    const { method, call } = routed;
+    if (!isGoClient(call) || method.kind === "bidi") return this.ofOpenCall(refusal, routed);
+    const attempts = this.retries.note(routed);
+    const { wasRefused } = attempts;
+    attempts.wasRefused = false;
+    // gRPC has repeated the refused call at once, and here again.
+    if (wasRefused && (attempts.isImmediate || method.kind === "serverStream")) return refusal;
+    // A loop of equal calls can have as many attempts in a row. But only a single call comes back at once after it was refused.
+    const isSuspect = call.timeoutMs !== undefined && attempts.inRow > standbyLimits.attemptsHereMax;
+    // clientv3 never repeats a call with a stream of responses.
+    attempts.wasRefused = !wasRefused && (isSuspect || method.kind === "serverStream");
+    return attempts.wasRefused ? refused(refusal.shown[1]) : noConnection;
+  }
+
+  /** The error that ends a stream, or a call that waits for a lock. */
+  ofOpenCall(refusal: StoreError, { method, call }: RoutedCall): Error {
+    if (method.kind !== "bidi" && call.way === "grpc") {
+      if (isGoClient(call)) return noConnection;
+      if (readsText(call)) return refusal;
+    }
+    // Patroni and npm's etcd3 try another endpoint after this code alone, and all clients open a stream again.
+    return new RpcStatus(StatusCode.Unavailable, refusal.shown[1]);
+  }
+
+  /** True if a login of clientv3 keeps coming back. Otherwise it is better off at the primary, which knows no token of a standby. */
+  insistsOnLogin(routed: RoutedCall): boolean {
+    const attempts = this.retries.note(routed);
+    const insists = attempts.inRow > loginAttempts.inRow || attempts.count > loginAttempts.all;
+    if (insists) attempts.restart();
+    return insists;
   }
 }
 
-/** True for etcd's clientv3, and so for etcdctl. No other client sends this. */
-export function isGoClient(call: CallContext): boolean {
-  return call.metadata("client-api-version") !== undefined;
+/** True for quorate/client, which finds the primary by the text. All libraries of gRPC send a user agent. */
+function readsText(call: CallContext): boolean {
+  return wantsRedirects(call) || call.metadata("user-agent") === undefined;
 }

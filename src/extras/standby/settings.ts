@@ -13,6 +13,12 @@ export interface StandbySettings {
   readonly dataDir: string;
   /** A copy for a drill, which the primary neither waits for nor remembers. */
   readonly isPractice: boolean;
+  /** --standby-forward */
+  readonly forwards: boolean;
+  /** --client-cert-auth */
+  readonly checksClients: boolean;
+  /** --auth-token-ttl */
+  readonly tokenTtlMs: number;
   /** Buffers the primary's log during a full resync (ports.ts). */
   readonly logFile: string;
   /** `tls` reads the files again for each connection, so certificates can be renewed. */
@@ -38,6 +44,12 @@ export const standbyFlags: FlagGroup = {
     flag("standby-cert-file", "string", "", "Client certificate for the other site."),
     flag("standby-key-file", "string", "", "Key of that certificate."),
     flag(
+      "standby-forward",
+      "bool",
+      "false",
+      "While this cluster is not the primary, forward to it the calls that only it can answer.",
+    ),
+    flag(
       "standby-practice",
       "bool",
       "false",
@@ -57,6 +69,11 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
   const auth = user === "" ? undefined : { user: user.slice(0, colon), password: user.slice(colon + 1) };
   const isPractice = values.bool("standby-practice");
   if (isPractice && urls.length === 0) throw new ConfigError("--standby-practice needs --standby-of");
+  const forwards = values.bool("standby-forward");
+  if (isPractice && forwards)
+    throw new ConfigError(
+      "--standby-practice excludes --standby-forward: a drill must not write to the primary",
+    );
   const files = {
     ca: values.text("standby-trusted-ca-file"),
     cert: values.text("standby-cert-file"),
@@ -69,6 +86,9 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
     dataDir,
     logFile: join(dataDir, "member", "standby-log"),
     isPractice,
+    forwards,
+    checksClients: values.bool("client-cert-auth"),
+    tokenTtlMs: values.number("auth-token-ttl") * 1_000,
     connect: { auth, tls: hasFiles ? () => readTls(files) : undefined },
   };
 }

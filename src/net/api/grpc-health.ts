@@ -3,7 +3,8 @@
  * whether the server answers calls. It does not report whether the cluster has a leader; `/readyz` does. A learner refuses these
  * calls, as it refuses most others.
  *
- * A member whose cluster takes no writes, because it follows another one or has handed over, is not serving.
+ * A member whose cluster takes no writes, because it follows another one or has handed over, is not serving. Nor is a degraded member that
+ * knows a healthy one.
  */
 import type { Clock } from "../../core/ports/clock.js";
 import {
@@ -25,7 +26,7 @@ const lookMs = 500;
 
 export interface ServingDeps {
   readonly clock: Pick<Clock, "every">;
-  /** Why another cluster takes the writes; undefined: this one does. */
+  /** Why clients should use another member or cluster; undefined: they should not. */
   readonly refusal: () => string | undefined;
 }
 

@@ -16,6 +16,7 @@ import {
 } from "../../gen/etcdserver.js";
 import type { Member } from "../../member/contract.js";
 import { administration, type CallRow } from "./call-row.js";
+import { degradationText } from "./degradation.js";
 import { errorText } from "./error-table.js";
 import { generatedHeader } from "./header.js";
 import { type ServiceMethod, unary } from "./service.js";
@@ -76,6 +77,10 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
   const { backup, apart } = status;
   const kinds: TroubleKind[] = [];
   if (apart !== undefined) kinds.push({ $case: "apart", value: apart });
+  const reason = degradationText(member.health);
+  // A member without a leader has said so above, and the links show why.
+  if (reason !== undefined && status.leader !== 0n)
+    kinds.push({ $case: "degraded", value: { reason, isMitigated: member.health.mitigates } });
   if (backup?.problem !== undefined) kinds.push({ $case: "backup", value: backup.problem });
   const response = {
     header: generatedHeader(member),

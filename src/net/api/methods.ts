@@ -4,6 +4,7 @@ import { etcdVersion } from "../../base/etcd/version.js";
 import type { Member } from "../../member/contract.js";
 import { type AuthDeps, authMethods } from "./auth/service.js";
 import { clusterMethods } from "./cluster.js";
+import { unservingText } from "./degradation.js";
 import { electionMethods } from "./election.js";
 import { grpcHealthMethods, type ServingDeps, ServingStatus } from "./grpc-health.js";
 import { type KvDeps, type KvOptions, kvMethods } from "./kv.js";
@@ -24,7 +25,10 @@ export function apiMethods(
   options: ApiOptions,
   deps: KvDeps & WatchDeps & Omit<AuthDeps, "member"> & ServingDeps,
 ): readonly ServiceMethod[] {
-  const serving = new ServingStatus(deps);
+  const serving = new ServingStatus({
+    ...deps,
+    refusal: () => deps.refusal() ?? unservingText(member.health),
+  });
   return [
     ...kvMethods(member, options, deps),
     ...watchMethods(member, options, deps),

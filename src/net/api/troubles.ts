@@ -17,6 +17,8 @@ function sentenceOf(kind: TroubleKind): string {
   switch (kind.$case) {
     case "apart":
       return `apart from the cluster: ${kind.value}`;
+    case "degraded":
+      return `degraded: ${kind.value.reason}`;
     case "backup":
       return `backup failed: ${kind.value}`;
     case "rival":

@@ -243,7 +243,7 @@ function buildMember(
     forceNewCluster: values.bool("force-new-cluster"),
     preVote: values.bool("pre-vote"),
     advanceFirstElection: values.bool("initial-election-tick-advance"),
-    degradedMitigation: true,
+    degradedMitigation: values.bool("degraded-mitigation"),
     snapshotCount: values.positive("snapshot-count"),
     catchUpEntries: values.positive("snapshot-catchup-entries"),
     fsync: !values.bool("unsafe-no-fsync"),

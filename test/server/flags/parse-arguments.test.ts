@@ -10,10 +10,10 @@ import { etcdFlagNames } from "./etcd-flag-names.js";
 const ownFlagNames = [
   ...["enable-dashboard", "dashboard"],
   ...["quota-auto-disarm", "backup-dir", "backup-interval", "backup-keep"],
-  ...["cluster-version-max", "allow-untested-etcd"],
+  ...["cluster-version-max", "allow-untested-etcd", "degraded-mitigation"],
   ...["fleetlock-groups", "fleetlock-user", "fleetlock-machine-id", "listen-fleetlock-urls"],
   ...["standby-of", "standby-user", "standby-trusted-ca-file", "standby-cert-file", "standby-key-file"],
-  "standby-practice",
+  ...["standby-forward", "standby-practice"],
   ...["dns-listen", "dns-zones", "dns-prefix"],
   ...["audit-log", "audit-log-calls", "audit-log-key-bytes", "audit-log-file-bytes", "audit-log-keep"],
 ];

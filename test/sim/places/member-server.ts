@@ -17,6 +17,7 @@ import { kvMethods } from "../../../src/net/api/kv.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
 import { leaseMethods } from "../../../src/net/api/lease.js";
 import { maintenanceMethods } from "../../../src/net/api/maintenance.js";
+import { Router } from "../../../src/net/api/routing/router.js";
 import { served } from "../../../src/net/api/service.js";
 import { timelineMethods } from "../../../src/net/api/timelines.js";
 import { watchMethods } from "../../../src/net/api/watch.js";
@@ -106,7 +107,8 @@ export class MemberServer {
         leaderLoss: new LeaderLoss({ electionMs: 1_000 }, { member: seen, clock }),
       },
     );
-    for (const method of services) this.methods.set(method.path, asStream(method));
+    const router = new Router([guest.detour!], { clock, registry });
+    for (const method of router.routed(declared, services)) this.methods.set(method.path, asStream(method));
   }
 
   method(path: string): AnyStream {

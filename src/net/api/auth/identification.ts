@@ -48,9 +48,16 @@ export class Identification {
    */
   catchUp(call: CallContext, untilMs: number): Promise<void> | undefined {
     const token = tokenOf(call);
-    const { tokens, member } = this.deps;
     if (token === undefined) return undefined;
     const bare = withoutScheme(token);
+    const asked = this.deps.tokens.lookUp?.(bare);
+    return asked === undefined
+      ? this.catchUpWithLog(bare, untilMs)
+      : asked.then(() => this.catchUpWithLog(bare, untilMs));
+  }
+
+  private catchUpWithLog(bare: string, untilMs: number): Promise<void> | undefined {
+    const { tokens, member } = this.deps;
     if (!tokens.mayComeLater(bare) && !isFromLater(tokens.identify(bare), member.access.auth))
       return undefined;
     return this.newestUsers(untilMs);

@@ -23,6 +23,8 @@ export interface Tokens {
   identify(token: string): Identity | undefined;
   /** True if this member may know the token once it has applied more of the log. */
   mayComeLater(token: string): boolean;
+  /** Asks another cluster about a token that this one does not know. Undefined: there is nothing to ask. */
+  lookUp?(token: string): Promise<void> | undefined;
 }
 
 const draftLetters = 16;

@@ -13,6 +13,7 @@ import { onlyGet, respond, respondError, respondText } from "../../../http2/resp
 import type { HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
 import type { Member } from "../../../member/contract.js";
 import { corruptionAdvice } from "../../../member/corruption/corruption-checks.js";
+import { unreadyText } from "../degradation.js";
 import { toRpcStatus } from "../error-table.js";
 
 const caller = "api/health";
@@ -23,6 +24,8 @@ type CheckList = readonly (readonly [name: string, check: Check])[];
 
 /** Not in etcd, so scripts see it only where it fails. Without it, `/readyz` says whether a member of a standby is ready. */
 const takesWrites = "takes_writes";
+/** The same. A degraded member still works, so neither `/livez` nor `/health` has this check: a restart would not help it. */
+const notDegraded = "not_degraded";
 
 const livezChecks: CheckList = [["serializable_read", ({ member }) => readFailure(member, "serializable")]];
 const readyzChecks: CheckList = [
@@ -41,6 +44,7 @@ const readyzChecks: CheckList = [
     async ({ member }) => (member.upkeep.status().isLearner ? "not supported for learner" : undefined),
   ],
   [takesWrites, async ({ refusal }) => refusal()],
+  [notDegraded, async ({ member }) => unreadyText(member.health)],
 ];
 
 /** Returns the reason that `/health` reports: that of the first failed check, or undefined if all pass. */
@@ -180,7 +184,7 @@ async function runChecks(
   let report = "";
   for (const [name, check] of checks) {
     const reason = await check(deps);
-    if (reason !== undefined || name !== takesWrites)
+    if (reason !== undefined || (name !== takesWrites && name !== notDegraded))
       report += reason === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${reason}\n`;
     failed ||= reason !== undefined;
     registry.gauge("etcd_server_healthcheck", type, name).set(reason === undefined ? 1 : 0);

@@ -15,6 +15,7 @@ import { degradedObstacle, type Obstacle } from "./decide.js";
 import type { Detour, RoutedCall } from "./detour.js";
 import { type Attempts, Retries } from "./retries.js";
 import type { ForwardTarget } from "./target.js";
+import { Waits } from "./waits.js";
 
 const text = "etcdserver: this member is degraded; use another endpoint";
 /** Clients open a stream again after this code alone. */
@@ -43,8 +44,7 @@ export class DegradedDetour implements Detour {
   readonly target: ForwardTarget;
   private readonly retries: Retries;
   private readonly listeners: (() => void)[] = [];
-  /** Each ends the wait of a call. */
-  private readonly held = new Set<() => void>();
+  private readonly waits: Waits;
   /** Undefined while this member serves. */
   private outage: { readonly sinceMs: number; readonly stopReviews: () => void } | undefined;
   private readonly stopListening: () => void;
@@ -55,6 +55,7 @@ export class DegradedDetour implements Detour {
   ) {
     this.target = deps.target;
     this.retries = new Retries(deps.clock);
+    this.waits = new Waits(deps.clock);
     this.stopListening = deps.health.onChange(() => this.update());
     this.update();
   }
@@ -97,7 +98,7 @@ export class DegradedDetour implements Detour {
     this.outage?.stopReviews();
     this.outage = undefined;
     this.target.close();
-    this.release();
+    this.waits.release();
   }
 
   private async redirectUnary({ call }: RoutedCall, attempts: Attempts): Promise<"serve" | "again"> {
@@ -110,7 +111,7 @@ export class DegradedDetour implements Detour {
       attempts.restart();
       throw storeError("Timeout");
     }
-    await attempts.hold(this.wait(holdMs), clock);
+    await attempts.hold(this.waits.atMost(holdMs), clock);
     if (this.isCutOff) throw noConnection;
     return "again";
   }
@@ -123,30 +124,13 @@ export class DegradedDetour implements Detour {
     const isTooEarly = wantsLeader(call) && outageMs < leaderGraceElections * this.options.electionMs;
     if (method.kind !== "bidi" || !isTooEarly) return "serve";
     // Here it would get NoLeader at once, sooner than if it had never been sent away.
-    await this.wait(streamHoldMs);
+    await this.waits.atMost(streamHoldMs);
     if (this.isCutOff) throw reopen;
     return "again";
   }
 
   private get isCutOff(): boolean {
     return this.obstacle()?.canForward === false;
-  }
-
-  /** Resolves after `ms`, or as soon as the health has changed. */
-  private wait(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        cancel();
-        this.held.delete(end);
-        resolve();
-      };
-      const cancel = this.deps.clock.after(ms, end);
-      this.held.add(end);
-    });
-  }
-
-  private release(): void {
-    for (const end of [...this.held]) end();
   }
 
   private update(): void {
@@ -161,7 +145,7 @@ export class DegradedDetour implements Detour {
     }
     this.target.setEndpoints(health.canServe ? [] : health.healthyPeers.map(String));
     this.notify();
-    this.release();
+    this.waits.release();
     // Their clients send them again, so they get a new decision. The gateway has no such client, and the router does it for them.
     if (begins)
       health.withdraw(

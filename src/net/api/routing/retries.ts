@@ -67,6 +67,7 @@ export class Attempts {
   /** The newest attempt is the first of another call. */
   restart(): void {
     this.count = 1;
+    this.inRow = 1;
     this.firstMs = this.answeredMs;
   }
 

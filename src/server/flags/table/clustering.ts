@@ -89,6 +89,12 @@ export const clusteringFlags: FlagGroup = {
       "false",
       "Work with etcd members of a release that this one was not tested with. Not in etcd.",
     ),
+    flag(
+      "degraded-mitigation",
+      "bool",
+      "true",
+      "While this member is degraded, move its leadership and its clients' calls to healthy members. Not in etcd.",
+    ),
     flag("pre-vote", "bool", "true", "Ask for votes before increasing the term (Raft thesis, section 9.6)."),
     flag(
       "auto-compaction-retention",
