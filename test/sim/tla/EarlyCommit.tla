@@ -23,13 +23,14 @@ LastTerm(l) == IF l = <<>> THEN 0 ELSE l[Len(l)]
 IsUpToDate(a, b) == LastTerm(a) > LastTerm(b) \/ (LastTerm(a) = LastTerm(b) /\ Len(a) >= Len(b))
 IsOnDisk(m, index) == IsPrefix(SubSeq(log[m], 1, index), disk[m].log)
 
+Unsaid == [leader |-> Nobody, log |-> <<>>, commit |-> 0, announced |-> 0, acknowledged |-> [m \in Member |-> 0]]
+
 Init ==
     /\ role = [m \in Member |-> "follower"]
     /\ term = [m \in Member |-> 0]
     /\ log = [m \in Member |-> <<>>]
     /\ disk = [m \in Member |-> [term |-> 0, log |-> <<>>]]
-    /\ sent = [t \in 1..TermMax |-> [leader |-> Nobody, log |-> <<>>, commit |-> 0, announced |-> 0,
-                                    acknowledged |-> [m \in Member |-> 0]]]
+    /\ sent = [t \in 1..TermMax |-> Unsaid]
     /\ answered = <<>>
     /\ isConsistent = TRUE
     /\ read = [step |-> "none"]
@@ -37,19 +38,13 @@ Init ==
 -------------------------------------------------------------------------------
 \* Ordinary Raft. A vote leaves after it is durable, with all writes before it.
 
-Campaign(m) ==
-    /\ role[m] # "leader" /\ term[m] < TermMax
-    /\ role' = [role EXCEPT ![m] = "candidate"]
-    /\ term' = [term EXCEPT ![m] = @ + 1]
-    /\ disk' = [disk EXCEPT ![m] = [term |-> term[m] + 1, log |-> log[m]]]
-    /\ UNCHANGED <<log, sent, answered, isConsistent, read>>
-
-Elect(m, voter) ==
-    /\ role[m] = "candidate" /\ term[voter] < term[m] /\ IsUpToDate(log[m], log[voter])
+\* An election is one step: the candidate's log cannot change while it waits, and a lost election only raises terms.
+Elect(m, voter, t) ==
+    /\ t = 1 + Max(term[m], term[voter]) /\ IsUpToDate(log[m], log[voter])
     /\ role' = [role EXCEPT ![m] = "leader", ![voter] = "follower"]
-    /\ term' = [term EXCEPT ![voter] = term[m]]
-    /\ disk' = [disk EXCEPT ![voter] = [term |-> term[m], log |-> log[voter]]]
-    /\ sent' = [sent EXCEPT ![term[m]].log = log[m], ![term[m]].leader = m]
+    /\ term' = [term EXCEPT ![m] = t, ![voter] = t]
+    /\ disk' = [disk EXCEPT ![m] = [term |-> t, log |-> log[m]], ![voter] = [term |-> t, log |-> log[voter]]]
+    /\ sent' = [sent EXCEPT ![t].log = log[m], ![t].leader = m]
     /\ UNCHANGED <<log, answered, isConsistent, read>>
 
 \* The entry leaves before the leader's own sync.
@@ -119,42 +114,47 @@ CommitAtFollower(m, index) ==
 \* A linearizable read. It must see `floor`, the last entry that was answered when it began. Another member confirms the leader: with
 \* its ReadIndex request, before the leader takes the index, or with its response to a heartbeat afterwards.
 
-BeginRead ==
-    /\ read.step = "none" /\ answered # <<>>
-    /\ read' = [step |-> "begun", floor |-> Len(answered)]
+ServesReads(m) == role[m] = "leader" /\ sent[term[m]].commit > 0
 
-ForwardRead(m) ==
-    /\ read.step = "begun" /\ role[m] = "follower"
-    /\ read' = [step |-> "forwarded", floor |-> read.floor, from |-> m, term |-> term[m]]
-
-TakeIndex(m) ==
+\* A read is served at the leader's index, or after an entry of a later term (src/core/member/reads.ts). Both must come after `floor`.
+WouldSee(m, floor) ==
     LET own == sent[term[m]]
         index == IF Mistake = "readIgnoresAnnounced" THEN own.commit ELSE Max(own.commit, own.announced)
-    IN  /\ role[m] = "leader" /\ own.commit > 0
-        /\ read.step = "begun" \/ (read.step = "forwarded" /\ read.from # m /\ read.term <= term[m])
-        /\ read' = [step |-> IF read.step = "begun" THEN "waiting" ELSE "confirmed",
-                    floor |-> read.floor, from |-> m, term |-> term[m], index |-> index]
+    IN  index >= floor /\ answered[floor] <= term[m]
 
-ConfirmRead(m) ==
-    /\ read.step = "waiting" /\ m # read.from /\ term[m] <= read.term
-    /\ read' = [read EXCEPT !.step = "confirmed"]
+ForwardRead(m) ==
+    /\ role[m] = "follower"
+    /\ read' = [step |-> "forwarded", floor |-> Len(answered), from |-> m, term |-> term[m]]
+
+\* Only a read that would be stale is followed further.
+BeginStaleRead(m) ==
+    /\ ServesReads(m) /\ ~WouldSee(m, Len(answered))
+    /\ read' = [step |-> "stale", from |-> m, term |-> term[m]]
 
 Read ==
-    /\ BeginRead \/ \E m \in Member : ForwardRead(m) \/ TakeIndex(m) \/ ConfirmRead(m)
+    /\ read.step = "none" /\ answered # <<>>
+    /\ \E m \in Member : ForwardRead(m) \/ BeginStaleRead(m)
     /\ UNCHANGED <<role, term, log, disk, sent, answered, isConsistent>>
 
 -------------------------------------------------------------------------------
 Next ==
     \/ Read
     \/ \E m \in Member :
-        \/ Campaign(m) \/ Propose(m) \/ Sync(m) \/ Crash(m)
-        \/ \E voter \in Member \ {m} : Elect(m, voter)
+        \/ Propose(m) \/ Sync(m) \/ Crash(m)
+        \/ \E voter \in Member \ {m}, t \in 1..TermMax : Elect(m, voter, t)
         \/ \E index \in 1..LengthMax :
             \/ CommitAtLeader(m, index) \/ Announce(m, index) \/ CommitAtFollower(m, index)
             \/ \E t \in 1..TermMax : Replicate(m, t, index)
 
 Spec == Init /\ [][Next]_vars
 Symmetry == Permutations(Member)
+
+\* States are the same if they differ only in what nobody can use any more.
+StillMatters(t) ==
+    IF \E m \in Member : role[m] = "leader" /\ term[m] = t THEN sent[t]
+    ELSE IF \A m \in Member : disk[m].term > t THEN Unsaid
+    ELSE [Unsaid EXCEPT !.leader = sent[t].leader, !.log = sent[t].log, !.announced = sent[t].announced]
+View == <<role, term, log, disk, [t \in 1..TermMax |-> StillMatters(t)], answered, isConsistent, read>>
 
 \* No two members commit different entries at one index.
 OneHistory == isConsistent
@@ -164,6 +164,9 @@ AnsweredIsKept ==
     /\ \E a, b \in Member : a # b /\ IsPrefix(answered, disk[a].log) /\ IsPrefix(answered, disk[b].log)
     /\ \A m \in Member : (role[m] = "leader" /\ term[m] >= LastTerm(answered)) => IsPrefix(answered, log[m])
 
-\* A read is served at its index, or after an entry of a later term (src/core/member/reads.ts). Both come after all that it must see.
-ReadSeesAnswered == read.step = "confirmed" => read.index >= read.floor /\ answered[read.floor] <= read.term
+\* No member would confirm a stale read, and a forwarded one is never stale.
+ReadSeesAnswered ==
+    \A m \in Member :
+        /\ (read.step = "stale" /\ m # read.from) => term[m] > read.term
+        /\ (read.step = "forwarded" /\ m # read.from /\ ServesReads(m) /\ read.term <= term[m]) => WouldSee(m, read.floor)
 ===============================================================================

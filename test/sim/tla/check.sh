@@ -4,7 +4,7 @@
 #   check.sh JARS early-commit [MISTAKE]   checks EarlyCommit.tla; with one of its mistakes, TLC must report a violation
 #   check.sh JARS SPEC TRACE...            validates traces of `npm run sim -- --spec DIR` against SPEC, the path of etcd's etcdraft.tla
 #
-# LIMIT is the time limit in seconds. ALL=--all keeps the heartbeats of a trace that changed nothing.
+# LIMIT is the time limit in seconds. TERMS and ENTRIES bound the model (2 each). ALL=--all keeps a trace's idle heartbeats.
 set -o pipefail
 if [ $# -lt 2 ] || { [ "$2" != early-commit ] && [ $# -lt 3 ]; }; then
   sed -n '2,7s/^# \?//p' "$0" >&2
@@ -19,7 +19,8 @@ trap 'rm -r "$work"' EXIT
 if [ "$spec" = early-commit ]; then
   module=EarlyCommit
   cp "$here/$module.tla" "$work"
-  sed "s/\"none\"/\"${1:-none}\"/" "$here/$module.cfg" >"$work/$module.cfg"
+  sed -e "s/\"none\"/\"${1:-none}\"/" -e "s/TermMax = 2/TermMax = ${TERMS:-2}/" -e "s/LengthMax = 2/LengthMax = ${ENTRIES:-2}/" \
+    "$here/$module.cfg" >"$work/$module.cfg"
 else
   module=Tracequorate
   cp "$here/$module".* "$work" && cp "$spec" "$work/etcdraft.tla" || exit
