@@ -1,5 +1,5 @@
 /**
- * Types the commands of docs/standby.md in two places, as an operator does on the worst day. If this fails, a page is wrong that is read when
+ * Types the commands of docs/standby.md at two sites, as an operator does on the worst day. If this fails, a page is wrong that is read when
  * nobody has time.
  */
 import { rm } from "node:fs/promises";
@@ -20,7 +20,7 @@ import { patienceMs } from "../support/patience.js";
 import { repositoryRoot, requireOurBinary } from "../support/server-binary.js";
 
 const repeatPauseMs = 300;
-/** Of the page: the first place, the second one, and the copy for practice. */
+/** Of the page: the primary, its standby, and the copy for a drill. */
 const addresses = ["10.0.0.1:23", "10.1.0.1:23", "127.0.0.1:33"] as const;
 
 let plan: ClusterPlan;
@@ -93,32 +93,32 @@ async function valueAt(client: QuorateClient, key: string): Promise<string | und
   return kvs[0]?.value.toString();
 }
 
-test("the page starts a standby, practises its day, and brings both places through it", async () => {
+test("the page starts a standby, runs a drill, and brings both sites through a failover and a split brain", async () => {
   await startFirst("active");
   await first.kv.put("a", "1");
   await type("Start a standby");
-  expect(await type("What is lost")).toContain("the standby has revision".toUpperCase());
+  expect(await type("Writes that must survive")).toContain("the standby has revision".toUpperCase());
   expect(await valueAt(second, "payment/17")).toBe("done");
-  expect(await type("Practise it")).toContain("promoted");
+  expect(await type("Drill")).toContain("promoted");
   await running.get(plan.members[2]!)!.kill();
   await rm(join(plan.directory.path, "drill"), { recursive: true });
   expect((await second.standby.status()).role).toBe("standby");
 
   await running.get(plan.members[0]!)!.kill();
-  expect(await type("The first place is gone")).toContain("promoted");
+  expect(await type("Failover")).toContain("promoted");
   await second.kv.put("a", "2");
   await startFirst("handed over");
-  expect(await type("The first place comes back")).toContain("promoted");
+  expect(await type("Failback")).toContain("promoted");
   expect(await valueAt(first, "a")).toBe("2");
   await first.kv.put("a", "3");
 
-  // Now the second place is the one that has handed over. It becomes the standby again, and is promoted by mistake.
+  // Now the second site is the demoted one. It becomes the standby again, and is promoted by mistake.
   await second.standby.begin([clientEndpoint(plan.members[0]!)]);
   await expect.poll(() => valueAt(second, "a")).toBe("3");
   await second.standby.promote();
-  await first.kv.put("a", "of the first place");
-  await second.kv.put("a", "of the second place");
-  await type("Both places take writes");
-  await expect.poll(() => valueAt(first, "a")).toBe("of the second place");
+  await first.kv.put("a", "of the first site");
+  await second.kv.put("a", "of the second site");
+  await type("Split brain");
+  await expect.poll(() => valueAt(first, "a")).toBe("of the second site");
   expect((await first.standby.status()).givenUp?.count).toBe(1n);
 });

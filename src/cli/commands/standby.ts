@@ -1,5 +1,6 @@
 /** `standby`: replication status, failover, switchover and failback. */
 import { switchFlag, textFlag } from "../../base/go/flags.js";
+import { writesAfter } from "../../core/timeline/history.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { badArguments, CliFailure, ExitCode, failureText } from "../failure.js";
@@ -86,6 +87,7 @@ function shownStatus(endpoint: string, status: StandbyStatusResponse): ShownStat
   ];
   const taking = status.wholeBytes > 0n ? status : readers.find(({ wholeBytes }) => wholeBytes > 0n);
   const revision = Number(status.header?.revision ?? 0);
+  const primary = { timelines: status.histories, revision: Number(firstRevision) };
   const isStandby = role === "standby";
   return {
     endpoint,
@@ -93,7 +95,7 @@ function shownStatus(endpoint: string, status: StandbyStatusResponse): ShownStat
     others: isStandby || others.length > 0 ? others : readers.flatMap((reader) => reader.endpoints),
     revision,
     revisionsBehind:
-      isStandby && firstRevision > 0n ? Math.max(0, Number(firstRevision) - revision) : undefined,
+      isStandby && firstRevision > 0n ? Math.max(0, writesAfter(revision, primary).count) : undefined,
     secondsBehind: isStandby ? Number(ageMs) / 1_000 : undefined,
     taken: taking && `${megabytes(taking.takenBytes)} of ${megabytes(taking.wholeBytes)} MB`,
     problem: problems.filter((text) => text !== "").join("; "),

@@ -1,6 +1,6 @@
 /** Which entries of a log concern the store of keys, so that another cluster with this store applies them too. */
 import { ProtoError, wireBytes } from "../../base/protowire.js";
-import { StandbyEntry } from "../../gen/quorate.js";
+import { SiteEntry, StandbyEntry } from "../../gen/quorate.js";
 import { type Entry, EntryType } from "../raft/types.js";
 import { decodeRaftRequest, RequestField, requestFieldOf } from "./raft-request.js";
 import { requestRow, requestTable } from "./request-table.js";
@@ -35,13 +35,14 @@ export function storeEntryKind({ type, data }: Pick<Entry, "type" | "data">): "s
 export function isRoleEntry({ type, data }: Pick<Entry, "type" | "data">): boolean {
   if (type !== EntryType.Normal) return false;
   const field = requestFieldOf(data);
-  return field === RequestField.Standby || field === RequestField.Place;
+  return field === RequestField.Standby || field === RequestField.Place || field === RequestField.Site;
 }
 
 /** True if the writes after this entry are on another timeline, or come from another cluster. */
 export function leavesTimeline(entry: Pick<Entry, "type" | "data">): boolean {
   if (!isRoleEntry(entry)) return false;
   const { field, body } = decodeRaftRequest(entry.data);
+  if (field === RequestField.Site) return SiteEntry.decode(body).step?.$case === "timelineStarted";
   if (field !== RequestField.Standby) return true;
   const step = StandbyEntry.decode(body).step?.$case;
   return step !== "came" && step !== "handOver";

@@ -2,6 +2,7 @@
 import { gauge } from "../../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { type History, writesAfter } from "../../core/timeline/history.js";
 import { StandbyDefinition, type StandbyStatusResponse } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { generatedHeader } from "../../net/api/header.js";
@@ -55,7 +56,7 @@ export class StandbyStatus {
   /** How old a standby's state is, and how many revisions it lacks, as far as this member knows. */
   lag(): { readonly ageMs: number; readonly behind: number } {
     const { member, clock, roles, replicator, probe } = this.deps;
-    const { role } = member.access.standby;
+    const { role, histories } = member.access.standby;
     if (role.kind !== "standby" && role.kind !== "syncing") return { ageMs: 0, behind: 0 };
     const { timeMs } = role.place;
     // Without any data, it is as old as the wait for them.
@@ -63,7 +64,7 @@ export class StandbyStatus {
     return {
       // A wall clock may be wrong. The silence is measured on the monotonic one.
       ageMs: Math.ceil(Math.max(byClockMs, roles.silentMs)),
-      behind: Math.max(0, replicator.primaryRevision - member.header().revision),
+      behind: lackingWrites(member, { timelines: histories, revision: replicator.primaryRevision }),
     };
   }
 
@@ -122,6 +123,11 @@ export class StandbyStatus {
       quotaBytes: BigInt(Math.max(0, member.upkeep.status().quotaBytes)),
     };
   }
+}
+
+/** How many of the primary's writes a standby lacks. The gap of a failover is no write. */
+export function lackingWrites(member: Member, primary: History): number {
+  return Math.max(0, writesAfter(member.header().revision, primary).count);
 }
 
 /** For callers who have no user here. */

@@ -19,7 +19,7 @@ import type { StandbyPorts } from "./ports.js";
 import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
 import { ClusterSource, type Source } from "./source.js";
-import type { StandbyStatus } from "./status.js";
+import { lackingWrites, type StandbyStatus } from "./status.js";
 import { clientUrlsOf, refused, writeStep } from "./steps.js";
 
 const retryMs = 1_000;
@@ -117,9 +117,9 @@ export class Switchover {
   /** The primary must not wait long. Any member can check this, also one that does not replicate itself. */
   private async checkLag(primary: QuorateClient): Promise<void> {
     const { member, status, replicator } = this.deps;
-    const { header } = await primary.standby.status({ timeoutMs });
+    const { header, histories } = await primary.standby.status({ timeoutMs });
     const { ageMs } = status.lag();
-    const behind = Math.max(0, Number(header?.revision ?? 0n) - member.header().revision);
+    const behind = lackingWrites(member, { timelines: histories, revision: Number(header?.revision ?? 0n) });
     if (ageMs <= standbyLimits.nearMsMax && behind <= standbyLimits.nearRevisionsMax) return;
     const reason = replicator.problem === "" ? "" : `: ${replicator.problem}`;
     const text = `this standby is ${(ageMs / 1_000).toFixed(1)} s and ${behind} revisions behind, which is too much for a switchover`;
