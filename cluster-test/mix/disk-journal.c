@@ -5,7 +5,7 @@
  *   were created, changed or removed. power-loss.ts reads the notes after the member was killed, and undoes some of it.
  *   Appended bytes need no note: they lie after the size that the last sync has seen.
  * - The first byte of QUORATE_DISK_CONTROL says what fails with EIO: writes ('w'), syncs ('s'), both ('b') or nothing. With 'l',
- *   syncs are late.
+ *   syncs are late. While its second byte is '1', no sync returns.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -35,6 +35,7 @@ enum {
   KEPT_FILES = 16,
   KEPT_BYTES = 1 << 20,
   LATE_MICROSECONDS = 1200000,
+  STALL_POLL_MICROSECONDS = 10000,
 };
 
 static atomic_uchar tracked[FILES];
@@ -51,7 +52,7 @@ __attribute__((constructor)) static void begin(void) {
   const char *journal_path = getenv("QUORATE_DISK_JOURNAL");
   root = getenv("QUORATE_DISK_ROOT");
   if (root == NULL || control_path == NULL || journal_path == NULL) return;
-  control = mmap(NULL, 1, PROT_READ, MAP_SHARED, open(control_path, O_RDONLY | O_CLOEXEC), 0);
+  control = mmap(NULL, 2, PROT_READ, MAP_SHARED, open(control_path, O_RDONLY | O_CLOEXEC), 0);
   int fd = open(journal_path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
   if (control == MAP_FAILED || fd < 0) abort();
   journal = fd;
@@ -165,6 +166,7 @@ static int sync_with(int (*real)(int), int fd) {
   if (fails(fd, 's')) return -1;
   if (fstat(fd, &file) != 0 || fstat(journal, &notes) != 0) abort();
   if (*control == 'l') usleep(LATE_MICROSECONDS);
+  while (control[1] == '1') usleep(STALL_POLL_MICROSECONDS);
   int result = real(fd);
   /* What was noted while the sync went on may not be part of it. */
   if (result == 0) note((struct note){'S', 0, file.st_ino, file.st_size, notes.st_size}, NULL);

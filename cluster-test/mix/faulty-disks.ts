@@ -29,7 +29,7 @@ export class FaultyDisks {
       await run("cc", ["-shared", "-fPIC", "-O2", "-o", `${library}.new`, source, "-ldl"], cacheDirectory);
       await rename(`${library}.new`, library);
     });
-    for (const member of members) await writeFile(controlFile(member), failures.nothing);
+    for (const member of members) await writeFile(controlFile(member), `${failures.nothing}0`);
     return new FaultyDisks(library);
   }
 
@@ -42,10 +42,19 @@ export class FaultyDisks {
     ];
   }
 
-  async fail(member: MemberPlan, failure: Failure): Promise<void> {
+  fail(member: MemberPlan, failure: Failure): Promise<void> {
+    return this.control(member, 0, failures[failure]);
+  }
+
+  /** While a disk is stalled, no sync returns. */
+  stall(member: MemberPlan, isStalled: boolean): Promise<void> {
+    return this.control(member, 1, isStalled ? "1" : "0");
+  }
+
+  private async control(member: MemberPlan, offset: number, letter: string): Promise<void> {
     // The member has the file in its memory, so it must never become empty.
     const file = await open(controlFile(member), "r+");
-    await file.write(failures[failure], 0);
+    await file.write(letter, offset);
     await file.close();
   }
 

@@ -45,6 +45,11 @@ export class JsonKvClient implements KvClient {
     return { kind: "unknown" };
   }
 
+  /** Resolves when the member has refused a request for an unknown path, which needs no login, disk or peer; or after `callMs`. */
+  async ping(): Promise<void> {
+    await this.post("ping", {}, AbortSignal.timeout(callMs)).catch(() => undefined);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     this.agent?.destroy();
   }

@@ -1,11 +1,14 @@
 /** Many kinds of faults overlap, drawn from a seed, while clients of several kinds record what they see. */
+
 import { writeFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import type { Access } from "../access.js";
+import { routesOf } from "../degradations.js";
 import { verifyCluster } from "../verify.js";
 import { type VictimOptions, Victims } from "../victims.js";
 import { Writers } from "../writers.js";
+import { Availability, windowOf } from "./availability.js";
 import type { CheckedWorkload } from "./chapters.js";
 import { MixFailure } from "./failure.js";
 import type { Field } from "./faults/kind.js";
@@ -45,6 +48,8 @@ export interface MixReport {
   readonly revision: number;
   /** Snapshots that were restored elsewhere. */
   readonly restores: number;
+  /** Requests that the availability check has judged. On a starved machine there are none. */
+  readonly judgedRequests: number;
   /** Reads at the standby that were compared with the first cluster. Undefined without a standby. */
   readonly comparedReads: number | undefined;
   /** Acknowledged writes, and the operations of each workload. */
@@ -58,7 +63,7 @@ export function historyPathOf(reportPath: string): string {
 
 const putsBetween = 20;
 /** Each may use the keys that begin with its name and a slash. */
-const workloadUsers = ["writer", ...workloadNames];
+const workloadUsers = ["writer", "availability", ...workloadNames];
 
 /** Errors: MixFailure. */
 export async function runMix(binary: ServerBinary, options: MixOptions): Promise<MixReport> {
@@ -79,7 +84,7 @@ async function runWith(
   users: Users | undefined,
   options: MixOptions,
 ): Promise<MixReport> {
-  const { clockRates, setting, etcd: count, standby } = options.plan;
+  const { clockRates, setting, etcd: count, standby, linkDelayMs } = options.plan;
   const { etcd } = options;
   const other = etcd === undefined || count === undefined ? undefined : { binary: etcd, count };
   const extraArgs = [
@@ -92,6 +97,10 @@ async function runWith(
   if (ground.disks === undefined) options.log("no disk will be full: this system cannot mount small ones");
   if (ground.faultyDisks === undefined)
     options.log("no write will fail, and a power failure takes no data: that needs Linux and cc");
+  if (linkDelayMs !== undefined) {
+    const routes = victims.endpoints.flatMap((_, at) => routesOf(victims, at));
+    ground.links.impose({ routes, cut: false, delayMs: linkDelayMs, jitterMs: 0, lossRate: 0 });
+  }
   await users?.add(victims, workloadUsers);
   // Where releases differ, the standby is upgraded first.
   await using second =
@@ -174,13 +183,14 @@ class MixRun {
     await using client = this.victims.connect();
     const { compactions } = this.field;
     const { history, standby } = this;
-    const prefixes = workloadUsers.map((name) => `${name}/`);
+    const prefixes = workloadUsers.filter((name) => name !== "availability").map((name) => `${name}/`);
     const more = { ...(standby && { standby: () => standby.read(prefixes) }) };
     this.workloads = await Workloads.start((name) => this.accessOf(name), { compactions, history, more });
+    const availability = new Availability(this.accessOf("availability"), this.workloads.go, this.options.log);
     let failure: unknown;
     let revision = 0;
     try {
-      await this.bouts();
+      await this.bouts(availability);
       await this.stop();
       revision = await verifyCluster(this.victims, this.writers, 0);
     } catch (error) {
@@ -193,7 +203,7 @@ class MixRun {
     await history.close();
     if (failure === undefined)
       failure = await standby?.takeOver(this.writers.acknowledged).catch((error: unknown) => error);
-    await this.report([...checked, this.field.restores], endedMs, failure);
+    await this.report([...checked, availability, this.field.restores], endedMs, failure);
     const operations = Object.fromEntries(checked.map((one) => [one.name, one.timeline.total]));
     const { acknowledged } = this.writers;
     return {
@@ -202,6 +212,7 @@ class MixRun {
       faults: this.spans.length,
       revision,
       restores: this.field.restores.operations.length,
+      judgedRequests: availability.timeline.total,
       comparedReads: standby?.comparedReads,
       operations: { writers: acknowledged.length, ...operations },
     };
@@ -228,7 +239,7 @@ class MixRun {
     return users?.accessOf(user, victims.access) ?? victims.access;
   }
 
-  private async bouts(): Promise<void> {
+  private async bouts(availability: Availability): Promise<void> {
     const { plan, lastsMs = Number.POSITIVE_INFINITY } = this.options;
     const { bouts, boutMs } = plan;
     for (const [at, bout] of bouts.entries()) {
@@ -239,11 +250,14 @@ class MixRun {
       const here = bout.filter(({ fault }) => !fault.atStandby);
       const there = bout.filter(({ fault }) => fault.atStandby);
       // The clients need the whole time, also in a bout with few faults.
-      await Promise.all([this.nemesis.bout(here), this.standby?.nemesis.bout(there), delay(boutMs)]);
+      const run = () =>
+        Promise.all([this.nemesis.bout(here), this.standby?.nemesis.bout(there), delay(boutMs)]);
+      const window = windowOf(here, plan);
+      await (window === undefined ? run() : availability.observe(window, run));
       await this.nemesis.recover(here);
       await this.writers.acknowledge(putsBetween);
       await this.standby?.recover(bout);
-      if (this.workloads?.isBroken) {
+      if (this.workloads?.isBroken || availability.breaches.length > 0) {
         this.options.log("a promise is broken, so no more faults follow");
         return;
       }

@@ -3,6 +3,8 @@
  *
  * A run is a row of bouts. In a bout several faults overlap; then all of them end, and the cluster must recover before the
  * next bout begins. At most one fault of a bout stops a member. Other faults can hit it at the same time.
+ *
+ * Some bouts only degrade a minority of the members, for their whole length. In those, availability is checked too.
  */
 import { Dice } from "../../test/sim/dice.js";
 import { kindNamed, otherKinds, standbyKinds, stoppingKinds } from "./faults/all.js";
@@ -31,6 +33,8 @@ export interface MixPlan {
   readonly from?: string | undefined;
   /** So many members run etcd; the last ones. */
   readonly etcd?: number | undefined;
+  /** The one-way delay of all links between members, for the whole run. Undefined: none. */
+  readonly linkDelayMs?: number | undefined;
   /** How fast the timers and the monotonic clock of each member run. 1 is right. Has no effect on members of etcd. */
   readonly clockRates: readonly number[];
   /** Undefined: no standby follows the cluster. */
@@ -55,6 +59,7 @@ export interface PlanOptions {
 
 const faultsMin = 3;
 const faultsMax = 7;
+const degradedBoutShare = 0.25;
 /** etcd asks for clocks that differ by less; leases are counted by the leader's clock. */
 const driftMax = 0.03;
 
@@ -79,7 +84,8 @@ export function drawPlan(options: PlanOptions): MixPlan {
     // Each bout has its own dice: it stays the same in a longer run.
     bouts: Array.from({ length: options.bouts }, (_, at) =>
       [
-        ...drawBout(Dice.of(options.seed, `bout ${at}`), options, setting),
+        ...(drawDegradedBout(Dice.of(options.seed, `degraded ${at}`), options, setting) ??
+          drawBout(Dice.of(options.seed, `bout ${at}`), options, setting)),
         ...(options.standby ? drawAtStandby(Dice.of(options.seed, `standby ${at}`), options, setting) : []),
       ].sort((one, other) => one.startMs - other.startMs),
     ),
@@ -119,6 +125,27 @@ function drawTimes(dice: Dice, boutMs: number): Omit<TimedFault, "fault"> {
   return { startMs, lastsMs: Math.round(dice.between(boutMs / 8, boutMs - startMs)) };
 }
 
+/** Undefined if this bout is an ordinary one. If only kinds that degrade were chosen, none is. */
+function drawDegradedBout(
+  dice: Dice,
+  options: PlanOptions,
+  setting: Setting,
+): readonly TimedFault[] | undefined {
+  const { members, boutMs, faults } = options;
+  const kinds = otherKinds.filter((kind) => kind.degrades && fits(kind, options, setting));
+  const minority = Math.floor((members - 1) / 2);
+  const isDrawn = faults?.every((name) => kindNamed(name).degrades) || dice.chance(degradedBoutShare);
+  if (!isDrawn || kinds.length === 0 || minority === 0) return undefined;
+  const first = dice.below(members);
+  return Array.from({ length: 1 + dice.below(minority) }, (_, at) => {
+    const kind = dice.pick(kinds);
+    const member = (first + at) % members;
+    const data = kind.draw(dice, { members, free: [member], disksToLose: 0 });
+    const startMs = Math.round(dice.between(boutMs / 20, boutMs / 10));
+    return { fault: { kind: kind.name, ...data, member }, startMs, lastsMs: boutMs - startMs };
+  });
+}
+
 function drawBout(dice: Dice, options: PlanOptions, setting: Setting): readonly TimedFault[] {
   const { members, boutMs } = options;
   const drawn = new Set<string>();
@@ -155,7 +182,7 @@ export function describeFault(fault: Fault): string {
 }
 
 /** The kind of cluster, by which runs are added up: "3 members, TLS, users, standby". */
-export function describeCluster({ clockRates, setting, etcd, from, standby }: MixPlan): string {
+export function describeCluster({ clockRates, setting, etcd, from, standby, linkDelayMs }: MixPlan): string {
   const parts = [
     `${clockRates.length} members`,
     etcd !== undefined && `${etcd} of etcd`,
@@ -163,6 +190,7 @@ export function describeCluster({ clockRates, setting, etcd, from, standby }: Mi
     setting.users && "users",
     from !== undefined && `upgraded from ${from}`,
     standby && "standby",
+    linkDelayMs !== undefined && `links of ${linkDelayMs} ms`,
   ];
   return parts.filter(Boolean).join(", ");
 }

@@ -79,7 +79,11 @@ async function choosePlan({
   from,
   seed = Date.now() % 1_000_000_000,
   faults,
-}: Pick<ScenarioContext, "plan" | "members" | "etcd" | "standby" | "from" | "seed" | "faults"> & {
+  linkDelayMs,
+}: Pick<
+  ScenarioContext,
+  "linkDelayMs" | "plan" | "members" | "etcd" | "standby" | "from" | "seed" | "faults"
+> & {
   readonly minutes: number;
 }): Promise<{
   readonly plan: MixPlan;
@@ -93,7 +97,10 @@ async function choosePlan({
   if (etcd !== undefined && standby)
     throw new Error("--standby and --etcd exclude each other: no standby can follow etcd");
   return {
-    plan: drawPlan({ members, seed, bouts: boutsPerMinute * minutes, boutMs, from, etcd, standby, faults }),
+    plan: {
+      ...drawPlan({ members, seed, bouts: boutsPerMinute * minutes, boutMs, from, etcd, standby, faults }),
+      linkDelayMs,
+    },
     source: `seed ${seed}`,
   };
 }

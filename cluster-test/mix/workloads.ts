@@ -73,7 +73,8 @@ export interface WorkloadsOptions {
 export class Workloads {
   private constructor(
     private readonly chapters: readonly Chapters[],
-    private readonly go: GoClients | undefined,
+    /** Undefined if Go is not installed. */
+    readonly go: GoClients | undefined,
   ) {}
 
   /** `accessOf` returns how the clients of a workload reach the cluster. */

@@ -1,6 +1,8 @@
 /** All kinds of faults. A kind that stands here twice is drawn twice as often. */
+
 import { renewCertificate, replaceAuthority, shortCertificate } from "./certificates.js";
 import { clockJump } from "./clocks.js";
+import { cutOff, stalledDisk, starved } from "./degraded.js";
 import { emptyDisk, failedWrites, fullDisk, powerLoss, powerLossAll, slowDisk } from "./disks.js";
 import type { FaultKind } from "./kind.js";
 import { cut, slowNetwork } from "./network.js";
@@ -38,6 +40,9 @@ export const otherKinds: readonly FaultKind[] = [
   cut,
   slowNetwork,
   slowDisk,
+  stalledDisk,
+  starved,
+  cutOff,
   fullDisk,
   clockJump,
   moveLeader,

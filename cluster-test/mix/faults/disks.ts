@@ -10,6 +10,7 @@ interface SlowDisk extends OfMember {
 
 export const slowDisk: FaultKind<SlowDisk> = {
   name: "slow-disk",
+  degrades: true,
   withEtcd: true,
   draw: (dice, field) => ({ ...anyMember(dice, field), delayMs: 5 + dice.below(150) }),
   describe: ({ delayMs }) => `${delayMs} ms`,

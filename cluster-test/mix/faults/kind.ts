@@ -39,6 +39,8 @@ export interface FaultKind<Data extends object = object> {
   readonly needs?: keyof Setting;
   /** It is also drawn in runs with members of etcd. */
   readonly withEtcd?: true;
+  /** It only degrades its member. While a minority has such faults and there is no other, clients must be served (availability.ts). */
+  readonly degrades?: true;
   /** The kind is drawn at most once in a bout. */
   readonly isRare?: true;
   /** True if it can make a member end by itself. The member is then started again after the bout. */
