@@ -94,6 +94,10 @@ export class Links {
 
   close(): void {
     for (const server of this.servers) server.close();
+    this.resetConnections();
+  }
+
+  resetConnections(): void {
     for (const flow of this.flows) flow.destroy();
   }
 

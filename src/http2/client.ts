@@ -50,6 +50,8 @@ export interface GrpcChannelSettings {
   readonly pingsOnlyInCalls?: boolean;
   /** False: the connection keeps the process alive only while calls are running. Default: true. */
   readonly holdsProcess?: boolean;
+  /** Gives up connecting. No effect afterwards. */
+  readonly signal?: AbortSignal;
   /** Called when an address of the server has taken the TCP connection. */
   readonly onReached?: () => void;
 }
@@ -90,6 +92,7 @@ export async function connectGrpc(options: GrpcChannelOptions): Promise<GrpcChan
     return fairTimeout(ms, () => late.abort(status), holdsProcess);
   };
   const [cancelTimeout, cancelReach] = [limit(connectTimeoutMs), limit(reachTimeoutMs)];
+  const stopListening = options.signal && onAbort(options.signal, () => late.abort(options.signal!.reason));
   const onReached = (): void => {
     cancelReach();
     options.onReached?.();
@@ -108,6 +111,7 @@ export async function connectGrpc(options: GrpcChannelOptions): Promise<GrpcChan
       signal: late.signal,
     });
   } finally {
+    stopListening?.();
     cancelTimeout();
     cancelReach();
   }

@@ -20,13 +20,20 @@ export interface KeepaliveOptions {
  */
 const streamlessPingMinMs = 2 * 3600 * 1000;
 const strikesMax = 2;
+/**
+ * Sweeps come at least this often. A longer gap means that this process was starved, and probably the peer with it, so the rest of the gap
+ * does not count against the peer.
+ */
+const sweepGapMsMax = 1_000;
 
 export type KeepaliveAction = "none" | "ping" | "close";
 
 export class Keepalive {
   private lastHeardMs: number;
   private heard = false;
-  private pingedMs: number | undefined;
+  /** How long the last ping has been unanswered; undefined if none is. */
+  private unansweredMs: number | undefined;
+  private sweptMs = 0;
   private strikes = 0;
   private forgiven = false;
   private lastPeerPingMs = Number.NEGATIVE_INFINITY;
@@ -68,12 +75,16 @@ export class Keepalive {
     if (this.heard) {
       this.heard = false;
       this.lastHeardMs = nowMs;
-      this.pingedMs = undefined;
+      this.unansweredMs = undefined;
     }
-    if (this.pingedMs !== undefined)
-      return nowMs - this.pingedMs >= this.options.timeoutMs ? "close" : "none";
+    const gapMs = nowMs - this.sweptMs;
+    this.sweptMs = nowMs;
+    if (this.unansweredMs !== undefined) {
+      this.unansweredMs += Math.min(gapMs, sweepGapMsMax);
+      return this.unansweredMs >= this.options.timeoutMs ? "close" : "none";
+    }
     if (nowMs - this.lastHeardMs < this.options.intervalMs) return "none";
-    this.pingedMs = nowMs;
+    this.unansweredMs = 0;
     return "ping";
   }
 }

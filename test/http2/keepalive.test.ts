@@ -72,3 +72,13 @@ describe("the peer's pings", () => {
     for (let count = 0; count < 100; count++) ping(client, 0, count);
   });
 });
+
+test("time in which this process was starved does not count against the peer", () => {
+  const starved = new Keepalive({ intervalMs: 1_000, timeoutMs: 3_000, peerPingMinMs: undefined }, 0);
+  expect([5_000, 10_000, 15_000, 20_000].map((ms) => starved.sweep(ms))).toEqual([
+    "ping",
+    "none",
+    "none",
+    "close",
+  ]);
+});

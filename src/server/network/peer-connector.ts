@@ -1,11 +1,12 @@
 /** Calls other members at their peer URLs, with TLS for https URLs. */
+
 import { Agent, type AgentOptions, type ClientRequestArgs, request as requestHttp } from "node:http";
 import { connect, type Socket } from "node:net";
 import { dial, whenConnected } from "../../base/dial.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../../base/tls-error.js";
-import { connectGrpc } from "../../http2/client.js";
+import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
 import { type ClientTls, secureSocket } from "../../http2/client-tls.js";
 import { fairTimeout } from "../../http2/fair-timer.js";
 import type { OpenRequest } from "../../net/etcd-peer/exchange.js";
@@ -16,6 +17,7 @@ import type { Host } from "../host.js";
 import { dialTls } from "../tls/tls.js";
 import type { KnownAddresses } from "./known-addresses.js";
 import { memberLocalAddress } from "./local-address.js";
+import { PeerHandshakes } from "./peer-handshakes.js";
 
 /** How this member reaches the others: with gRPC, and those that do not speak it with requests of HTTP/1.1. */
 export interface PeerDialers {
@@ -52,6 +54,8 @@ interface Route {
 
 /** A machine must take the connection within this time and an election timeout, ms; etcd's. Its program may take longer to answer. */
 const connectMs = 1_000;
+/** The longest wait in the accept queue of a starved member. Its callers are told of the delay much sooner. */
+const handshakeMsMax = 600_000;
 
 /** Connects to the gRPC service of a member. */
 function peerConnector(
@@ -59,22 +63,35 @@ function peerConnector(
   { holdsProcess, reach }: Pick<Host, "holdsProcess" | "reach">,
 ): ConnectPeer {
   const greetedMsMax = connectMsMax + limits.peerSilentMsMax;
-  return reach(async (text, timeoutMs = greetedMsMax) => {
+  const open = async (text: string, signal: AbortSignal): Promise<GrpcChannel> => {
     const url = parseServerUrl(text);
     const channel = await connectGrpc({
       ...socketAddress(url),
       tls: usesTls(url) ? tlsTo(certifiedName(url)) : undefined,
       receiveBytesMax: limits.peerFrameBytesMax,
-      connectTimeoutMs: Math.min(timeoutMs, greetedMsMax),
+      connectTimeoutMs: handshakeMsMax,
       reachTimeoutMs: connectMsMax,
       keepaliveIntervalMs: limits.peerAliveMs,
       keepaliveTimeoutMs: limits.peerSilentMsMax - limits.peerAliveMs,
       lookup: (host) => addresses.lookup(host),
       localAddress,
       holdsProcess,
+      signal,
     });
     addresses.reached(url.host, channel.remoteAddress);
     return channel;
+  };
+  const byUrl = new Map<string, PeerHandshakes<GrpcChannel>>();
+  return reach((url, timeoutMs = greetedMsMax) => {
+    const handshakes =
+      byUrl.get(url) ??
+      new PeerHandshakes({
+        open: (signal) => open(url, signal),
+        overdueMs: greetedMsMax,
+        onIdle: () => byUrl.delete(url),
+      });
+    byUrl.set(url, handshakes);
+    return handshakes.connect(Math.min(timeoutMs, greetedMsMax));
   });
 }
 
