@@ -11,7 +11,10 @@ export const dnsLimits = {
   udpBytesMin: 512,
   /** The length of a message over TCP has two bytes. */
   tcpBytesMax: 0xffff,
-  /** DNS records examined for one question: many times what fits into the longest answer. They take about 5 ms. */
+  /**
+   * DNS records examined for one question: many times what fits into the longest answer. They take about 5 ms.
+   * A wildcard may pass over ten times as many. Beyond that, the answer is marked as truncated, or is SERVFAIL if it would be empty.
+   */
   recordsExaminedMax: 20_000,
   /** Leases of DNS records whose time left is remembered: 20 MB. */
   leasesKnownMax: 100_000,

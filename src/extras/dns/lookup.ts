@@ -2,7 +2,7 @@
 import type { Answer } from "dns-packet";
 import { dnsLimits } from "./limits.js";
 import { isWithin } from "./record-keys.js";
-import { type Found, findRecords, type Search } from "./record-search.js";
+import { type Found, findRecords, type Search, SearchBudget } from "./record-search.js";
 import type { RecordTable, StoredRecord } from "./record-table.js";
 
 export interface LookupOptions {
@@ -31,8 +31,6 @@ type FindOptions = Pick<Search, "exact" | "withTexts">;
 /** Types that follow an alias to its target. */
 type Followed = "A" | "AAAA" | "TXT";
 
-/** One search takes as long as an answer with this many records. */
-const searchCost = 10;
 const weightDefault = 100;
 /** TXT records consist of strings of this length at most (RFC 1035 section 3.3). */
 const textPartBytes = 255;
@@ -44,8 +42,7 @@ export function zoneOf(zones: readonly string[], name: string): string | undefin
 }
 
 export class Lookup {
-  /** One question can lead from alias to alias, each with many records. */
-  private left: number = dnsLimits.recordsExaminedMax;
+  readonly budget = new SearchBudget();
 
   constructor(
     private readonly options: LookupOptions,
@@ -189,11 +186,7 @@ export class Lookup {
 
   private find(name: string, options: FindOptions = { exact: false, withTexts: false }): Found {
     const { prefix } = this.options;
-    const search = { ...options, name: name.toLowerCase(), prefix, countMax: this.left };
-    const found = findRecords(this.deps.table, search);
-    const examined = typeof found === "string" ? 0 : found.length;
-    this.left = Math.max(0, this.left - examined - searchCost);
-    return found;
+    return findRecords(this.deps.table, { ...options, name: name.toLowerCase(), prefix }, this.budget);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Decodes the questions of DNS clients and encodes the answers. The package dns-packet knows the format. */
 import { type Answer, decode, encode, type OptAnswer } from "dns-packet";
 import { dnsLimits } from "./limits.js";
-import { shorten } from "./shorten.js";
+import { shorten, truncatedBit } from "./shorten.js";
 
 /** Names as in RFC 1035 section 4.1.1 and RFC 6891 section 9. */
 export const ResponseCode = {
@@ -34,6 +34,8 @@ export interface Reply {
   readonly code: ResponseCode;
   /** True if the answer is from one of our zones. */
   readonly authoritative: boolean;
+  /** True if there may be more answers than these. */
+  readonly truncated?: boolean;
   readonly answers: readonly Answer[];
   readonly authorities: readonly Answer[];
   readonly additionals: readonly Answer[];
@@ -124,7 +126,10 @@ export function encodeReply(query: Query, reply: Reply, options: { readonly over
   const additionals =
     edns === undefined ? reply.additionals : [...reply.additionals, ednsRecord(edns, reply)];
   const flags =
-    (head.readUInt16BE(2) & repeatedBits) | (reply.authoritative ? authoritativeBit : 0) | (reply.code & 0xf);
+    (head.readUInt16BE(2) & repeatedBits) |
+    (reply.authoritative ? authoritativeBit : 0) |
+    (reply.truncated ? truncatedBit : 0) |
+    (reply.code & 0xf);
   const packet = encode({
     type: "response",
     id: head.readUInt16BE(0),

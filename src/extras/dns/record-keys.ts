@@ -30,6 +30,7 @@ export function nameOfKey(prefix: string, key: string): string | undefined {
 export interface WildcardSearch {
   /** The key above all keys that can match. */
   readonly above: string;
+  /** `key` is below `above`. */
   matches(key: string): boolean;
 }
 
@@ -39,13 +40,21 @@ export function wildcardSearch(prefix: string, name: string): WildcardSearch | u
   const prefixParts = prefix.split("/").length;
   const first = parts.findIndex((part, at) => at >= prefixParts && wildcards.has(part));
   if (first < 0) return undefined;
+  const [above, wanted] = [parts.slice(0, first).join("/"), parts.slice(first)];
   return {
-    above: parts.slice(0, first).join("/"),
+    above,
+    // Does not split the key: a search looks at many.
     matches: (key) => {
-      const keyParts = key.split("/");
-      return parts.every(
-        (part, at) => at < keyParts.length && (wildcards.has(part) || part === keyParts[at]),
-      );
+      let start = above.length + 1;
+      for (const part of wanted) {
+        if (start > key.length) return false;
+        const slash = key.indexOf("/", start);
+        const end = slash < 0 ? key.length : slash;
+        if (!wildcards.has(part) && (end - start !== part.length || !key.startsWith(part, start)))
+          return false;
+        start = end + 1;
+      }
+      return true;
     },
   };
 }

@@ -1,4 +1,5 @@
 /** Finds the records of a name, as SkyDNS and the etcd plugin of CoreDNS do. */
+import { dnsLimits } from "./limits.js";
 import { keyOfName, wildcardSearch } from "./record-keys.js";
 import type { Entry, RecordTable, StoredRecord } from "./record-table.js";
 
@@ -10,20 +11,49 @@ export interface Search {
   /** True: also records that have only a text. */
   readonly withTexts: boolean;
   readonly prefix: string;
-  readonly countMax: number;
 }
+
+/** What one question may still cost. It can lead from alias to alias, each with many records. */
+export class SearchBudget {
+  /** True once a search has left records out. */
+  isExceeded = false;
+  private left: number = dnsLimits.recordsExaminedMax;
+
+  /** False if the budget does not have so many records left. */
+  spend(records: number): boolean {
+    this.left -= records;
+    this.isExceeded = this.left < 0;
+    return !this.isExceeded;
+  }
+}
+
+/** One search takes as long as an answer with this many records. */
+const searchCost = 10;
+/** The same for a key that a wildcard does not match. */
+const mismatchCost = 0.1;
 
 /** "none": the name does not exist. "damaged": it exists, but its records are not valid. */
 export type Found = readonly StoredRecord[] | "none" | "damaged";
 
-export function findRecords(table: RecordTable, search: Search): Found {
-  const { name, prefix, exact, countMax, withTexts } = search;
+export function findRecords(table: RecordTable, search: Search, budget: SearchBudget): Found {
+  const { name, prefix, exact, withTexts } = search;
+  if (!budget.spend(searchCost)) return [];
   const wildcard = wildcardSearch(prefix, name);
   const key = wildcard?.above ?? keyOfName(prefix, name);
-  let entries = exact ? [] : table.below(`${key}/`, countMax);
-  if (entries.length === 0) entries = [table.get(key)].filter((entry) => entry !== undefined);
-  if (entries.length === 0) return "none";
-  if (wildcard !== undefined) entries = entries.filter((entry) => wildcard.matches(entry.key));
+  const entries: Entry[] = [];
+  let exists = false;
+  for (const entry of exact ? [] : table.below(`${key}/`)) {
+    exists = true;
+    const matches = wildcard?.matches(entry.key) ?? true;
+    if (!budget.spend(matches ? 1 : mismatchCost)) break;
+    if (matches) entries.push(entry);
+  }
+  if (!exists) {
+    const own = table.get(key);
+    if (own === undefined) return "none";
+    // A wildcard stands for at least one more label.
+    if (wildcard === undefined) entries.push(own);
+  }
   // CoreDNS answers nothing at all if one record is damaged.
   const valid = entries.filter(isValid);
   if (valid.length === 0 && entries.length > 0) return "damaged";

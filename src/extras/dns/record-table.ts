@@ -1,5 +1,4 @@
 /** The records in memory, sorted by key. */
-import { assert } from "../../base/assert.js";
 import type { LeaseId } from "../../base/brand.js";
 import type { ServiceRecord } from "./service-record.js";
 
@@ -19,54 +18,69 @@ export interface BadRecord {
 
 export type Entry = StoredRecord | BadRecord;
 
-/**
- * A sorted array: one key among 100,000 is found in 17 steps, and moved aside in some 10 µs when another one is put before
- * it. A loaded table is filled in order, which moves nothing.
- */
-export class RecordTable {
-  private readonly entries: Entry[] = [];
+/** Entries in a block after it was split; it has at most twice as many. Moving that many takes about a microsecond. */
+const blockEntries = 512;
 
-  get size(): number {
-    return this.entries.length;
-  }
+/** Sorted blocks of sorted entries, so that a change moves the entries of one block only. No block is empty. */
+export class RecordTable {
+  private readonly blocks: Entry[][] = [];
 
   get(key: string): Entry | undefined {
-    const entry = this.entries[this.position(key)];
+    const block = this.blocks[this.blockOf(key)];
+    const entry = block?.[positionIn(block, key)];
     return entry?.key === key ? entry : undefined;
   }
 
   set(entry: Entry): void {
-    const at = this.position(entry.key);
-    if (this.entries[at]?.key === entry.key) this.entries[at] = entry;
-    else if (at === this.entries.length) this.entries.push(entry);
-    else this.entries.splice(at, 0, entry);
+    const index = this.blockOf(entry.key);
+    const block = this.blocks[index];
+    if (block === undefined) {
+      this.blocks.push([entry]);
+      return;
+    }
+    const at = positionIn(block, entry.key);
+    block.splice(at, block[at]?.key === entry.key ? 1 : 0, entry);
+    if (block.length > 2 * blockEntries) this.blocks.splice(index + 1, 0, block.splice(blockEntries));
   }
 
   delete(key: string): void {
-    const at = this.position(key);
-    if (this.entries[at]?.key === key) this.entries.splice(at, 1);
+    const index = this.blockOf(key);
+    const block = this.blocks[index] ?? [];
+    const at = positionIn(block, key);
+    if (block[at]?.key !== key) return;
+    block.splice(at, 1);
+    if (block.length === 0) this.blocks.splice(index, 1);
   }
 
-  /** The entries whose keys begin with `prefix`, in key order; at most `countMax`. */
-  below(prefix: string, countMax: number): readonly Entry[] {
-    assert(prefix.endsWith("/"), "records are below a whole part of a key");
-    const start = this.position(prefix);
-    // "0" follows "/".
-    const end = this.position(`${prefix.slice(0, -1)}0`);
-    return this.entries.slice(start, Math.min(end, start + countMax));
-  }
-
-  /** The place of the first entry whose key is not smaller than `key`. */
-  private position(key: string): number {
-    let low = 0;
-    let high = this.entries.length;
-    const last = this.entries[high - 1];
-    if (last !== undefined && last.key < key) return high;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.entries[middle]!.key < key) low = middle + 1;
-      else high = middle;
+  /** The entries whose keys begin with `prefix`, in key order. The table must not change meanwhile. */
+  *below(prefix: string): Generator<Entry> {
+    for (let index = this.blockOf(prefix); index < this.blocks.length; index++) {
+      const block = this.blocks[index]!;
+      for (let at = positionIn(block, prefix); at < block.length; at++) {
+        if (!block[at]!.key.startsWith(prefix)) return;
+        yield block[at]!;
+      }
     }
-    return low;
   }
+
+  /** The first block whose last key is not smaller than `key`, or else the last block. */
+  private blockOf(key: string): number {
+    const { blocks } = this;
+    return firstNotBelow(key, blocks.length - 1, (index) => blocks[index]!.at(-1)!.key);
+  }
+}
+
+function positionIn(block: readonly Entry[], key: string): number {
+  return firstNotBelow(key, block.length, (at) => block[at]!.key);
+}
+
+/** Binary search among `count` ascending keys. Returns `count` if all are smaller than `key`. */
+function firstNotBelow(key: string, count: number, keyAt: (at: number) => string): number {
+  let [low, high] = [0, count];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (keyAt(middle) < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

@@ -7,7 +7,7 @@
 import { assert } from "../../base/assert.js";
 
 const headerBytes = 12;
-const truncatedBit = 0x0200;
+export const truncatedBit = 0x0200;
 const pointerBits = 0xc000;
 /** Pointers have 14 bits. */
 const placesMax = 0x4000;

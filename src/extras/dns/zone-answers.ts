@@ -26,11 +26,14 @@ export function answerQuestion(question: Question, options: LookupOptions, deps:
       ...authority,
     },
   };
+  const lookup = new Lookup(options, deps);
   const found =
-    question.type === "SOA"
-      ? { records: [zoneRecord], addresses: [] }
-      : findAnswers(question, zone, new Lookup(options, deps));
-  const reply = { ...emptyReply(ResponseCode.NoError), authoritative: true };
+    question.type === "SOA" ? { records: [zoneRecord], addresses: [] } : findAnswers(question, zone, lookup);
+  const truncated = lookup.budget.isExceeded;
+  // The records that were left out may have the answer, and clients would cache a negative one.
+  if (truncated && (typeof found === "string" || found.records.length === 0))
+    return emptyReply(ResponseCode.ServerFailure);
+  const reply = { ...emptyReply(ResponseCode.NoError), authoritative: true, truncated };
   if (found === "none") return { ...reply, code: ResponseCode.NameError, authorities: [zoneRecord] };
   if (found === "damaged") return { ...reply, code: ResponseCode.ServerFailure, authorities: [zoneRecord] };
   if (found.records.length === 0) return { ...reply, authorities: [zoneRecord] };

@@ -274,3 +274,22 @@ describe("a record with a lease", () => {
     expect(askedLeases.length).toBe(known);
   });
 });
+
+describe("in a zone with more records than one question examines", () => {
+  const count = dnsLimits.recordsExaminedMax + 100;
+  const host = (address: string): string => JSON.stringify({ host: address });
+  beforeEach(() => {
+    const others = Array.from({ length: count }, (_, at) => [`s${at}/db`, host("10.0.0.1")]);
+    load({ ...Object.fromEntries(others), "zz/web": host("10.0.0.9"), "zz/db": host("::9") });
+  });
+
+  test("a wildcard finds the last record", () => {
+    expect(ask("web.any.zone.test")).toMatchObject({ code: "NOERROR", data: ["10.0.0.9"] });
+  });
+
+  test("an incomplete search fails, or says that its answer is truncated", () => {
+    expect(ask("db.any.zone.test", "AAAA").code).toBe("SERVFAIL");
+    const question = questionBytes({ name: "db.any.zone.test", type: "A" }, 1);
+    expect(decode(answerer.answer(question, { overTcp: true })!).flag_tc).toBe(true);
+  });
+});
