@@ -6,7 +6,7 @@ import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extra, MemberGround } from "../../server/extra.js";
 import { fleetLockEndpoints, requestMetrics } from "./endpoints.js";
 import { FleetLock } from "./fleet-lock.js";
-import { readOwnPairs } from "./member-store.js";
+import { readOwn, readPairs } from "./member-store.js";
 import { readGroups } from "./rules/group.js";
 import { airlockPrefix } from "./rules/semaphore.js";
 import { currentWaiters, overdueHolders } from "./rules/slots.js";
@@ -61,7 +61,8 @@ function refreshMetrics({ registry, member, clock }: MemberGround): void {
   const shown = registry.with(metrics);
   const nowMs = clock.nowMs();
   for (const name of gauges) shown.forget(name);
-  for (const group of readGroups(readOwnPairs(member, airlockPrefix)).groups) {
+  const pairs = readOwn((caller) => readPairs(member, airlockPrefix, caller));
+  for (const group of readGroups(pairs).groups) {
     const set = (name: (typeof gauges)[number], value: number): void =>
       shown.gauge(name, group.name).set(value);
     const waiters = currentWaiters(group, nowMs);

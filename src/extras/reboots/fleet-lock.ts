@@ -8,12 +8,12 @@ import { anonymous, type Caller } from "../../core/auth/caller.js";
 import type { Member } from "../../member/contract.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberGround } from "../../server/extra.js";
-import { memberRebootStore } from "./member-store.js";
+import { memberRebootStore, readPairs, readWithoutWaiters } from "./member-store.js";
 import { changeStore, type RebootStore } from "./reboot-store.js";
 import { type Group, heldSinceMs, type Pair, readGroup } from "./rules/group.js";
 import type { ClientIdentity } from "./rules/identity.js";
-import type { Voter } from "./rules/quorum.js";
-import { airlockPrefix } from "./rules/semaphore.js";
+import { isMemberMachine, quorumPrefix, type Voter } from "./rules/quorum.js";
+import { airlockFolder } from "./rules/semaphore.js";
 import { type Refusal, returnSlot, type Surroundings, takeSlot } from "./rules/slots.js";
 import type { RebootSettings } from "./settings.js";
 
@@ -45,11 +45,11 @@ export class FleetLock {
    */
   async take({ id, group: name }: ClientIdentity, isAsked: StillAsked): Promise<Refusal | undefined> {
     const { clock, logger } = this.deps;
-    const { refusal, expired, change } = await changeStore(this.store, airlockPrefix, (pairs) => {
+    const { refusal, expired, change } = await changeStore(this.store, airlockFolder(name), (pairs) => {
       checkAsked(isAsked);
       const group = this.group(name, pairs);
       this.ages.observe(group, clock.monotonicMs());
-      return takeSlot(group, id, this.surroundings(name, pairs));
+      return takeSlot(group, id, this.surroundings(name, id));
     });
     for (const old of expired)
       logger.warn(source, "took the slot of a machine that did not come back", { group: name, machine: old });
@@ -62,7 +62,7 @@ export class FleetLock {
   /** Gives the slot back. It is no error if the machine has none. Errors: those of `take`. */
   async return({ id, group: name }: ClientIdentity, isAsked: StillAsked): Promise<void> {
     const { clock, logger } = this.deps;
-    const { change } = await changeStore(this.store, airlockPrefix, (pairs) => {
+    const { change } = await changeStore(this.store, airlockFolder(name), (pairs) => {
       checkAsked(isAsked);
       return returnSlot(this.group(name, pairs), id, "returned", clock.nowMs());
     });
@@ -75,13 +75,17 @@ export class FleetLock {
     return group;
   }
 
-  private surroundings(group: string, pairs: readonly Pair[]): Surroundings {
+  /** Other groups matter only to the machine of a member. */
+  private surroundings(group: string, machine: string): Surroundings {
     const { clock, member } = this.deps;
     const nowMs = clock.monotonicMs();
+    const caller = fleetLockCaller(this.options.user, member);
+    const voters = votersOf(member);
+    const machines = readPairs(member, quorumPrefix, caller);
     return {
       nowMs: clock.nowMs(),
-      pairs,
-      voters: votersOf(member),
+      pairs: isMemberMachine(machine, voters, machines) ? readWithoutWaiters(member, caller) : machines,
+      voters,
       heldForMs: (id) => this.ages.heldForMs(group, id, nowMs),
     };
   }
@@ -115,26 +119,31 @@ function votersOf({ cluster }: Member): readonly Voter[] {
  * machine that is rebooting must not lose its slot by that. After a restart of the member, the ages begin at 0.
  */
 export class HeldAges {
-  /** By group and machine. `sinceMs` differs when a machine has taken a slot again. */
-  private readonly seen = new Map<string, { readonly sinceMs: number; readonly seenMs: number }>();
+  /** By group, then by machine. */
+  private readonly seen = new Map<string, ReadonlyMap<string, SeenSlot>>();
 
   /** To be called with each state of a group that is read. */
   observe(state: Group, monotonicMs: number): void {
-    const { name, semaphore } = state;
-    for (const key of [...this.seen.keys()]) {
-      const [group, id] = JSON.parse(key) as [string, string];
-      if (group === name && !semaphore.holders.includes(id)) this.seen.delete(key);
+    const before = this.seen.get(state.name);
+    const now = new Map<string, SeenSlot>();
+    for (const id of state.semaphore.holders) {
+      const known = before?.get(id);
+      const sinceMs = heldSinceMs(state, id) ?? known?.sinceMs;
+      if (sinceMs !== undefined)
+        now.set(id, known?.sinceMs === sinceMs ? known : { sinceMs, seenMs: monotonicMs });
     }
-    for (const id of semaphore.holders) {
-      const key = JSON.stringify([name, id]);
-      const sinceMs = heldSinceMs(state, id);
-      if (sinceMs === undefined || this.seen.get(key)?.sinceMs === sinceMs) continue;
-      this.seen.set(key, { sinceMs, seenMs: monotonicMs });
-    }
+    if (now.size === 0) this.seen.delete(state.name);
+    else this.seen.set(state.name, now);
   }
 
   heldForMs(group: string, id: string, monotonicMs: number): number {
-    const seen = this.seen.get(JSON.stringify([group, id]));
+    const seen = this.seen.get(group)?.get(id);
     return seen === undefined ? 0 : monotonicMs - seen.seenMs;
   }
+}
+
+interface SeenSlot {
+  /** Differs when a machine has taken a slot again. */
+  readonly sinceMs: number;
+  readonly seenMs: number;
 }

@@ -1,6 +1,14 @@
 /** The reboot groups in a member's own store. Every read and write needs the permissions of the caller. */
 
-import { emptyBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
+import {
+  bytesToLatin1,
+  concatBytes,
+  emptyBytes,
+  prefixEnd,
+  utf8Bytes,
+  utf8Text,
+  zeroByte,
+} from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { prefixSpan } from "../../base/key-interval.js";
 import { RequestField } from "../../core/apply/raft-request.js";
@@ -18,7 +26,8 @@ import type { Member } from "../../member/contract.js";
 import { deleteOp, putOp } from "../../net/api/lease-keys.js";
 import { isOverQuota, refuseForSpace } from "../../net/api/quota.js";
 import type { RebootStore } from "./reboot-store.js";
-import type { Pair } from "./rules/group.js";
+import { type Pair, waitingFolder } from "./rules/group.js";
+import { airlockPrefix } from "./rules/semaphore.js";
 import type { Change } from "./rules/slots.js";
 
 /** `callerNow` is called for each step, because users may change between two. Errors of the store: StoreError. */
@@ -37,10 +46,10 @@ export function memberRebootStore(member: Member, callerNow: () => Caller): Rebo
   };
 }
 
-/** Reads what this member has, for itself. Returns nothing while its store is being replaced. */
-export function readOwnPairs(member: Member, prefix: string): readonly Pair[] {
+/** Lets `read` act as the member itself. Returns nothing while its store is being replaced. */
+export function readOwn(read: (caller: Caller) => readonly Pair[]): readonly Pair[] {
   try {
-    return readPairs(member, prefix, ownServer);
+    return read(ownServer);
   } catch (error) {
     if (error instanceof StoreError) return [];
     throw error;
@@ -48,13 +57,39 @@ export function readOwnPairs(member: Member, prefix: string): readonly Pair[] {
 }
 
 /** Reads what this member has, without asking the others. */
-function readPairs(member: Member, prefix: string, caller: Caller): readonly Pair[] {
+export function readPairs(member: Member, prefix: string, caller: Caller): readonly Pair[] {
   const span = prefixSpan(utf8Bytes(prefix));
   member.access.keys.checkRange(caller.identity, span);
-  return member.keys.range({ ...wholeRange, ...span }, caller).kvs.map((encoded) => {
-    const { key, value, modRevision } = decodeKeyValue(encoded);
-    return { key: utf8Text(key), value: utf8Text(value), modRevision };
-  });
+  return member.keys
+    .range({ ...wholeRange, ...span }, caller)
+    .kvs.map(decodeKeyValue)
+    .map(pairOf);
+}
+
+/** The semaphore, record and settings of a group, and the first waiting machine of the next one. */
+const pageKeys = 4;
+
+/** The same for all keys of airlock except those of waiting machines, which it skips without reading them. */
+export function readWithoutWaiters(member: Member, caller: Caller): readonly Pair[] {
+  const span = prefixSpan(utf8Bytes(airlockPrefix));
+  member.access.keys.checkRange(caller.identity, span);
+  const pairs: Pair[] = [];
+  for (let { key } = span; ; ) {
+    const page = member.keys.range({ ...wholeRange, ...span, key, limit: pageKeys }, caller).kvs;
+    for (const stored of page.map(decodeKeyValue)) {
+      const at = bytesToLatin1(stored.key).indexOf(`/${waitingFolder}`);
+      if (at < 0) pairs.push(pairOf(stored));
+      key =
+        at < 0
+          ? concatBytes([stored.key, zeroByte])
+          : prefixEnd(stored.key.subarray(0, at + 1 + waitingFolder.length));
+    }
+    if (page.length < pageKeys) return pairs;
+  }
+}
+
+function pairOf({ key, value, modRevision }: ReturnType<typeof decodeKeyValue>): Pair {
+  return { key: utf8Text(key), value: utf8Text(value), modRevision };
 }
 
 function transactionOf({ unchanged, writes }: Change): TxnRequest {

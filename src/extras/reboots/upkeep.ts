@@ -13,21 +13,29 @@ import { formatId } from "../../member/ids.js";
 import { repeat } from "../../member/repeat.js";
 import type { MemberGround } from "../../server/extra.js";
 import { fleetLockCaller } from "./fleet-lock.js";
-import { memberRebootStore, readOwnPairs } from "./member-store.js";
+import { memberRebootStore, readOwn, readWithoutWaiters } from "./member-store.js";
 import { ConflictError, changeStore, type RebootStore } from "./reboot-store.js";
-import { heldSinceMs, type Pair, readGroup, readGroups } from "./rules/group.js";
+import { type Group, heldSinceMs, type Pair, readGroup, readGroups } from "./rules/group.js";
 import { machineKey } from "./rules/quorum.js";
-import { airlockPrefix, groupOfKey, RebootDataError } from "./rules/semaphore.js";
+import { airlockFolder, groupOfKey, RebootDataError } from "./rules/semaphore.js";
 import { ageText, changeSlots, overdueHolders } from "./rules/slots.js";
 import type { RebootSettings } from "./settings.js";
 
 /**
- * Each look reads a few keys in memory. Before the first one, the lock does not know on which machines the members run.
+ * A look reads a few keys of each group, if the store has changed. Before the first one, the lock does not know on which machines the members run.
  */
 const lookMs = 2_000;
 const source = "api/fleetlock";
 
+/** The groups without their waiting machines. */
+interface Stored {
+  readonly revision: number;
+  readonly pairs: readonly Pair[];
+  readonly groups: readonly Group[];
+}
+
 export class RebootUpkeep {
+  private stored: Stored | undefined;
   private readonly store: RebootStore;
   /** Groups of the flag that are not in the store yet. */
   private readonly flagGroups: Map<string, number>;
@@ -50,8 +58,8 @@ export class RebootUpkeep {
   }
 
   private async look(): Promise<void> {
-    const pairs = readOwnPairs(this.deps.member, airlockPrefix);
-    this.reportOverdue(pairs);
+    const { pairs, groups } = this.read();
+    this.reportOverdue(groups);
     try {
       for (const [name, slots] of this.flagGroups) {
         await this.bringGroup(name, slots);
@@ -66,9 +74,18 @@ export class RebootUpkeep {
     }
   }
 
+  private read(): Stored {
+    const { member } = this.deps;
+    const { revision } = member.header();
+    if (this.stored?.revision === revision && this.stored.pairs.length > 0) return this.stored;
+    const pairs = readOwn((caller) => readWithoutWaiters(member, caller));
+    this.stored = { revision, pairs, groups: readGroups(pairs).groups };
+    return this.stored;
+  }
+
   /** Slots that a command has set count before those of the flag. */
   private async bringGroup(name: string, flagSlots: number): Promise<void> {
-    const { change } = await changeStore(this.store, airlockPrefix, (pairs) => {
+    const { change } = await changeStore(this.store, airlockFolder(name), (pairs) => {
       const group = readGroup(name, pairs, flagSlots)!;
       const slots = group.settings.slots ?? flagSlots;
       const isCurrent = group.storedSlots === slots;
@@ -85,10 +102,10 @@ export class RebootUpkeep {
     await this.store.commit({ unchanged: [], writes: [{ key, value: machineId }] });
   }
 
-  private reportOverdue(pairs: readonly Pair[]): void {
+  private reportOverdue(groups: readonly Group[]): void {
     const { clock, logger } = this.deps;
     const overdue = new Set<string>();
-    for (const group of readGroups(pairs).groups) {
+    for (const group of groups) {
       for (const machine of overdueHolders(group, clock.nowMs())) {
         const sinceMs = heldSinceMs(group, machine)!;
         const slot = `${group.name} ${machine} ${sinceMs}`;

@@ -99,7 +99,8 @@ const defaultSlots = 1;
 
 export const settingsKey = (group: string): string => `${airlockFolder(group)}quorate/settings`;
 export const recordKey = (group: string): string => `${airlockFolder(group)}quorate/record`;
-const waitingPrefix = (group: string): string => `${airlockFolder(group)}quorate/waiting/`;
+export const waitingFolder = "quorate/waiting/";
+const waitingPrefix = (group: string): string => airlockFolder(group) + waitingFolder;
 export const waitingKey = (group: string, id: string): string => waitingPrefix(group) + escapeQuery(id);
 
 /**
@@ -150,11 +151,17 @@ export function readGroups(pairs: readonly Pair[]): {
   readonly problems: readonly string[];
 } {
   const stored = pairs.map(({ key }) => groupOfKey(key)).filter((known) => known?.kind === "airlock");
+  const byFolder = new Map<string, Pair[]>();
+  for (const pair of pairs) {
+    // The folder of a group has three parts.
+    const folder = `${pair.key.split("/", 3).join("/")}/`;
+    if (byFolder.get(folder)?.push(pair) === undefined) byFolder.set(folder, [pair]);
+  }
   const groups: Group[] = [];
   const problems: string[] = [];
   for (const name of stored.map((known) => known!.group).sort()) {
     try {
-      groups.push(readGroup(name, pairs, undefined)!);
+      groups.push(readGroup(name, byFolder.get(airlockFolder(name)) ?? [], undefined)!);
     } catch (error) {
       if (!(error instanceof RebootDataError)) throw error;
       problems.push(error.message);

@@ -10,8 +10,9 @@
 import type { Pair } from "./group.js";
 import { airlockPrefix, groupOfKey, parseAirlock } from "./semaphore.js";
 
-export const machinesPrefix = `${airlockPrefix}quorate/machines/`;
-export const memberRebootKey = `${airlockPrefix}quorate/member-reboot`;
+export const quorumPrefix = `${airlockPrefix}quorate/`;
+export const machinesPrefix = `${quorumPrefix}machines/`;
+export const memberRebootKey = `${quorumPrefix}member-reboot`;
 
 /** A member with a vote. */
 export interface Voter {

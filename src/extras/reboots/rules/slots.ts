@@ -47,7 +47,7 @@ export interface Plan {
 
 export interface Surroundings {
   readonly nowMs: number;
-  /** All keys of airlock, also of other groups. */
+  /** The keys below `quorumPrefix`. For the machine of a member, also the semaphores of all groups. */
   readonly pairs: readonly Pair[];
   readonly voters: readonly Voter[];
   /**
