@@ -77,7 +77,7 @@ export function* listKeys(source: KeyNames, request: KeyListRequest): Steps<KeyL
 class Listing {
   private readonly best: BestEntries;
   private readonly total = newSum("", false);
-  private readonly contains: RegExp | undefined;
+  private readonly contains: ((key: string) => boolean) | undefined;
   private entry: Sum | undefined;
   /** The first and the last key of the entry. */
   private first = "";
@@ -85,13 +85,13 @@ class Listing {
 
   constructor(private readonly request: KeyListRequest) {
     this.best = new BestEntries(request);
-    this.contains = request.contains === "" ? undefined : textPattern(request.contains);
+    this.contains = request.contains === "" ? undefined : matcherOf(request.contains);
   }
 
   add(key: string, use: Readonly<KeyUse>): void {
     const { contains, request } = this;
     if (!use.exists && !request.deleted) return;
-    if (contains !== undefined && !contains.test(key)) return;
+    if (contains !== undefined && !contains(key)) return;
     let { entry } = this;
     if (entry === undefined || !entry.isFolder || !key.startsWith(entry.name)) entry = this.begin(key);
     this.last = key;
@@ -140,6 +140,18 @@ function commonFolder(first: string, last: string, delimiter: string): string {
 
 function newSum(name: string, isFolder: boolean): Sum {
   return { name, isFolder, keys: 0, bytes: 0, historyBytes: 0, newBytes: 0, modRevision: 0 };
+}
+
+/** V8 refuses to compile a pattern of many thousand characters. */
+const patternCharactersMax = 256;
+
+/** The pattern rules out most keys by the start of the text, without a copy of each. */
+function matcherOf(text: string): (key: string) => boolean {
+  const start = textPattern(text.slice(0, patternCharactersMax));
+  if (text.length <= patternCharactersMax) return (key) => start.test(key);
+  const lowerAscii = (mixed: string): string => mixed.replace(/[A-Z]+/g, (letters) => letters.toLowerCase());
+  const lower = lowerAscii(text);
+  return (key) => key.length >= text.length && start.test(key) && lowerAscii(key).includes(lower);
 }
 
 /** Finds a text in latin1 strings of UTF-8 bytes. The flag "i" would also match bytes that belong to other characters. */

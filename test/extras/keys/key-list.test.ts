@@ -76,3 +76,9 @@ test("a letter that is not of ASCII matches only itself", () => {
   expect(namesOf(store, { contains: latin1("kö") })).toHaveLength(1);
   expect(namesOf(store, { contains: latin1("kÖ") })).toHaveLength(0);
 });
+
+test("a search text may be as long as a key", () => {
+  const long = "Ab".repeat(20_000);
+  const store = storeWith(`x${long}1`, `x${long}2`, "short");
+  expect(namesOf(store, { contains: `${long.toUpperCase()}2` })).toEqual([`x${long}2`]);
+});
