@@ -77,10 +77,9 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
         )
       : undefined,
     corsOrigins,
-    ownOrigins:
-      offers.some(({ hasPages }) => hasPages) && corsOrigins.includes("*")
-        ? () => member.cluster.members().flatMap(({ clientUrls }) => clientUrls)
-        : undefined,
+    ownOrigins: offers.some(({ hasPages }) => hasPages)
+      ? () => member.cluster.members().flatMap(({ clientUrls }) => clientUrls)
+      : undefined,
     hostWhitelist,
     endpoints: new Map(offers.flatMap(({ endpoints = [] }) => [...endpoints])),
     refreshMetrics,

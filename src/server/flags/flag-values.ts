@@ -136,10 +136,18 @@ function parseKind(spec: FlagSpec, text: string): FlagValue {
     case "urls":
       return text === "" ? [] : uniqueUrls(text);
     case "origins":
-      return text === "" || text === "*" ? ["*"] : uniqueUrls(text).map((url) => url.text);
+      return text === "" || text === "*" ? ["*"] : uniqueUrls(withDefaultPorts(text)).map((url) => url.text);
     case "featureGates":
       return parseFeatureGates(text);
   }
+}
+
+/** Origins are usually written without the default port, which other URLs must have. */
+function withDefaultPorts(origins: string): string {
+  return origins.replace(
+    /\bhttp(s?):\/\/[\w.-]+(?=,|$)/g,
+    (origin, secure) => `${origin}:${secure ? 443 : 80}`,
+  );
 }
 
 function splitList(text: string): readonly string[] {

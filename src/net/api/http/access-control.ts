@@ -14,13 +14,17 @@ export interface AccessOptions {
   readonly corsOrigins: readonly string[];
   /** "*" or an empty list allows every name. Checked only without TLS, because a certificate names the host anyway. */
   readonly hostWhitelist: readonly string[];
-  /** Returns the origins of the members' own pages. No other site may call then. Undefined: `corsOrigins` alone decide. */
+  /**
+   * Returns the origins of the members' own pages. Only these and the named `corsOrigins` may call then; "*", the default, names
+   * none. Undefined without a dashboard.
+   */
   readonly ownOrigins: (() => readonly string[]) | undefined;
 }
 
 /** Returns a handler that passes allowed requests to `next`. */
 export function withAccessControl(next: HttpHandler, options: AccessOptions, log: Logger): HttpHandler {
-  const origins = new Set(options.corsOrigins);
+  const origins = new Set(options.corsOrigins.flatMap(spellingsOf));
+  const namedOrigins = [...origins].filter((origin) => origin !== "*");
   const hosts = new Set(options.hostWhitelist);
   const anyHost = hosts.size === 0 || hosts.has("*");
   return (request, response) => {
@@ -32,7 +36,7 @@ export function withAccessControl(next: HttpHandler, options: AccessOptions, log
     }
     const { origin } = request.headers;
     const own = options.ownOrigins?.();
-    const allowed = own === undefined ? origins : new Set(own);
+    const allowed = own === undefined ? origins : new Set([...own.flatMap(spellingsOf), ...namedOrigins]);
     if ((own !== undefined || asksForWebSocket(request)) && isForeign(request, allowed)) {
       log.warn("api/http", "refused a request that another website has sent", { origin });
       const reason = own === undefined ? "" : "this member serves a dashboard, so ";
@@ -47,6 +51,11 @@ export function withAccessControl(next: HttpHandler, options: AccessOptions, log
     }
     next(request, response);
   };
+}
+
+/** A browser leaves the default port out of its origin. */
+function spellingsOf(origin: string): readonly string[] {
+  return [origin, origin.replace(/^(http:.*):80$|^(https:.*):443$/, "$1$2")];
 }
 
 function setCorsHeaders(
