@@ -6,7 +6,7 @@ export const utf8Bytes = utf8;
 export const emptyBytes = new Uint8Array(0);
 export const zeroByte = new Uint8Array(1);
 
-const decoder = new TextDecoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
 export function utf8Text(bytes: Uint8Array): string {
   return decoder.decode(bytes);

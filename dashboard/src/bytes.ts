@@ -1,6 +1,7 @@
 /** Keys and values are bytes. The JSON API has them as base64. */
 
-const decoder = new TextDecoder("utf-8", { fatal: true });
+/** `ignoreBOM` keeps a byte-order mark in the text. */
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
 export function toBase64(bytes: Uint8Array): string {

@@ -1,6 +1,8 @@
 /** Leases with what is left of them and their keys. */
+
 import { fromBase64 } from "./bytes.js";
 import { call } from "./gateway.js";
+import { inBatches } from "./in-batches.js";
 
 export interface LeaseView {
   /** Decimal, as the API has it. */
@@ -33,16 +35,14 @@ export async function loadEachLease(
   ids: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly LeaseView[]> {
-  const answers = await Promise.all(
-    ids.map(async (ID) => ({
-      ID,
-      ...(await call<{ TTL: string; grantedTTL?: string; keys?: readonly string[] }>(
-        "lease/timetolive",
-        { ID, keys: true },
-        { signal },
-      )),
-    })),
-  );
+  const answers = await inBatches(ids, async (ID) => ({
+    ID,
+    ...(await call<{ TTL: string; grantedTTL?: string; keys?: readonly string[] }>(
+      "lease/timetolive",
+      { ID, keys: true },
+      { signal },
+    )),
+  }));
   return (
     answers
       // A lease that has ended meanwhile has -1.

@@ -1,5 +1,7 @@
 /** The members of the cluster, and what operators change about them. */
+
 import { useState } from "preact/hooks";
+import { assignment } from "../../src/base/printed-text.js";
 import type { ClusterView, MemberView } from "../../src/cli/top/cluster-view.js";
 import { toleranceOf } from "../../src/cli/top/link-problems.js";
 import { loadCluster } from "./cluster.js";
@@ -141,7 +143,7 @@ function Lead({
 }
 
 function Start({ settings, onClose }: { readonly settings: StartSettings; readonly onClose: () => void }) {
-  const text = settings.map(([variable, value]) => `${variable}=${JSON.stringify(value)}`).join("\n");
+  const text = settings.map(([variable, value]) => assignment(variable, value)).join("\n");
   return (
     <Notice kind="accent">
       <p>

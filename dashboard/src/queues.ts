@@ -2,8 +2,10 @@
  * Finds locks and elections. Each candidate has a key `<name>/<its lease in hex>`; the oldest one holds the lock or leads. So do
  * the locks and elections of all clients of etcd.
  */
+
 import { prefixEnd, readableText, shownKey, utf8 } from "./bytes.js";
 import { GatewayError } from "./gateway.js";
+import { inBatches } from "./in-batches.js";
 import { loadLeases } from "./leases.js";
 import { type Pair, range } from "./store.js";
 
@@ -22,14 +24,19 @@ export interface Queue {
   readonly slots: number;
 }
 
-const leasesMax = 500;
+export interface FoundQueues {
+  readonly queues: readonly Queue[];
+  /** Of all leases, searched or not. */
+  readonly leaseCount: number;
+}
+
 const slash = 0x2f;
 /** Semaphores of machines that reboot one after the other: those of FleetLock, and of Flatcar's locksmith. */
 const rebootPrefixes = ["com.coreos.airlock/", "coreos.com/updateengine/rebootlock/"];
 
-/** Errors: GatewayError. */
-export async function loadQueues(signal: AbortSignal): Promise<readonly Queue[]> {
-  const { leases } = await loadLeases(leasesMax, signal);
+/** Searches the keys of at most `leasesMax` leases, with a call for each. Errors: GatewayError. */
+export async function loadQueues(leasesMax: number, signal: AbortSignal): Promise<FoundQueues> {
+  const { leases, count: leaseCount } = await loadLeases(leasesMax, signal);
   const names = new Map<string, Uint8Array>();
   for (const { id, keys } of leases) {
     const hex = BigInt(id).toString(16);
@@ -39,20 +46,19 @@ export async function loadQueues(signal: AbortSignal): Promise<readonly Queue[]>
         names.set(shownKey(key.slice(0, at)), key.slice(0, at + 1));
     }
   }
-  return Promise.all(
-    [...names].map(async ([name, prefix]) => {
-      const { pairs } = await range(prefix, { end: prefixEnd(prefix), signal });
-      const [holder, ...waiting] = pairs.toSorted((a, b) =>
-        Number(BigInt(a.createRevision) - BigInt(b.createRevision)),
-      );
-      return {
-        name,
-        slots: 1,
-        holders: holder === undefined ? [] : [candidateOf(holder)],
-        waiting: waiting.map(candidateOf),
-      };
-    }),
-  );
+  const queues = await inBatches([...names], async ([name, prefix]) => {
+    const { pairs } = await range(prefix, { end: prefixEnd(prefix), signal });
+    const [holder, ...waiting] = pairs.toSorted((a, b) =>
+      Number(BigInt(a.createRevision) - BigInt(b.createRevision)),
+    );
+    return {
+      name,
+      slots: 1,
+      holders: holder === undefined ? [] : [candidateOf(holder)],
+      waiting: waiting.map(candidateOf),
+    };
+  });
+  return { queues, leaseCount };
 }
 
 /** Reboot slots by group. Empty if this user may not see them. */

@@ -160,6 +160,7 @@ function Instances({
           {address} gone{sinceMs !== undefined && `, ${ageText((Date.now() - sinceMs) / 1_000)} ago`}
         </li>
       ))}
+      {gone.length > goneShownMax && <li class="quiet">and more that are gone</li>}
     </ul>
   );
 }

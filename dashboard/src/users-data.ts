@@ -1,6 +1,8 @@
 /** Users, roles and limits of the cluster. */
+
 import { fromBase64, prefixEnd, sameBytes, shownKey, toBase64, utf8 } from "./bytes.js";
 import { call } from "./gateway.js";
+import { inBatches } from "./in-batches.js";
 
 export interface User {
   readonly name: string;
@@ -28,9 +30,6 @@ export interface Users {
   readonly roles: readonly Role[];
 }
 
-/** Details of so many users and roles are asked for at once. */
-const askedMax = 200;
-
 /** Errors: GatewayError. */
 export async function loadUsers(signal: AbortSignal): Promise<Users> {
   const [status, { users = [] }, { roles = [] }] = await Promise.all([
@@ -40,13 +39,11 @@ export async function loadUsers(signal: AbortSignal): Promise<Users> {
   ]);
   return {
     isEnabled: status.enabled ?? false,
-    users: await Promise.all(
-      users.slice(0, askedMax).map(async (name) => {
-        const answer = await call<{ roles?: readonly string[] }>("auth/user/get", { name }, { signal });
-        return { name, roles: answer.roles ?? [] };
-      }),
-    ),
-    roles: await Promise.all(roles.slice(0, askedMax).map((name) => loadRole(name, signal))),
+    users: await inBatches(users, async (name) => {
+      const answer = await call<{ roles?: readonly string[] }>("auth/user/get", { name }, { signal });
+      return { name, roles: answer.roles ?? [] };
+    }),
+    roles: await inBatches(roles, (name) => loadRole(name, signal)),
   };
 }
 

@@ -7,7 +7,7 @@ import { encryptionOf, headOf, readKubernetesObject } from "./kubernetes.js";
 import { ObjectFields, ObjectSummary } from "./kubernetes-object.js";
 import { Notice } from "./parts/states.js";
 import { type Pair, putIfSame } from "./store.js";
-import { bestForm, type Form, forms, fromForm, inForm } from "./value-forms.js";
+import { bestForm, type Form, forms, fromForm, inForm, keepsBytes } from "./value-forms.js";
 
 export interface ValueEditorProps {
   readonly pair: Pair;
@@ -29,10 +29,11 @@ export function ValueEditor({ pair: newest, readOnly, onSaved }: ValueEditorProp
   const pair = draft?.of ?? newest;
   const [wanted, setWanted] = useState<View>();
   // For a value of a megabyte this takes half a second: too long for each key that somebody presses.
-  const { texts, head, object } = useMemo(
+  const { texts, head, object, best } = useMemo(
     () => ({
       texts: new Map(forms.map((name) => [name, inForm(pair.value, name)])),
       head: headOf(pair.value),
+      best: bestForm(pair.value),
       object: readKubernetesObject(pair.value),
     }),
     [pair.modRevision],
@@ -40,8 +41,9 @@ export function ValueEditor({ pair: newest, readOnly, onSaved }: ValueEditorProp
   const encryption = encryptionOf(pair.value);
   const views: readonly View[] = object === undefined ? forms : ["fields", ...forms];
   const has = (view: View): boolean => view === "fields" || texts.get(view) !== undefined;
-  const best = object === undefined ? bestForm(pair.value) : "fields";
-  const view = draft?.form ?? (wanted !== undefined && views.includes(wanted) && has(wanted) ? wanted : best);
+  const first = object === undefined ? best : "fields";
+  const view =
+    draft?.form ?? (wanted !== undefined && views.includes(wanted) && has(wanted) ? wanted : first);
   return (
     <div class="value">
       {head && <ObjectSummary head={head} />}
@@ -82,6 +84,8 @@ interface FormEditorProps extends ValueEditorProps {
 function FormEditor({ pair, draft, readOnly, onSaved, form, shown }: FormEditorProps) {
   const [isReviewing, setReviewing] = useState(false);
   const [problem, setProblem] = useState<string>();
+  const isExact = useMemo(() => form === "hex" || keepsBytes(pair.value, form), [pair.modRevision, form]);
+  const hasMixedLineEnds = form === "text" && !isExact;
   const end = (): void => {
     setDraft(pair.key, undefined);
     setReviewing(false);
@@ -98,7 +102,7 @@ function FormEditor({ pair, draft, readOnly, onSaved, form, shown }: FormEditorP
   };
   const save = async (): Promise<void> => {
     try {
-      if (await putIfSame(pair.key, fromForm(draft?.text ?? "", form), pair.modRevision)) {
+      if (await putIfSame(pair.key, fromForm(draft?.text ?? "", form, pair.value), pair.modRevision)) {
         end();
         onSaved();
       } else
@@ -131,11 +135,18 @@ function FormEditor({ pair, draft, readOnly, onSaved, form, shown }: FormEditorP
         <CodeField
           aria-label="Value"
           isJson={form === "json"}
-          readOnly={readOnly}
+          readOnly={readOnly || hasMixedLineEnds}
           rows={Math.min(30, Math.max(4, shown.split("\n").length + 1))}
           value={draft?.text ?? shown}
           onInput={({ currentTarget }) => setDraft(pair.key, { text: currentTarget.value, form, of: pair })}
         />
+      )}
+      {!isExact && !readOnly && (
+        <Notice kind="quiet">
+          {hasMixedLineEnds
+            ? "This value has line ends that a text field would change. Edit it as Hex."
+            : "A change in this view is saved without spaces and line breaks. Edit it as Text to keep them."}
+        </Notice>
       )}
       {problem && <Notice kind="bad">{problem}</Notice>}
       {draft !== undefined && (

@@ -1,5 +1,5 @@
 /** The forms in which a value can be read and changed. */
-import { readableText, utf8 } from "./bytes.js";
+import { readableText, sameBytes, utf8 } from "./bytes.js";
 
 export const forms = ["text", "json", "hex"] as const;
 export type Form = (typeof forms)[number];
@@ -11,7 +11,8 @@ const hexLineBytes = 16;
 export function inForm(value: Uint8Array, form: Form): string | undefined {
   if (form === "hex") return hexLines(value);
   const text = readableText(value);
-  if (form === "text" || text === undefined) return text;
+  if (text === undefined) return undefined;
+  if (form === "text") return text.replaceAll("\r\n", "\n");
   try {
     return indented(tokensOf(text));
   } catch {
@@ -23,12 +24,19 @@ export function inForm(value: Uint8Array, form: Form): string | undefined {
 export function bestForm(value: Uint8Array): Form {
   const text = readableText(value);
   if (text === undefined) return "hex";
-  return /^\s*[[{]/.test(text) && inForm(value, "json") !== undefined ? "json" : "text";
+  return /^[[{]/.test(text) && keepsBytes(value, "json") ? "json" : "text";
 }
 
-/** The bytes of a text that somebody typed. Throws an Error that says what is wrong with it. */
-export function fromForm(text: string, form: Form): Uint8Array {
-  if (form === "text") return utf8(text);
+/** True if the value comes back from a text field in this form byte for byte. Such a field turns each CR into LF. */
+export function keepsBytes(value: Uint8Array, form: Form): boolean {
+  const shown = inForm(value, form);
+  return shown !== undefined && sameBytes(fromForm(shown.replaceAll("\r", "\n"), form, value), value);
+}
+
+/** The bytes of a text that somebody typed. If it replaces `old`, it keeps its CRLF line ends. Throws an Error that says what is wrong with it. */
+export function fromForm(text: string, form: Form, old?: Uint8Array): Uint8Array {
+  if (form === "text")
+    return utf8(old && readableText(old)?.includes("\r\n") ? text.replaceAll("\n", "\r\n") : text);
   if (form === "json") return utf8(tokensOf(text).join(""));
   const digits = text.replace(/\s+/g, "");
   if (!/^([0-9a-f]{2})*$/i.test(digits)) throw new Error("Hex needs two digits for each byte");

@@ -15,6 +15,23 @@ export function escapeControls(text: string, kept = ""): string {
   });
 }
 
+/** Returns UTF-8 as text. Of other bytes, those outside ASCII become escapes such as `\xff`, so that two names stay two. */
+export function bytesAsText(bytes: Uint8Array): string {
+  try {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
+  } catch {
+    const isPlain = (byte: number): boolean => byte < 0x80 && byte !== 0x5c;
+    return Array.from(bytes, (byte) =>
+      isPlain(byte) ? String.fromCharCode(byte) : `\\x${hex(byte, 2)}`,
+    ).join("");
+  }
+}
+
+/** A line for an environment file or a shell, in double quotes as etcdctl prints it. */
+export function assignment(variable: string, value: string): string {
+  return `${variable}="${escapeControls(value.replace(/["$`\\]/g, "\\$&"))}"`;
+}
+
 /**
  * Builds a command for people to paste. Each value becomes one word, or part of one:
  * shell`quorate get ${"a b"}` returns `quorate get 'a b'`.
@@ -31,12 +48,11 @@ export function shell(
 }
 
 const needsNoQuotes = /^[\w@%+:,./-][\w@%+:,./=-]*$/;
-/** Without the backslash, which fish reads as an escape between single quotes too, and U+FFFD, which stands for invalid UTF-8. */
-const fitsSingleQuotes = /^(?:(?![\\\ufffd])[\p{L}\p{M}\p{N}\p{P}\p{S} ])*$/u;
+/** Without the backslash, which fish reads as an escape between single quotes too. So also without bytes that are not UTF-8. */
+const fitsSingleQuotes = /^(?:(?!\\)[\p{L}\p{M}\p{N}\p{P}\p{S} ])*$/u;
 
 function shellWord(value: string | Uint8Array): string {
-  const text =
-    typeof value === "string" ? value : new TextDecoder("utf-8", { ignoreBOM: true }).decode(value);
+  const text = typeof value === "string" ? value : bytesAsText(value);
   if (needsNoQuotes.test(text)) return text;
   if (fitsSingleQuotes.test(text)) return `'${text.replaceAll("'", "'\\''")}'`;
   // Quotes and backslashes are in hex too, so a shell that does not know $'…' still sees one inert word.

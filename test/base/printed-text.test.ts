@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { escapeControls, shell } from "../../src/base/printed-text.js";
+import { assignment, escapeControls, shell } from "../../src/base/printed-text.js";
 import { findProgram } from "../support/server-binary.js";
 
 const awkward = ["", "a b", "$(echo ran)", "`echo ran`", "it's", "\\'; echo ran; '", "a\nb", "~", "*", "ü;"];
@@ -24,6 +24,12 @@ test.runIf(findProgram("bash"))("bash reads each value back as one word with the
 test("a shell without $'…' runs no value either", () => {
   const script = awkward.map((value) => shell`set -- ${value}; echo $#`).join("\n");
   expect(spawnSync("sh", { input: script }).stdout.toString()).toBe("1\n".repeat(awkward.length));
+});
+
+test("an assignment expands nothing", () => {
+  const value = '$(echo ran) `echo ran` "$HOME" \\';
+  const script = `${assignment("NAME", value)}; printf %s "$NAME"`;
+  expect(spawnSync("sh", { input: script }).stdout.toString()).toBe(value);
 });
 
 test("control characters are escaped, and JSON keeps its meaning", () => {

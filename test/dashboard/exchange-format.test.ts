@@ -53,3 +53,12 @@ test.each([
 ])("the file %j is refused with what is wrong, and what is wanted", (file, message) => {
   expect(() => fromLines(file)).toThrow(message);
 });
+
+test("byte-order marks and line ends in keys and values survive an export", () => {
+  const pair = {
+    key: new TextEncoder().encode("\ufeffk"),
+    value: new TextEncoder().encode("\ufeffa\r\nb\rc\n"),
+  };
+  expect(fromLines(toLine(pair))).toEqual([pair]);
+  expect(fromLines(`key,value\r\n${toRow(pair)}`)).toEqual([pair]);
+});
