@@ -4,6 +4,10 @@
  */
 import { concatBytes, emptyBytes } from "./bytes.js";
 
+/** Why the value of an environment variable is refused. Shells and Docker keep the CR of a Windows line end in it. */
+export const carriageReturnText =
+  "it ends with a carriage return; save the environment file with Unix line ends (LF)";
+
 /** The byte-order marks. Only their encodings are recognized. */
 const marks = [
   { bytes: [0xef, 0xbb, 0xbf], encoding: undefined },

@@ -1,5 +1,6 @@
 /** The flags of all commands and their environment variables. */
 
+import { carriageReturnText } from "../base/given-text.js";
 import {
   durationFlag,
   type FlagSpec,
@@ -12,7 +13,7 @@ import {
 } from "../base/go/flags.js";
 import type { LogFields } from "../base/logger.js";
 import { similarName } from "../base/similar-name.js";
-import { CliExit, ExitCode } from "./failure.js";
+import { badArguments, CliExit, ExitCode } from "./failure.js";
 import type { CliHost } from "./host.js";
 
 export const outputFormats = ["simple", "fields", "json", "protobuf", "table"] as const;
@@ -64,6 +65,8 @@ export function environmentName(flagName: string): string {
  * - a variable for a flag that is also on the command line ends the command;
  * - an invalid value is ignored;
  * - an unknown variable logs a warning, except ETCDCTL_API, which older tools needed.
+ *
+ * Errors: CliFailure for a value with a Windows line end.
  */
 export function applyEnvironment(flags: FlagValues, specs: readonly FlagSpec[], host: CliHost): void {
   const byName = new Map(specs.map((spec) => [environmentName(spec.name), spec]));
@@ -84,6 +87,7 @@ export function applyEnvironment(flags: FlagValues, specs: readonly FlagSpec[], 
       });
       continue;
     }
+    if (value.endsWith("\r")) throw badArguments(`invalid value for ${name}: ${carriageReturnText}`);
     try {
       flags.set(spec, value);
     } catch {

@@ -1,5 +1,8 @@
 /** Adapts the generated codecs to `MethodCodec`, for methods whose speed does not matter. */
-import type { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
+
+import { isUtf8 } from "node:buffer";
+import { BinaryReader, type BinaryWriter } from "@bufbuild/protobuf/wire";
+import { utf8Text } from "../base/bytes.js";
 import { ProtoError } from "../base/protowire.js";
 import type { MethodCodec } from "./rpc.js";
 
@@ -42,6 +45,12 @@ export function pathOf<Service extends GeneratedService, Name extends CallName<S
   return `/${service.fullName}/${service.methods[name]!.name}`;
 }
 
+/** Refuses invalid UTF-8, as Go's protobuf does. With replacement characters, two user names would become one. */
+function strictText(bytes: Uint8Array): string {
+  if (!isUtf8(bytes)) throw new Error("string field contains invalid UTF-8");
+  return utf8Text(bytes);
+}
+
 export function generatedCodec<Request, Response>(
   request: GeneratedMessage<Request>,
   response: GeneratedMessage<Response>,
@@ -49,7 +58,7 @@ export function generatedCodec<Request, Response>(
   return {
     decode: (bytes) => {
       try {
-        return request.decode(bytes);
+        return request.decode(new BinaryReader(bytes, strictText));
       } catch (error) {
         // The generated code throws plain errors, and only for malformed bytes.
         throw new ProtoError(error instanceof Error ? error.message : String(error));

@@ -62,3 +62,18 @@ test.each([
   };
   expect(problemText(view as never)).toContain(command);
 });
+
+test("prefixes that are not UTF-8 keep different names", async () => {
+  // These stand for the bytes 0xfe and 0xff on the command line.
+  for (const prefix of ["p\udcfe", "p\udcff"]) await quorate("limit", "set", "prefix", prefix, "--keys=1");
+  expect(String((await quorate("limit", "list")).out)).toMatch(/p\\xfe .*\n.*p\\xff /);
+});
+
+test.each(["user add a\udcff --no-password", "role add a\udcff"])("%j is refused", async (command) => {
+  expect((await quorate(...command.split(" "))).error).toBe('Error: the name "a\\xff" is not UTF-8\n');
+});
+
+test("a variable from a file with Windows line ends is refused", async () => {
+  const { error } = await run(["get", "a"], { environment: { ETCDCTL_USER: "root:secret\r" } });
+  expect(error).toMatch(/^Error: invalid value for ETCDCTL_USER: it ends with a carriage return/);
+});

@@ -1,6 +1,7 @@
 /** `limit`: sets, lists and removes what users and prefixes may use. */
 
 import { type FlagSpec, type FlagValues, intFlag, textFlag } from "../../base/go/flags.js";
+import { bytesAsText } from "../../base/printed-text.js";
 import type { LimitSubject, LimitUse } from "../../client/index.js";
 import { argumentBytes } from "../argument-bytes.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../command.js";
@@ -107,7 +108,7 @@ function shownLimit({ limit, keys, bytes }: LimitUse) {
   const { $case: kind, value = "" } = limit?.subject ?? {};
   return {
     kind,
-    name: Buffer.from(value).toString(),
+    name: typeof value === "string" ? value : bytesAsText(value),
     keys: Number(keys),
     keysMax: numberOf(limit?.keys),
     bytes: Number(bytes),

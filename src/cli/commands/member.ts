@@ -1,7 +1,7 @@
 /** `member`: lists and changes the members of the cluster. */
 
 import { switchFlag, textFlag } from "../../base/go/flags.js";
-import { quoteText } from "../../base/go/format.js";
+import { assignment } from "../../base/printed-text.js";
 import { pause } from "../../base/timers.js";
 import type { Member, MemberAddResponse, QuorateClient } from "../../client/index.js";
 import { type CommandSpec, isSerializable, type Subcommand, subcommands } from "../command.js";
@@ -72,9 +72,7 @@ function checkPeerUrls(list: string): void {
 
 function settingsText({ member, members }: MemberAddResponse, name: string, peerUrls: string): string {
   const settings = startSettings({ member: member?.ID, members }, name, peerUrls);
-  // Double quotes, as etcdctl prints them. A shell would expand these two characters there.
-  const quoted = (value: string): string => quoteText(value).replace(/[$`]/g, "\\$&");
-  return `\n${settings.map(([variable, value]) => `${variable}=${quoted(value)}\n`).join("")}`;
+  return `\n${settings.map(([variable, value]) => `${assignment(variable, value)}\n`).join("")}`;
 }
 
 const memberRemoveCommand: Subcommand = {

@@ -11,10 +11,11 @@
  * Requests a second are counted by each member alone (extras/limits/request-rates.ts).
  */
 
-import { bytesToLatin1, copyBytes, utf8Text } from "../../base/bytes.js";
+import { bytesToLatin1, copyBytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { intervalOf, type KeyInterval, KeySet, overlap, prefixRange } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
+import { bytesAsText } from "../../base/printed-text.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type LimitUse, type UsageLimit, UsageLimits as UsageLimitsRecord } from "../../gen/quorate.js";
 import type { AuthStore } from "../auth/auth-store.js";
@@ -221,7 +222,7 @@ function writesOf(plan: TxnPlan): Writes {
 
 /** "user" or "prefix", and its name. */
 export function subjectLabels({ $case, value }: Subject): readonly [kind: string, name: string] {
-  return [$case, typeof value === "string" ? value : utf8Text(value)];
+  return [$case, typeof value === "string" ? value : bytesAsText(value)];
 }
 
 /** The failure of a request above a limit: "10 keys", "5 requests a second". */

@@ -2,6 +2,7 @@
  * Reads flags from the environment: `ETCD_NAME=…` sets `--name`. Like etcd, a member does not start if the command line sets
  * the flag too, even to the same value.
  */
+import { carriageReturnText } from "../../base/given-text.js";
 import { hidden, isSecret } from "../../base/shown-arguments.js";
 import { ConfigError } from "./config-error.js";
 import { environmentName } from "./flag-table.js";
@@ -47,6 +48,7 @@ export function applyEnvironment(environment: Environment, values: FlagValues): 
 
 function setFromVariable(values: FlagValues, name: string, variable: string, text: string): void {
   try {
+    if (text.endsWith("\r")) throw new ConfigError(carriageReturnText);
     values.set(name, text);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

@@ -202,6 +202,12 @@ describe("the environment", () => {
     },
   );
 
+  test("must not keep the CR of a Windows line end", async () => {
+    expect(JSON.stringify(await load([], { ETCD_NAME: "m1\r" }))).toContain(
+      "for ETCD_NAME: it ends with a carriage return",
+    );
+  });
+
   test("a misspelt variable logs a warning without its value", async () => {
     const warnings = await warningsOf(["--name=m1", "--data-dir=d"], { ETCD_NAMME: "secret", OTHER: "x" });
     expect(warnings).toEqual(['unrecognized environment variable {"environment-variable":"ETCD_NAMME"}']);
