@@ -26,7 +26,7 @@ test("all members are removed that the log names, and no entry of its log is dro
   log.append(entries);
   log.setHardState({ term: 3, vote: 1n, commit: 4 });
   const confState = { ...emptyConfState, voters: [1n, 2n], learners: [5n] };
-  const lone = loneLog(log, { memberId: 1n, applied: 2, confState });
+  const lone = loneLog(log, { memberId: 1n, applied: 2, confState, timeline: { hasId: false, nextId: "" } });
   expect(lone.hardState).toEqual({ term: 3, vote: 1n, commit: 10 });
   // The first leaves the joint configuration, in which no single change is allowed.
   expect(lone.entries.map(({ index, term }) => [index, term])).toEqual([6, 7, 8, 9, 10].map((at) => [at, 3]));

@@ -8,8 +8,8 @@
  *   a: 2 ── 7 ── 8 ── 9          (a, 7) and (b, 1,000,008) are in the standby's history.
  *           └── b: 1,000,007 ──  (a, 9) has diverged from it; their last common revision is 7.
  *
- * A failover, a switchover and a restore each start a timeline. The list is stored with the replication role (apply/standby-record.ts).
- * A first or restored timeline gets its id through the log (member/timelines.ts), so that all members agree on it.
+ * A failover, a switchover, a restore and --force-new-cluster each start a timeline. The list is stored with the replication role
+ * (apply/standby-record.ts). A first or restored timeline gets its id through the log (member/timelines.ts).
  *
  * Caveat: a copy of a data directory includes its timeline. Copying one back is a restore that nothing here can see.
  */

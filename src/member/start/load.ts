@@ -4,6 +4,7 @@ import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { MemoryLog } from "../../core/raft/log-store.js";
 import type { MemberPorts, OpenedLog } from "../ports.js";
 import type { AssembleOptions } from "../settings.js";
+import { randomId } from "../timelines.js";
 import { foundingLog } from "./bootstrap.js";
 import { loneLog } from "./lone-log.js";
 import { reconcile } from "./reconcile.js";
@@ -43,7 +44,8 @@ export async function load(
     else if (ports.room.logIsLarge) await cutLog(opened.log, { ...store.durableApplied, confState });
     if (forceNewCluster && memoryLog.lastIndex() > 0) {
       const applied = store.durableApplied.index;
-      const lone = loneLog(memoryLog, { ...opened.identity, applied, confState });
+      const timeline = { hasId: state.standby.histories.length > 0, nextId: randomId(ports.random) };
+      const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline });
       await opened.log.append([lone], { mustSync: true });
       memoryLog.append(lone.entries);
       memoryLog.setHardState(lone.hardState);

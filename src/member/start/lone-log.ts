@@ -2,9 +2,15 @@
  * The end of the log of a member that shall be the only one of its cluster (`--force-new-cluster`): changes that remove all
  * others, as if they had agreed. All entries of the log count as committed. etcd drops those that this member did not know to be
  * committed, and with them the last acknowledged writes.
+ *
+ * Writes that only the other members had are lost, and their revisions are used again. So a new timeline starts.
  */
+
 import type { Index, MemberId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
+import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";
+import { isRoleEntry } from "../../core/apply/store-entries.js";
+import { anonymous } from "../../core/auth/caller.js";
 import { encodeChangeContext } from "../../core/membership/member-record.js";
 import type { LogAppend } from "../../core/ports/durable-log.js";
 import {
@@ -16,17 +22,20 @@ import {
 import { encodeConfChange, entryConfChange } from "../../core/raft/codec.js";
 import type { MemoryLog } from "../../core/raft/log-store.js";
 import { type ConfState, type Entry, EntryType, type HardState } from "../../core/raft/types.js";
+import { SiteEntry } from "../../gen/quorate.js";
 
 export interface LoneLogOptions {
   readonly memberId: MemberId;
   /** The store holds the result of the log up to this place, and this configuration. */
   readonly applied: Index;
   readonly confState: ConfState;
+  /** `hasId`: the store's timeline has one. `nextId`: random. */
+  readonly timeline: { readonly hasId: boolean; readonly nextId: string };
 }
 
 export function loneLog(
   log: MemoryLog,
-  { memberId, applied, confState }: LoneLogOptions,
+  { memberId, applied, confState, timeline }: LoneLogOptions,
 ): LogAppend & { readonly hardState: HardState } {
   const { hardState } = log.initialState();
   const { term } = hardState;
@@ -43,7 +52,22 @@ export function loneLog(
   const promotion = { peerUrls: [], isLearner: false, name: "", isPromote: true, plan: undefined };
   change(ConfChangeType.AddNode, memberId, encodeChangeContext(memberId, promotion));
   for (const id of ids) if (id !== memberId) change(ConfChangeType.RemoveNode, id, emptyBytes);
+  // Without an id, nobody knows a position on the old timeline.
+  if (timeline.hasId || hasRoleEntry(log, applied)) add(EntryType.Normal, timelineStart(timeline.nextId));
   return { entries, hardState: { ...hardState, commit: last + entries.length } };
+}
+
+function hasRoleEntry(log: MemoryLog, after: Index): boolean {
+  for (let index = after + 1; index <= log.lastIndex(); index++)
+    if (isRoleEntry(log.entry(index))) return true;
+  return false;
+}
+
+/** At any revision, and without a gap, as in etcd. It has no effect in a standby. */
+function timelineStart(history: string): Uint8Array {
+  const value = { history, firstRevision: 0n, divergedRevision: BigInt(Number.MAX_SAFE_INTEGER) };
+  const body = SiteEntry.encode({ step: { $case: "timelineStarted", value } }).finish();
+  return encodeRaftRequest({ id: 0n, identity: anonymous, field: RequestField.Site, body });
 }
 
 /** All members that the log names. Some may have been removed again: to remove them twice changes nothing. */

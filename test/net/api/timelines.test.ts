@@ -5,8 +5,8 @@ import { startServer, type TestServer } from "../../../src/embedded/testing.js";
 import { run } from "../../cli/fake-host.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
-async function server(dataDir: string): Promise<TestServer> {
-  const started = await startServer({ dataDir });
+async function server(dataDir: string, forceNewCluster = false): Promise<TestServer> {
+  const started = await startServer({ dataDir, forceNewCluster });
   onTestFinished(() => started.stop());
   return started;
 }
@@ -52,4 +52,17 @@ test("a restart keeps the timeline, and each restore of one file starts another"
     ids.add(answer.timeline);
   }
   expect(ids.size).toBe(4);
+});
+
+test("--force-new-cluster starts a timeline, because the lost members may have had more writes", async () => {
+  const directory = await makeTempDir("timelines");
+  onTestFinished(() => directory.remove());
+  const before = await server(directory.path);
+  await before.client().kv.put("a", "1");
+  const { timeline } = await check(before);
+  await before.stop();
+  const survivor = await server(directory.path, true);
+  expect((await survivor.client().kv.put("a", "2")).header!.revision).toBe(3n);
+  expect(await check(survivor, { timeline, revision: 2 })).toMatchObject({ verdict: "INCLUDED" });
+  expect(await check(survivor, { timeline, revision: 3 })).toMatchObject({ verdict: "DIVERGED" });
 });

@@ -24,6 +24,7 @@ const searches: Readonly<Record<PlantedPlaceBug, Search>> = {
   "wait-ignores-gaps": { promises: ["lost wait"], faults: losses },
   "retention-counts-gaps": { promises: ["retention"], faults: ["loss", "retention"] },
   "no-fence": { promises: ["fenced"], faults: ["majority"], members: 3 },
+  "winner-stays-low": { promises: ["rising"], faults: ["mistake"] },
 };
 const seeds = 20;
 

@@ -24,6 +24,8 @@ export const plantedPlaceBugs = [
   "retention-counts-gaps",
   /** A primary asks for its successor only after a start, not after a long time without a leader. */
   "no-fence",
+  /** The primary that the operator keeps after a split brain stays below the revisions of the other one. */
+  "winner-stays-low",
 ] as const;
 export type PlantedPlaceBug = (typeof plantedPlaceBugs)[number];
 
@@ -36,6 +38,7 @@ const plants: Readonly<Record<PlantedPlaceBug, (process: MemberProcess) => void>
   "wait-ignores-gaps": hideGaps,
   "retention-counts-gaps": countGaps,
   "no-fence": hideLeaderLoss,
+  "winner-stays-low": startNoTimeline,
 };
 
 /** Call this when the member works, and before any client comes. */
@@ -132,4 +135,11 @@ function hideLeaderLoss({ running }: MemberProcess): void {
     on(step, (effects) => {
       if (cluster.leader !== 0n) listener(effects);
     });
+}
+
+function startNoTimeline({ running }: MemberProcess): void {
+  const { requests } = running!.member;
+  const propose = requests.propose.bind(requests) as (...call: unknown[]) => never;
+  requests.propose = (field: RequestField, body: Uint8Array, ...more: unknown[]) =>
+    propose(field, field === RequestField.Site ? new Uint8Array() : body, ...more);
 }
