@@ -15,6 +15,8 @@ export const standbyLimits = {
   primarySilentMsMax: 7_000,
   /** A primary without a leader for longer is fenced. An election takes less, and an operator who decides on a failover more. */
   leaderlessMsMax: 2_000,
+  /** A primary whose timer is late by more was frozen, and is fenced too. Load alone delays a timer far less. */
+  frozenMsMax: 3_000,
   /** A primary resumes its writes after this time in a switchover. A standby that is near fetches the last write much faster. */
   switchoverMsMax: 8_000,
   /** A revision that another cluster reports is refused above this, so that revisions stay exact in JavaScript (2^53). */

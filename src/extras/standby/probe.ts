@@ -9,6 +9,7 @@ import { commonPosition } from "../../core/timeline/history.js";
 import type { Member } from "../../member/contract.js";
 import type { TroubleKind } from "../../net/api/troubles.js";
 import type { Conditions } from "./conditions.js";
+import { standbyLimits } from "./limits.js";
 import { type Answer, type Failure, primaryAmong, survey, tryLogin, withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import type { RoleMachine } from "./role-machine.js";
@@ -27,7 +28,7 @@ export interface ProbeDeps extends Pick<StandbyPorts, "connect"> {
   readonly member: Member;
   readonly clock: Clock;
   readonly conditions: Conditions;
-  readonly roles: Pick<RoleMachine, "role">;
+  readonly roles: Pick<RoleMachine, "role" | "dispatch">;
   readonly source: Pick<Source, "names">;
 }
 
@@ -56,7 +57,7 @@ export class Probe {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { member, conditions, roles } = this.deps;
+    const { member, clock, conditions, roles } = this.deps;
     while (!signal.aborted) {
       const { kind } = roles.role;
       const { relatives, histories } = member.access.standby;
@@ -65,7 +66,10 @@ export class Probe {
         member.access.standby.relatives !== relatives ||
         member.access.standby.histories !== histories;
       await this.look();
+      const dueMs = clock.monotonicMs() + intervalMs;
       await conditions.until(isOutdated, { signal, limitMs: intervalMs });
+      // This is the only timer of a healthy primary, so it is the one that notices a frozen process or host.
+      if (clock.monotonicMs() - dueMs > standbyLimits.frozenMsMax) roles.dispatch({ type: "thawed" });
     }
     this.risks = [];
     this.otherPrimaryUrls = [];

@@ -32,6 +32,8 @@ import { StoreTaker } from "./store-taker.js";
 
 const caller = "extras/standby";
 const retryMs = 500;
+/** After a stream that ended without an error. */
+const reconnectMs = 50;
 
 export interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {
   readonly member: Member;
@@ -65,6 +67,7 @@ export class Replicator {
     while (!signal.aborted) {
       try {
         await this.follow(signal);
+        await conditions.sleep(reconnectMs, signal);
       } catch (error) {
         if (signal.aborted) break;
         source.leave?.();

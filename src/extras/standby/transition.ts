@@ -74,6 +74,8 @@ export type Event =
   | { readonly type: "stored"; readonly stored: StoredRole }
   | { readonly type: "leader"; readonly leader: Leader }
   | { readonly type: "verified" }
+  /** The process has not run for a long time, so it could not notice that it had no leader. */
+  | { readonly type: "thawed" }
   | { readonly type: "flagChecked" }
   | { readonly type: "primaryHeard" }
   | { readonly type: "timeout"; readonly timer: Timer };
@@ -128,6 +130,8 @@ function after(state: State, event: Event): State {
       return { ...state, leader: event.leader };
     case "verified":
       return { ...state, isVerified: true };
+    case "thawed":
+      return role.kind === "primary" || role.kind === "switching" ? { ...state, isVerified: false } : state;
     case "flagChecked":
       return { ...state, isFlagChecked: true };
     case "primaryHeard":

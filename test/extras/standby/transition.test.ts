@@ -63,6 +63,12 @@ test("a primary is fenced after a start and after a long time without a leader, 
   ]);
 });
 
+test("a primary that was frozen is fenced, and a standalone member is not", () => {
+  const events = [leads, verified, { type: "thawed" } as const];
+  expect(story(primary, "nothing", events).at(-1)).toBe("fenced +findSuccessor");
+  expect(story(alone, "nothing", events).at(-1)).toBe("standalone");
+});
+
 test("a primary that was replaced follows its successor where a flag says so, and otherwise waits for an operator", () => {
   const replaced = [leads, stored({ kind: "demoted" })];
   expect(story(primary, "urls", replaced).at(-1)).toBe("demoted -findSuccessor +rejoin");
@@ -113,6 +119,7 @@ test("in every reachable state, the effects keep exactly the activities of that 
     ...roles.map(stored),
     ...[leads, follows, noLeader, verified],
     { type: "flagChecked" },
+    { type: "thawed" },
     { type: "primaryHeard" },
   ];
   const states = new Map<string, State>();
