@@ -113,6 +113,8 @@ export interface ChangeMembersRequest {
   /** The learner gets its vote by itself, and takes that of `replaces` if this is not 0. */
   isPlanned: boolean;
   replaces: bigint;
+  /** The members to which the sender has been connected for some seconds, and the sender itself. */
+  steadyMembers: bigint[];
 }
 
 export enum ChangeMembersRequest_Kind {
@@ -909,7 +911,16 @@ export const RenewLeasesResponse: MessageFns<RenewLeasesResponse> = {
 };
 
 function createBaseChangeMembersRequest(): ChangeMembersRequest {
-  return { kind: 0, id: 0n, peerUrls: [], isLearner: false, isRepeated: false, isPlanned: false, replaces: 0n };
+  return {
+    kind: 0,
+    id: 0n,
+    peerUrls: [],
+    isLearner: false,
+    isRepeated: false,
+    isPlanned: false,
+    replaces: 0n,
+    steadyMembers: [],
+  };
 }
 
 export const ChangeMembersRequest: MessageFns<ChangeMembersRequest> = {
@@ -940,6 +951,16 @@ export const ChangeMembersRequest: MessageFns<ChangeMembersRequest> = {
         throw new globalThis.Error("value provided for field message.replaces of type uint64 too large");
       }
       writer.uint32(56).uint64(message.replaces);
+    }
+    if (message.steadyMembers.length !== 0) {
+      writer.uint32(66).fork();
+      for (const v of message.steadyMembers) {
+        if (BigInt.asUintN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field steadyMembers of type uint64 is too large");
+        }
+        writer.uint64(v);
+      }
+      writer.join();
     }
     return writer;
   },
@@ -1012,6 +1033,24 @@ export const ChangeMembersRequest: MessageFns<ChangeMembersRequest> = {
 
             message.replaces = reader.uint64() as bigint;
             continue;
+          }
+          case 8: {
+            if (tag === 64) {
+              message.steadyMembers.push(reader.uint64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 66) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.steadyMembers.push(reader.uint64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {

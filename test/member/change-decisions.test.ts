@@ -120,8 +120,12 @@ class Leader {
   }
 
   /** Returns the decision, or the name of the refusal. */
-  async decide(change: MemberChange, isRepeated = false): Promise<ChangeDecision | string> {
-    const decision = await this.changes.decide({ change, isRepeated }, 1_000);
+  async decide(
+    change: MemberChange,
+    isRepeated = false,
+    steadyMembers: readonly bigint[] = [],
+  ): Promise<ChangeDecision | string> {
+    const decision = await this.changes.decide({ change, isRepeated, steadyMembers }, 1_000);
     return decision !== "notLeader" && decision.kind === "refused" ? decision.code : decision;
   }
 
@@ -280,6 +284,17 @@ describe("a member with wrong data is repaired", () => {
     expect(await leader.decide(repair)).toBe("TooManyLearners");
     expect(ids(leader)).toEqual([1n, 2n, 3n, 4n]);
   });
+});
+
+test("a leader that has just started accepts the steady links of the member that was asked, if it reaches those members", async () => {
+  const leader = new Leader([{}, {}, {}, {}]);
+  for (const id of [2n, 3n, 4n]) leader.newcomers.add(id);
+  const removal = { kind: "remove", id: 3n } as const;
+  expect(await leader.decide(removal)).toBe("Unhealthy");
+  leader.unreachable.add(4n).add(2n);
+  expect(await leader.decide(removal, false, [2n, 3n, 4n])).toBe("Unhealthy");
+  leader.unreachable.clear();
+  expect(await leader.decide(removal, false, [2n, 3n, 4n])).toMatchObject({ kind: "done" });
 });
 
 test("a leader that is removed hands over first, and leaves the removal to the next leader", async () => {

@@ -39,7 +39,7 @@ class TwoLeaders {
     };
     const changes = new MemberChanges({ memberId: 1n, requestTimeoutMs: 7_000 }, {
       core: { applied: 5, state: { membership: noEtcd } },
-      decisions: { decide, checkCutOff: () => {} },
+      decisions: { decide, checkCutOff: () => {}, steadyMembers: () => [] },
       leaders: this.leaders,
       peers: { ask: () => expect.unreachable() },
       clock,

@@ -73,6 +73,11 @@ export interface ChangeRequest {
   readonly change: MemberChange;
   /** True if an earlier attempt had no answer. What it may have done already is then no error. */
   readonly isRepeated: boolean;
+  /**
+   * The members to which the member that the client asked has been connected for some seconds. In etcd that member checks the change, so a
+   * leader that has just started must not refuse it for its young connections.
+   */
+  readonly steadyMembers?: readonly MemberId[];
 }
 
 export type ChangeDecision =

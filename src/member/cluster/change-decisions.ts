@@ -33,7 +33,7 @@ type Repair = Extract<MemberChange, { readonly kind: "repair" }>;
 /** One change of raft's configuration. */
 export type SingleChange = Exclude<MemberChange, Repair>;
 /** A removal can be the first step of a repair, and is then checked as one. */
-type Step = SingleChange & { readonly repair?: Repair };
+type Step = SingleChange & { readonly repair?: Repair; readonly steadyMembers?: readonly MemberId[] };
 
 /** A link that has stood this long counts as steady, as in etcd. */
 const steadyLinkMs = 5_000;
@@ -136,14 +136,18 @@ export class ChangeDecisions {
   }
 
   /** A repair is checked also without --strict-reconfig-check: the member may be wrong, but its vote counts. */
-  private checkStrictly(change: MemberChange): void {
-    if (this.options.strictChanges || change.kind === "repair") checkStrictly(change, this.view());
+  private checkStrictly(change: MemberChange, steadyElsewhere?: readonly MemberId[]): void {
+    if (this.options.strictChanges || change.kind === "repair")
+      checkStrictly(change, this.view(steadyElsewhere));
   }
 
   /** Only within `inTurn`. Errors: those that `changeRefusals` names, and those of `decide`. */
-  decideNext({ change, isRepeated }: ChangeRequest, caller: Caller): Promise<ChangeDecision | "notLeader"> {
+  decideNext(
+    { change, isRepeated, steadyMembers = [] }: ChangeRequest,
+    caller: Caller,
+  ): Promise<ChangeDecision | "notLeader"> {
     if (change.kind === "repair") return this.repair(change, isRepeated, caller);
-    return this.carryOut(change, isRepeated, caller);
+    return this.carryOut({ ...change, steadyMembers }, isRepeated, caller);
   }
 
   private async carryOut(
@@ -232,7 +236,8 @@ export class ChangeDecisions {
     const { membership } = this.deps.core.state;
     const replaces = change.kind === "add" ? change.plan?.replaces : undefined;
     // A learner that replaces a member must be accepted while that member is down.
-    if (replaces === undefined || replaces === 0n) this.checkStrictly(change.repair ?? change);
+    if (replaces === undefined || replaces === 0n)
+      this.checkStrictly(change.repair ?? change, change.steadyMembers);
     else if (membership.member(replaces)?.isLearner !== false) throw storeError("MemberNotFound");
     const voters = membership.members().filter(({ isLearner }) => !isLearner);
     // Raft can not go on without a voter, whatever the flags say.
@@ -257,11 +262,20 @@ export class ChangeDecisions {
     if (!isSynced || isGone) throw storeError("LearnerNotReady");
   }
 
-  view(): ClusterView {
+  steadyMembers(): readonly MemberId[] {
+    const { members, isConnected } = this.view();
+    return members.map(({ id }) => id).filter(isConnected);
+  }
+
+  /** A member that another one has found steady counts as connected if this one reaches it now. */
+  view(steadyElsewhere: readonly MemberId[] = []): ClusterView {
     const { core, peers } = this.deps;
     return {
       members: core.state.membership.members(),
-      isConnected: (id) => peers.about(id).activeMs > steadyLinkMs,
+      isConnected: (id) => {
+        const { activeMs, isActive } = peers.about(id);
+        return activeMs > steadyLinkMs || (isActive && steadyElsewhere.includes(id));
+      },
       isReachable: (id) => peers.about(id).isActive,
     };
   }

@@ -69,7 +69,7 @@ export class MemberChanges implements Changes {
     const { core, decisions, peers } = this.deps;
     let isRepeated = false;
     return async (leader: MemberId, timeoutMs: number): Promise<ChangeDecision | "notLeader"> => {
-      const request = { change, isRepeated };
+      const request = { change, isRepeated, steadyMembers: decisions.steadyMembers() };
       try {
         if (leader === this.options.memberId) return await decisions.decide(request, timeoutMs);
         if (change.kind !== "repair" && core.state.membership.runsEtcd(leader))

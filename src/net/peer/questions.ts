@@ -84,7 +84,7 @@ const forms: {
   },
   changeMembers: {
     asker: "member",
-    toRequest: ({ change, isRepeated }) => {
+    toRequest: ({ change, isRepeated, steadyMembers = [] }) => {
       const plan = change.kind === "add" ? change.plan : undefined;
       return {
         kind: kindNumbers[change.kind],
@@ -94,9 +94,14 @@ const forms: {
         isRepeated,
         isPlanned: plan !== undefined,
         replaces: plan?.replaces ?? 0n,
+        steadyMembers: [...steadyMembers],
       };
     },
-    fromRequest: (request) => ({ change: readChange(request), isRepeated: request.isRepeated }),
+    fromRequest: (request) => ({
+      change: readChange(request),
+      isRepeated: request.isRepeated,
+      steadyMembers: request.steadyMembers,
+    }),
     toAnswer: (decision) => {
       if (decision === "notLeader" || decision.kind === "refused") {
         const refusal = decision === "notLeader" ? decision : decision.code;
