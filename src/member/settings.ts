@@ -46,6 +46,8 @@ export interface AssembleOptions {
    * time to ask another member.
    */
   readonly renewalTimeoutMs: number;
+  /** False (the feature gate LeaseCheckpoint): after a change of leader, each lease has its full TTL again. */
+  readonly leaseCheckpoints: boolean;
   /** For live data; negative: no quota. */
   readonly quotaBytes: number;
   /** End the alarm NOSPACE when there is room again (--quota-auto-disarm). */

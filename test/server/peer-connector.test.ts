@@ -1,8 +1,10 @@
 /** How long a member waits for another one. On a busy machine, members that give up too early begin again for ever. */
 import { connect, createServer, type Server } from "node:net";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
 import { pause } from "../../src/base/timers.js";
+import { exchange } from "../../src/net/etcd-peer/exchange.js";
+import type { ServerConfig } from "../../src/server/flags/server-config.js";
 import type { KnownAddresses } from "../../src/server/network/known-addresses.js";
 import { peerDialers } from "../../src/server/network/peer-connector.js";
 import { startServer, type TestServer } from "../http2/support.js";
@@ -45,3 +47,24 @@ test("a member whose program needs longer than an election timeout to answer is 
   channel.close();
   await expect(reach(url, 100)).rejects.toThrow("no connection within 100 ms");
 });
+
+/** Only a loopback address can be bound on every machine, and the gate skips those. */
+vi.mock("../../src/server/network/local-address.js", () => ({
+  memberLocalAddress: ({ features }: ServerConfig) => (features.SetMemberLocalAddr ? "127.0.0.2" : undefined),
+}));
+
+test.runIf(process.platform === "linux")(
+  "with SetMemberLocalAddr, both protocols connect from that address (Linux has 127.0.0.2)",
+  async () => {
+    const config = await configOf(["--feature-gates=SetMemberLocalAddr=true"]);
+    const host = { holdsProcess: true, reach: <Connect>(by: Connect) => by };
+    const dialers = peerDialers(config, host, { logger: silentLogger, addresses });
+    const sources: unknown[] = [];
+    relay.on("connection", ({ remoteAddress }) => sources.push(remoteAddress));
+    answerMs = 0;
+    (await dialers.connect(url)).close();
+    const head = { method: "GET", path: "/", headers: {} } as const;
+    await exchange(dialers.openRequest, url, { ...head, body: new Uint8Array(), timeoutMs: 60_000 });
+    expect(sources).toEqual(["127.0.0.2", "127.0.0.2"]);
+  },
+);

@@ -178,6 +178,7 @@ export class MemberProcess implements Process {
       electionTicks,
       preVote: options.preVote,
       advanceFirstElection: true,
+      leaseCheckpoints: true,
       degradedMitigation: true,
       snapshotCount: options.snapshotCount,
       catchUpEntries: options.catchUpEntries,

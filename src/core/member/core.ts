@@ -38,6 +38,8 @@ export interface CoreOptions extends LogCutOptions {
   readonly readRetryTicks: number;
   /** A new leader adds this time to every lease. */
   readonly electionTimeoutMs: number;
+  /** False: the leader does not write the time left of leases into the log. */
+  readonly leaseCheckpoints: boolean;
 }
 
 export interface CoreDeps {
@@ -83,7 +85,7 @@ export class MemberCore {
       {
         raft: deps.raft,
         reads: this.reads,
-        hasEtcd: () => this.forwarded.isGuarded,
+        mayCheckpoint: () => options.leaseCheckpoints && !this.forwarded.isGuarded,
         isStandby: () => this.replicated.standby.isClosed,
       },
       deps.state.leases,

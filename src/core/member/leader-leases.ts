@@ -52,8 +52,8 @@ export const forgetLeaderMs = 110;
 export interface LeaderLeasesDeps {
   readonly raft: RaftNode;
   readonly reads: ReadTable;
-  /** True while an etcd member is there or comes in. */
-  readonly hasEtcd: () => boolean;
+  /** False if checkpoints are switched off, and while an etcd member is there or comes in. */
+  readonly mayCheckpoint: () => boolean;
   /** True while another cluster decides about the leases (apply/standby.ts). */
   readonly isStandby: () => boolean;
 }
@@ -199,11 +199,11 @@ export class LeaderLeases {
   }
 
   /**
-   * Without the time left while an etcd member is there. When one leads, each renewal gives a lease only that time, unless all have the
+   * Without the time left if checkpoints are off, or while an etcd member is there. When one leads, each renewal gives a lease only that time, unless all have the
    * feature LeaseCheckpoint, which is off by default. So the next leader grants the full time.
    */
   private permitted(checkpoints: readonly LeaseCheckpoint[]): readonly LeaseCheckpoint[] {
-    if (checkpoints.length === 0 || !this.deps.hasEtcd()) return checkpoints;
+    if (checkpoints.length === 0 || this.deps.mayCheckpoint()) return checkpoints;
     const { countdowns } = this.table;
     const dropped = checkpoints.filter(({ remainingSeconds }) => remainingSeconds > 0);
     countdowns.checkpointsFailed(dropped, (id) => this.table.find(id));

@@ -43,6 +43,7 @@ export function makeCore(
       incarnation: draw48Bits(random),
       electionTimeoutMs: electionTicks * options.heartbeatMs,
       readRetryTicks: Math.max(2, Math.ceil(electionTicks / 2)),
+      leaseCheckpoints: options.leaseCheckpoints,
       snapshotCount: options.snapshotCount,
       catchUpEntries: options.catchUpEntries,
     },

@@ -5,9 +5,11 @@ import { ConfigError } from "./config-error.js";
 
 export type FeatureStage = "ALPHA" | "BETA";
 
-interface FeatureSpec {
+export interface FeatureSpec {
   readonly stage: FeatureStage;
   readonly enabled: boolean;
+  /** The reason why the gate has no effect here. Naming such a gate logs a warning. */
+  readonly noEffect?: string;
 }
 
 /**
@@ -18,14 +20,26 @@ export const featureSpecs = {
   AllAlpha: { stage: "ALPHA", enabled: false },
   AllBeta: { stage: "BETA", enabled: false },
   CompactHashCheck: { stage: "ALPHA", enabled: true },
-  FastLeaseKeepAlive: { stage: "BETA", enabled: true },
+  FastLeaseKeepAlive: { stage: "BETA", enabled: true, noEffect: "renewals always take the fast path" },
   InitialCorruptCheck: { stage: "ALPHA", enabled: false },
   LeaseCheckpoint: { stage: "ALPHA", enabled: true },
-  LeaseCheckpointPersist: { stage: "ALPHA", enabled: true },
-  PriorityRequest: { stage: "ALPHA", enabled: false },
+  LeaseCheckpointPersist: {
+    stage: "ALPHA",
+    enabled: true,
+    noEffect: "lease checkpoints are always persisted",
+  },
+  PriorityRequest: {
+    stage: "ALPHA",
+    enabled: false,
+    noEffect: "expired leases never wait in the queue of client requests",
+  },
   SetMemberLocalAddr: { stage: "ALPHA", enabled: false },
   StopGRPCServiceOnDefrag: { stage: "ALPHA", enabled: false },
-  TxnModeWriteWithSharedBuffer: { stage: "BETA", enabled: true },
+  TxnModeWriteWithSharedBuffer: {
+    stage: "BETA",
+    enabled: true,
+    noEffect: "it tunes bbolt, which is not used",
+  },
 } as const satisfies Record<string, FeatureSpec>;
 
 export type FeatureName = keyof typeof featureSpecs;
@@ -51,6 +65,16 @@ export function parseFeatureGates(text: string): FeatureGates {
     gates.LeaseCheckpointPersist = false;
   }
   return gates;
+}
+
+/** The gates that `text` names and that have no effect, with the reason. Errors: ConfigError. */
+export function inertGatesIn(
+  text: string,
+): readonly { readonly gate: FeatureName; readonly reason: string }[] {
+  return [...parseAssignments(text).keys()].flatMap((gate) => {
+    const { noEffect: reason }: FeatureSpec = featureSpecs[gate];
+    return reason === undefined ? [] : [{ gate, reason }];
+  });
 }
 
 function parseAssignments(text: string): ReadonlyMap<FeatureName, boolean> {

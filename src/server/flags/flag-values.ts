@@ -6,7 +6,7 @@ import { assert } from "../../base/assert.js";
 import { GoValueError, parseBool, parseDurationMs, parseInteger } from "../../base/go/values.js";
 import type { LogFields, LogLevel } from "../../base/logger.js";
 import { ConfigError } from "./config-error.js";
-import { type FeatureGates, parseFeatureGates } from "./feature-gates.js";
+import { type FeatureGates, inertGatesIn, parseFeatureGates } from "./feature-gates.js";
 import type { FlagSpec } from "./flag-spec.js";
 import type { FlagTable } from "./flag-table.js";
 import { parseServerUrls, type ServerUrl } from "./urls.js";
@@ -25,6 +25,8 @@ export class FlagValues {
   readonly advice: Notice[] = [];
   private readonly values = new Map<string, FlagValue>();
   private readonly given = new Set<string>();
+  /** All values of --feature-gates so far. As in etcd, they add up. */
+  private gatesText = "";
 
   constructor(readonly table: FlagTable) {
     for (const spec of table.settings.values())
@@ -38,7 +40,15 @@ export class FlagValues {
     this.given.add(name);
     // An empty list of URLs means "not set", as in etcd, so that scripts can pass an empty variable.
     if (spec.kind === "urls" && text === "") return;
-    this.values.set(name, parseFlagText(spec, text));
+    if (spec.kind === "featureGates") this.addGates(spec, text);
+    else this.values.set(name, parseFlagText(spec, text));
+  }
+
+  private addGates(spec: FlagSpec, text: string): void {
+    this.gatesText += `,${text}`;
+    this.values.set(spec.name, parseFlagText(spec, this.gatesText));
+    for (const fields of inertGatesIn(text))
+      this.advise("feature gate is accepted but has no effect", fields);
   }
 
   /** Sets a flag of the kind `strings`. */

@@ -1,6 +1,6 @@
 /** The texts for `--help` and for an invalid command line. */
 import { programs } from "../programs.js";
-import { featureNames, featureSpecs } from "./feature-gates.js";
+import { type FeatureSpec, featureNames, featureSpecs } from "./feature-gates.js";
 import type { FlagSpec } from "./flag-spec.js";
 import type { FlagTable } from "./flag-table.js";
 
@@ -35,8 +35,9 @@ function flagLines(spec: FlagSpec): readonly string[] {
   if (spec.choices !== undefined) lines.push(`    One of: ${spec.choices.join(", ")}.`);
   if (spec.kind === "featureGates") {
     for (const name of featureNames) {
-      const { stage, enabled } = featureSpecs[name];
-      lines.push(`    ${name}=true|false (${stage} - default=${enabled})`);
+      const { stage, enabled, noEffect }: FeatureSpec = featureSpecs[name];
+      const note = noEffect === undefined ? "" : ` Accepted for compatibility: ${noEffect}.`;
+      lines.push(`    ${name}=true|false (${stage} - default=${enabled})${note}`);
     }
   }
   return lines;

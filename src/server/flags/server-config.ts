@@ -1,5 +1,6 @@
 /** The checked settings of a member. build-config.ts makes them from the flags, and says what they mean. Times are in milliseconds. */
-import type { buildServerConfig, buildTls } from "./build-config.js";
+import type { buildServerConfig } from "./build-config.js";
+import type { buildTls } from "./build-tls.js";
 
 export type ServerConfig = Readonly<ReturnType<typeof buildServerConfig>>;
 export type DiscoveryConfig = NonNullable<ServerConfig["bootstrap"]["discovery"]>;

@@ -78,6 +78,7 @@ export class TestMember {
   constructor(
     readonly id: bigint,
     ids: readonly bigint[],
+    leaseCheckpoints: boolean,
   ) {
     const records = new MemoryRecords();
     this.leases = new LeaseTable({ records, metrics: leaseMetrics(this.registry) });
@@ -117,7 +118,14 @@ export class TestMember {
       trace: undefined,
     });
     this.core = new MemberCore(
-      { incarnation: 1, readRetryTicks: 5, electionTimeoutMs, snapshotCount: 1 << 30, catchUpEntries: 100 },
+      {
+        incarnation: 1,
+        readRetryTicks: 5,
+        electionTimeoutMs,
+        snapshotCount: 1 << 30,
+        catchUpEntries: 100,
+        leaseCheckpoints,
+      },
       {
         raft,
         log,
@@ -159,9 +167,9 @@ export class CoreCluster {
   private nextId = 1n;
   private nextTicket = 1;
 
-  constructor(count: number) {
+  constructor(count: number, { leaseCheckpoints = true } = {}) {
     const ids = Array.from({ length: count }, (_, at) => BigInt(at + 1));
-    this.members = ids.map((id) => new TestMember(id, ids));
+    this.members = ids.map((id) => new TestMember(id, ids, leaseCheckpoints));
     this.settle();
   }
 

@@ -192,6 +192,20 @@ describe("a new leader", () => {
     expect(left).toBeLessThanOrEqual(40 + 1 + electionTimeoutMs / 1_000);
   });
 
+  test("has its full time again without the feature gate LeaseCheckpoint, as in etcd", () => {
+    const plain = new CoreCluster(3, { leaseCheckpoints: false });
+    const [old, next] = plain.members;
+    old!.core.step({ type: "campaign" });
+    plain.settle();
+    plain.grant(7n, 60);
+    plain.pass(40_000);
+    plain.leader.core.step({ type: "transferLeadership", target: next!.id });
+    plain.settle();
+    plain.pass(tickMs);
+    expect(plain.leader).toBe(next);
+    expect(plain.leftSeconds(7n)).toBeGreaterThanOrEqual(60);
+  });
+
   // Known bug (leases): A lease got its full time again at each change of leader.
   test("continues from the last checkpoint if the old leader failed, also after several failures", () => {
     const ttl = 60;

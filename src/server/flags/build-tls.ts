@@ -1,0 +1,46 @@
+/** Converts the values of the TLS flags to settings. */
+import type { TlsPolicy } from "./config-parts.js";
+import type { FlagValues } from "./flag-values.js";
+import { isBroken, tlsPolicy } from "./tls-policy.js";
+
+export function buildTlsPolicy(values: FlagValues, context: { readonly fromFile: boolean }): TlsPolicy {
+  const validityYears = values.number("self-signed-cert-validity");
+  const cipherSuites = values.list("cipher-suites");
+  const broken = cipherSuites.filter(isBroken);
+  if (broken.length > 0) values.advise("ignoring broken TLS cipher suites", { "cipher-suites": broken });
+  return tlsPolicy({
+    minVersion: values.text("tls-min-version"),
+    maxVersion: values.text("tls-max-version"),
+    cipherSuites,
+    // In a file, 0 means the default. As a flag, 0 is an error (auto-tls.ts).
+    selfSignedValidityYears: context.fromFile ? validityYears || 1 : validityYears,
+  });
+}
+
+/** The flags for the two sides differ in these names alone. The path of a file is "" if it was not given. */
+export function buildTls(values: FlagValues, side: "client" | "peer") {
+  const prefix = side === "peer" ? "peer-" : "";
+  const [certFile, keyFile] = [values.text(`${prefix}cert-file`), values.text(`${prefix}key-file`)];
+  const wantsAutoTls = values.bool(`${prefix}auto-tls`);
+  const autoTls = wantsAutoTls && certFile === "" && keyFile === "";
+  if (wantsAutoTls && !autoTls) values.advise(`ignoring ${side} auto TLS since certs given`);
+  return {
+    certFile,
+    keyFile,
+    /** For outgoing connections. "": use certFile and keyFile. */
+    clientCertFile: values.text(`${prefix}client-cert-file`),
+    clientKeyFile: values.text(`${prefix}client-key-file`),
+    trustedCaFile: values.text(`${prefix}trusted-ca-file`),
+    crlFile: values.text(`${side}-crl-file`),
+    clientCertAuth: values.bool(`${prefix}client-cert-auth`),
+    /** Empty: any name. */
+    allowedCommonNames: values.list(`${side}-cert-allowed-cn`),
+    allowedHostnames: values.list(`${side}-cert-allowed-hostname`),
+    /**
+     * The member creates its own certificate at start (auto-tls.ts), because none was given. It then does not verify the certificates of
+     * the members that it calls.
+     */
+    autoTls,
+    skipClientSanVerification: values.bool(`${side}-skip-client-san-verification`),
+  };
+}
