@@ -7,6 +7,7 @@ import { Later } from "../base/later.js";
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { nextTurn } from "../base/next-turn.js";
+import { onAbort } from "../base/on-abort.js";
 import { seededRandom } from "../base/prng.js";
 import type { Clock } from "../core/ports/clock.js";
 import { assembleMember } from "../member/assemble.js";
@@ -14,6 +15,7 @@ import type { Member } from "../member/contract.js";
 import { formatId } from "../member/ids.js";
 import type { RunningMember } from "../member/member.js";
 import type { MemberIdentity } from "../member/settings.js";
+import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
@@ -161,6 +163,10 @@ async function openAll(
   const offers: Offer[] = [];
   for (const guest of guests) offers.push(opened.add((await guest.join?.(joined)) ?? {}));
   const methods = guests.flatMap((guest) => guest.methods?.(joined) ?? []);
+  const failed = failure.then((error) => asError(withAdvice(error, knownTo(member))));
+  // A failure or a stop ends the wait; the caller handles both.
+  const stopped = new Promise<void>((resolve) => onAbort(host.stopSignal, resolve));
+  await Promise.race([replayLog(member.parts.core, member.requests), failed, stopped]);
   const opening: (readonly string[])[] = [];
   for (const { urls, options } of clientPorts(config, seen, {
     ...common,
@@ -188,7 +194,7 @@ async function openAll(
   );
   return {
     ready,
-    failed: failure.then((error) => asError(withAdvice(error, knownTo(member)))),
+    failed,
     removed: removal.then(() => {
       listeners.drainClients({ graceMs: servedMsMax }).catch(fail);
       // No write can reach the log from here any more. Other members take those that come now.
