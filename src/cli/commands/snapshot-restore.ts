@@ -14,7 +14,7 @@ import { type RestoredCluster, type RestoreFlags, restoreMember } from "../data-
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../failure.js";
 import { log } from "../global-flags.js";
 import type { CliHost } from "../host.js";
-import { withSnapshotFile } from "../snapshot-file.js";
+import { refuseOwnDataDir, withSnapshotFile } from "../snapshot-file.js";
 
 /** Revisions stay far below 2^53, up to which numbers are exact. */
 const revisionBumpMax = 2 ** 52;
@@ -72,6 +72,7 @@ export const snapshotRestoreCommand: CommandSpec = {
       skipHashCheck: flags.bool("skip-hash-check"),
     };
     const until = targetOf(flags);
+    refuseOwnDataDir(path);
     log(host, "info", "restoring snapshot", fields);
     let cluster: RestoredCluster;
     try {

@@ -26,6 +26,10 @@ import { type Survey, type SurveyedMember, surveyCluster } from "../takeover/sur
 
 const lookIntervalMs = 500;
 
+const dataDirWarning = `Warning: tools that read etcd's data directory do not work on that of quorate. Gardener's etcdbrctl takes it for corrupt
+and DELETES it: switch it off first. A restore from member/snap/db (Talos, OpenShift) needs a saved snapshot instead.
+`;
+
 export const takeoverCommand: CommandSpec = {
   use: "takeover [options]",
   description: `Moves a running etcd cluster of release 3.5, 3.6 or 3.7 to quorate, without a stop.
@@ -54,6 +58,7 @@ A new member can have the peer URL of an old one, whose machine then stays. The 
     const obstacles = obstaclesTo(survey, plan, { waitsForComers: !isCheck });
     if (obstacles.length > 0)
       throw new CliFailure(ExitCode.Error, ["the cluster can not move now:", ...obstacles].join("\n  "));
+    if (!plan.isBack) host.out(dataDirWarning);
     if (!isCheck) return new Takeover(plan, { host, session }).run();
     const { isBack, etcdRelease } = plan;
     if (isBack && etcdRelease === undefined) host.out(releaseAdvice(survey));
