@@ -125,6 +125,13 @@ export class MetricRegistry<Catalogue extends MetricCatalogue = typeof metricCat
     this.families.get(name)!.series.clear();
   }
 
+  /** Drops the series of all metrics in which `label` has this value. */
+  forgetLabel(label: string, value: string): void {
+    const pair = `,${label}="${escapeLabel(value)}",`;
+    for (const { series } of this.families.values())
+      for (const labels of series.keys()) if (`,${labels},`.includes(pair)) series.delete(labels);
+  }
+
   /** The text of all metrics, sorted by name and labels. */
   text(format: "prometheus" | "openmetrics" = "prometheus"): string {
     const lines: string[] = [];

@@ -67,23 +67,24 @@ export async function admit(caller: PeerCaller, asker: Asker, deps: AdmissionDep
 
   const isKnown = directory.isEmpty || directory.isMember(from) || (await directory.isKnownElsewhere(from));
   if (!isKnown) throw unknownSender();
-  if (caller.to !== deps.memberId) throw new Refusal("mismatch", "to field mismatch");
+  if (caller.to !== deps.memberId) throw new Refusal("mismatch", otherMemberText);
 }
 
-/** etcd's. */
+/** These three are etcd's. */
 export const removedText = "removed member";
+export const otherMemberText = "to field mismatch";
+export const clusterMismatchText = "cluster ID mismatch";
 
 export function unknownSender(): Refusal {
   return new Refusal("unknown", "error sender not found");
 }
 
 function otherCluster({ program, clusterId }: PeerCaller, deps: AdmissionDeps): Refusal {
-  const text = "cluster ID mismatch";
-  if (program === "etcd" || clusterId === undefined) return new Refusal("mismatch", text);
+  if (program === "etcd" || clusterId === undefined) return new Refusal("mismatch", clusterMismatchText);
   // The caller logs it too, and does not know the id of this cluster.
   const [own, other] = [deps.clusterId, clusterId].map((id) => id.toString(16));
   return new Refusal(
     "mismatch",
-    `${text}: the called member has data of cluster ${own}, the calling one of ${other}`,
+    `${clusterMismatchText}: the called member has data of cluster ${own}, the calling one of ${other}`,
   );
 }

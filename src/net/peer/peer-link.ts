@@ -5,10 +5,12 @@
 import type { Histogram } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
+import type { LogFields } from "../../base/logger.js";
 import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
 import type { LinkProblem, Peer, PeerState } from "../../core/ports/peer-transport.js";
 import type { StoreImage } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
+import { clusterMismatchText } from "./admission.js";
 import { GrpcLink } from "./grpc-link.js";
 import type { ConnectPeer, PeerCall } from "./lane.js";
 import type { Link, LinkDeps, LinkEvents, OpenOtherLink } from "./link.js";
@@ -41,6 +43,7 @@ export class PeerLink<Other extends Link> {
   private heardUrls: readonly string[] = [];
   private urlTurn = 0;
   private wasCalled = false;
+  private isClosed = false;
   /** "refused": its port has refused a connection since the link was last up. "gone": that was reported, or the link was never up. */
   private life: "up" | "refused" | "gone" = "gone";
   /** Since when the link stands, on the monotonic clock; undefined while it does not. */
@@ -150,6 +153,7 @@ export class PeerLink<Other extends Link> {
   close(): void {
     this.grpc.close();
     this.other?.close();
+    this.isClosed = true;
     this.deps.metrics.active(this.peer.id).set(0);
   }
 
@@ -172,6 +176,8 @@ export class PeerLink<Other extends Link> {
   }
 
   private noteActivity(): void {
+    // Streams that end later must not bring back the metrics of a removed member.
+    if (this.isClosed) return;
     if (this.grpc.active && this.other !== undefined) {
       const { other } = this;
       this.other = undefined;
@@ -198,8 +204,11 @@ export class PeerLink<Other extends Link> {
       this.problem = undefined;
       this.reasons.forget();
       logger.info(caller, "peer became active", fields);
+      // The start script of Bitnami's image waits for this line.
+      logger.info(caller, "established TCP streaming connection with remote peer", this.endsInLog);
     } else {
       metrics.disconnected(id).add();
+      logger.warn(caller, "lost TCP streaming connection with remote peer", this.endsInLog);
       logger.warn(caller, "peer became inactive (message send to peer failed)", fields);
     }
   }
@@ -213,5 +222,16 @@ export class PeerLink<Other extends Link> {
     const fields = { "peer-id": this.peer.id.toString(16), url, error: message };
     if (isRefusal) this.deps.logger.warn(caller, "peer refuses this member", fields);
     else this.deps.logger.info(caller, "cannot reach peer yet; retrying", fields);
+    // etcd's line. Scripts match its error exactly.
+    if (isRefusal && message.startsWith(clusterMismatchText))
+      this.deps.logger.warn(caller, "request sent was ignored by remote peer due to cluster ID mismatch", {
+        ...this.endsInLog,
+        error: clusterMismatchText,
+      });
+  }
+
+  private get endsInLog(): LogFields {
+    const { from, to } = this.deps.introduction;
+    return { "local-member-id": from.toString(16), "remote-peer-id": to.toString(16) };
   }
 }

@@ -85,6 +85,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
       if (peer !== undefined && (link.active || peer.urls.join() === link.urls.join())) link.urls = peer.urls;
       else if (peer !== undefined || this.listed.has(id) || this.deps.isRemoved(id)) this.drop(id);
     }
+    for (const id of this.listed) if (!wanted.has(id)) this.deps.metrics.forget(id);
     for (const peer of wanted.values()) if (!this.links.has(peer.id)) this.open(peer);
     this.listed = new Set(wanted.keys());
   }
@@ -219,6 +220,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     this.links.get(id)?.close();
     this.links.delete(id);
     this.levels.delete(id);
+    if (!this.listed.has(id)) this.deps.metrics.forget(id);
   }
 
   private open(peer: Peer): PeerLink<Other> {

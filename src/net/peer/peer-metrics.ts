@@ -32,6 +32,11 @@ export class PeerMetrics {
     return this.registry.counter("etcd_network_disconnected_peers_total", hex(this.local), hex(peer));
   }
 
+  /** Drops the series of a peer that is no member any more. Otherwise alerts would report it as disconnected for ever. */
+  forget(peer: MemberId): void {
+    for (const label of ["Remote", "To", "From"]) this.registry.forgetLabel(label, hex(peer));
+  }
+
   /** Measures `work`, which sends an image of the store to `peer` or receives one. */
   async image<Result>(way: "send" | "receive", peer: MemberId, work: Promise<Result>): Promise<Result> {
     const { registry } = this;

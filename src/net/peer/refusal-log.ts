@@ -1,7 +1,9 @@
 /** Logs refused callers. They call again and again, so each reason is logged once for a caller, until it is let in. */
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { LogFields, Logger } from "../../base/logger.js";
+import { clusterMismatchText, otherMemberText } from "./admission.js";
 
+const caller = "transport/peer";
 const callersMax = 100;
 
 export class RefusalLog {
@@ -17,7 +19,11 @@ export class RefusalLog {
       this.reasons.set(from, known);
     }
     if (!known.isNew(error)) return;
-    this.logger.warn("transport/peer", "rejected connection on peer endpoint", { ...fields, error });
+    // The messages are etcd's. Bitnami's start script deletes the data of a member that logs exactly the error "cluster ID mismatch". So
+    // only the member that is refused may log it, not one that a stranger calls.
+    if (error === clusterMismatchText) this.logger.warn(caller, "request cluster ID mismatch", fields);
+    else this.logger.warn(caller, "rejected connection on peer endpoint", { ...fields, error });
+    if (error === otherMemberText) this.logger.warn(caller, "ignored streaming request; ID mismatch", fields);
   }
 
   admitted(from: bigint): void {

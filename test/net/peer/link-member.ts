@@ -288,6 +288,7 @@ export class Member {
       ...silentLogger,
       warn: (_caller, message, fields) => {
         if (message === "rejected connection on peer endpoint") this.refusals.put(String(fields?.error));
+        if (message === "request cluster ID mismatch") this.refusals.put("cluster ID mismatch");
         if (message === "peer refuses this member") this.refused.put(String(fields?.error));
       },
     };
