@@ -230,15 +230,15 @@ export interface BusyName {
   requestsPerSecond: number;
 }
 
-/** Revisions of two clusters are the same only as far as both have the same history. A restored backup has a new one. */
+/** Revisions of two clusters are the same only as far as both share a timeline, which this message describes. A restored backup has a new one. */
 export interface StoreHistory {
   /** Random. */
   id: string;
-  /** The last revision of this history, and its Unix time in ms, if another one came after it. */
+  /** The last revision of this timeline, and its Unix time in ms, if another one came after it. */
   lastRevision: bigint;
   endedMs: bigint;
   /**
-   * Where this history begins, if that is not right after the last revision of the one before. The numbers between both may belong to
+   * Where this timeline begins, if that is not right after the last revision of the one before. The numbers between both may belong to
    * writes that are lost.
    */
   firstRevision: bigint;
@@ -270,7 +270,7 @@ export interface StandbyFollowResponse {
   entries: FollowedEntry[];
   /** Revision of the sender. */
   revision: bigint;
-  /** Where clients reach the members of the first cluster: in the first answer, and again after a change. */
+  /** Where clients reach the members of the primary: in the first answer, and again after a change. */
   clientUrls: string[];
   /** Somebody waits until the standby has this revision on its disks. 0: nobody. */
   awaitedRevision: bigint;
@@ -311,11 +311,11 @@ export interface StandbyTakeHead {
   fromRevision: bigint;
   /** Random, so that parts of two attempts are never mixed. Only in the log of the standby. */
   firstPart: bigint;
-  /** True: the first cluster refuses writes, because it has handed over. */
+  /** True: the primary refuses writes, because it has handed over. */
   isClosed: boolean;
   /** About the bytes of all answers, to show the progress. */
   wholeBytes: bigint;
-  /** As in StandbyState, of the first cluster. The standby refuses the same entries as that one. */
+  /** As in StandbyState, of the primary. The standby refuses the same entries as that one. */
   handOverId: string;
   isProvisional: boolean;
 }
@@ -335,9 +335,9 @@ export interface StoreRevision {
 }
 
 export interface StandbyHandOverRequest {
-  /** Where the clients find the next cluster. Empty: this cluster takes writes again. */
+  /** Where the clients find the next cluster. Empty: this cluster accepts writes again. */
   successors: string[];
-  /** Random, for one planned change. A hand-over with an id ends by itself, unless the same one comes again as final. Empty: it stays. */
+  /** Random, for one switchover. A demotion with an id ends by itself, unless the same one comes again as final. Empty: it stays. */
   id: string;
   isFinal: boolean;
   /** Resume writes although the other cluster says that it is a primary. */
@@ -361,19 +361,19 @@ export interface StandbyStatusResponse {
     | undefined;
   /**
    * "active": no standby has ever been there, or it is followed by one. "standby": it follows another cluster. "handed over": another
-   * cluster has taken its place.
+   * cluster has replaced it.
    */
   role: string;
   histories: StoreHistory[];
-  /** The cluster that it follows, or that has taken its place. */
+  /** The cluster that it follows, or that has replaced it. */
   others: string[];
-  /** Of a standby: everything is there that the first cluster had written until then, in ms of Unix time. 0: nothing yet. */
+  /** Of a standby: everything is there that the primary had written until then, in ms of Unix time. 0: nothing yet. */
   timeMs: bigint;
-  /** The newest revision of the first cluster that this member knows of; 0 if it does not ask there. */
+  /** The newest revision of the primary that this member knows of; 0 if it does not ask there. */
   firstRevision: bigint;
-  /** Why the standby does not get on; empty if it does. */
+  /** Why the standby makes no progress; empty if it does. */
   problem: string;
-  /** Of the first cluster: standbys that read from this member now. */
+  /** Of the primary: standbys that read from this member now. */
   readers: StandbyReader[];
   /** Age of the state of a standby in ms. Before it has any: how long it has waited for it. */
   ageMs: bigint;
@@ -384,7 +384,7 @@ export interface StandbyStatusResponse {
   givenUp:
     | GivenUpWrites
     | undefined;
-  /** Where another cluster with a part of this history takes writes too. */
+  /** Where another cluster with a part of this timeline accepts writes too. */
   rivals: string[];
   /** The member's wall clock, in ms of Unix time. 0: an earlier release, which does not report its quota either. */
   nowMs: bigint;
@@ -394,7 +394,7 @@ export interface StandbyStatusResponse {
   authRevision: bigint;
 }
 
-/** Writes that only one cluster had when it began to follow another one. Each member has saved them in a file. */
+/** Diverged writes: those that only one cluster had when it began to follow another one. Each member has saved them in a file. */
 export interface GivenUpWrites {
   /** In the data directory. */
   file: string;
@@ -415,9 +415,9 @@ export interface StandbyReader {
 }
 
 export interface StandbyPromoteRequest {
-  /** First end the writes of the first cluster, and take all that it has. */
+  /** First end the writes of the primary, and take all that it has. */
   afterLastWrite: boolean;
-  /** For a copy that somebody practises with: afterwards it is a stranger to all clusters, which neither miss it nor take it for a rival. */
+  /** For a drill: afterwards it is a stranger to all clusters, which neither miss it nor report a split brain. */
   isPractice: boolean;
 }
 
@@ -425,7 +425,7 @@ export interface StandbyPromoteResponse {
   header:
     | ResponseHeader
     | undefined;
-  /** The last revision of the first cluster that this one has, and the Unix time in ms until which it has everything. */
+  /** The last revision of the primary that this one has, and the Unix time in ms until which it has everything. */
   revision: bigint;
   timeMs: bigint;
   /** True if an earlier call has promoted it. */
@@ -482,21 +482,21 @@ export interface StandbyEntry {
     | { $case: "records"; value: TakenRecords }
     | { $case: "revisions"; value: TakenRevisions }
     | //
-    /** The store is that of the first cluster at the place in this head. */
+    /** The store is that of the primary at the position in this head. */
     { $case: "taken"; value: StandbyTakeHead }
     | { $case: "came"; value: StandbyCame }
     | { $case: "promotion"; value: Promotion }
     | { $case: "handOver"; value: HandOver }
     | //
-    /** Names the first cluster for clients. */
+    /** Names the primary for clients. */
     { $case: "followedCluster"; value: FollowedCluster }
     | //
-    /** Empties the store, which has another history than the first cluster. */
+    /** Empties the store, which is on another timeline than the primary. */
     { $case: "storeCleared"; value: StoreCleared }
     | undefined;
 }
 
-/** An entry of the first cluster. A standby applies it if it has everything before it, and nothing of it. */
+/** An entry of the primary. A standby applies it if it has everything before it, and nothing of it. */
 export interface FollowedEntry {
   /** The entry before it that concerned the store. */
   after: bigint;
@@ -504,7 +504,7 @@ export interface FollowedEntry {
   term: bigint;
   /** If not 0: with this entry, everything is there that was written until this Unix time in ms. */
   timeMs: bigint;
-  /** As in the log of the first cluster; empty for an entry that only tells the time. */
+  /** As in the log of the primary; empty for an entry that only tells the time. */
   data: Uint8Array;
 }
 
@@ -526,9 +526,9 @@ export interface TakenRevisions {
 }
 
 export interface Promotion {
-  /** Random: the id of the history that begins. */
+  /** Random: the id of the timeline that begins. */
   history: string;
-  /** Of that history, if it leaves out numbers (see StoreHistory). */
+  /** Of that timeline, if it leaves out numbers (see StoreHistory). */
   firstRevision: bigint;
   /** As in StandbyPromoteRequest. */
   isPractice: boolean;
@@ -541,16 +541,16 @@ export interface HandOver {
   isFinal: boolean;
   /** Unix time. */
   atMs: bigint;
-  /** Not empty: only as long as this is the newest history of the cluster. */
+  /** Not empty: only as long as this is the newest timeline of the cluster. */
   ofHistory: string;
 }
 
 export interface StoreCleared {
 }
 
-/** A standby begins to read from a member of the first cluster. */
+/** A standby begins to read from a member of the primary. */
 export interface StandbyCame {
-  /** The id of a history that begins now, unless there is one. */
+  /** The id of a timeline that begins now, unless there is one. */
   history: string;
   /** Where its clients can reach the standby. */
   endpoints: string[];
@@ -583,7 +583,7 @@ export interface TimelineStarted {
   divergedRevision: bigint;
 }
 
-/** The cluster follows another one from now on, and takes no writes. */
+/** The cluster follows another one from now on, and accepts no writes. */
 export interface FollowBegun {
   endpoints: string[];
   atMs: bigint;
@@ -598,16 +598,16 @@ export interface StoreSwitched {
   head: StandbyTakeHead | undefined;
 }
 
-/** A record of the store: what it has of which histories, and who takes the writes. */
+/** A record of the store: what it has of which timelines, and who accepts the writes. */
 export interface StandbyState {
   /** The newest last. */
   histories: StoreHistory[];
-  /** The last entry of the first cluster whose effect is in the store; 0 if this cluster follows none. */
+  /** The last entry of the primary whose effect is in the store; 0 if this cluster follows none. */
   index: bigint;
   term: bigint;
-  /** Everything is there that the first cluster had written until then. */
+  /** Everything is there that the primary had written until then. */
   timeMs: bigint;
-  /** Clients find there the cluster that takes the writes. */
+  /** Clients find there the cluster that accepts the writes. */
   others: string[];
   /** The next part of the store that is being taken over; 0: none. */
   nextPart: bigint;
@@ -615,7 +615,7 @@ export interface StandbyState {
   isHandedOver: boolean;
   /** True while the store has only the older part of what is being taken over. Nothing can be read from it. */
   isPartial: boolean;
-  /** True: the first cluster has refused the writes that come next in its log, because it has handed over. */
+  /** True: the primary has refused the writes that come next in its log, because it has handed over. */
   isFirstClosed: boolean;
   /** When the cluster began to follow or handed over, in ms of Unix time. */
   begunMs: bigint;
@@ -624,7 +624,7 @@ export interface StandbyState {
   givenUp:
     | GivenUpWrites
     | undefined;
-  /** Of the planned change for which the cluster has handed over. While it is provisional, it ends by itself. */
+  /** Of the switchover for which the cluster has handed over. While it is provisional, it ends by itself. */
   handOverId: string;
   isProvisional: boolean;
   /** Other clusters with a part of the history: standbys that this one has had, and those that it has followed. Each with all its URLs. */
@@ -5770,13 +5770,13 @@ export const LoadDefinition = {
   },
 } as const;
 
-/** A standby is a cluster that follows another one, the first cluster, and can take its place. */
+/** A standby is a cluster that replicates another one, the primary, and can replace it. */
 export type StandbyDefinition = typeof StandbyDefinition;
 export const StandbyDefinition = {
   name: "Standby",
   fullName: "quorate.v1.Standby",
   methods: {
-    /** At the first cluster: sends the entries that are applied after a place in its log, as they come. */
+    /** At the primary: sends the entries that are applied after a position in its log, as they come. */
     standbyFollow: {
       name: "StandbyFollow",
       requestType: StandbyFollowRequest as typeof StandbyFollowRequest,
@@ -5785,7 +5785,7 @@ export const StandbyDefinition = {
       responseStream: true,
       options: {},
     },
-    /** At the first cluster: sends what a standby lacks of the store, which does not find its place in the log. */
+    /** At the primary: sends what a standby lacks of the store, which does not find its position in the log. */
     standbyTake: {
       name: "StandbyTake",
       requestType: StandbyTakeRequest as typeof StandbyTakeRequest,
@@ -5794,7 +5794,7 @@ export const StandbyDefinition = {
       responseStream: true,
       options: {},
     },
-    /** At the first cluster: ends its writes, or begins them again. */
+    /** At the primary: demotes it, or resumes its writes. */
     standbyHandOver: {
       name: "StandbyHandOver",
       requestType: StandbyHandOverRequest as typeof StandbyHandOverRequest,
@@ -5812,7 +5812,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At the standby: makes it a cluster of its own. */
+    /** At the standby: makes it the primary. */
     standbyPromote: {
       name: "StandbyPromote",
       requestType: StandbyPromoteRequest as typeof StandbyPromoteRequest,
@@ -5830,7 +5830,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At the first cluster: a standby says what it has on its disks, because somebody waits for it. */
+    /** At the primary: a standby says what it has on its disks, because somebody waits for it. */
     standbyConfirm: {
       name: "StandbyConfirm",
       requestType: StandbyConfirmRequest as typeof StandbyConfirmRequest,
@@ -5839,7 +5839,7 @@ export const StandbyDefinition = {
       responseStream: false,
       options: {},
     },
-    /** At the first cluster: waits until a standby has a revision on its disks. */
+    /** At the primary: waits until a standby has a revision on its disks. */
     standbyWait: {
       name: "StandbyWait",
       requestType: StandbyWaitRequest as typeof StandbyWaitRequest,

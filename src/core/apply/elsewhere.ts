@@ -1,4 +1,4 @@
-/** The errors of a cluster beside which another one takes the writes. */
+/** The errors of a cluster that is not the primary. */
 import { StoreError } from "../../base/etcd/errors.js";
 
 /** The error for what another cluster does. It names that one, so that people and scripts find it. */
@@ -21,7 +21,7 @@ export function otherHandOver(isFinal: boolean): StoreError {
   return new StoreError({ code: "Other", status: "FailedPrecondition", text: `etcdserver: ${what}` });
 }
 
-/** `asked`: clusters that may have taken the place of this one. */
+/** `asked`: clusters that may have replaced this one. */
 export function notDecided(asked: readonly string[]): StoreError {
   const text = `etcdserver: this member has just started or had no leader, and asks ${asked.join(",")} who takes the writes`;
   return new StoreError({ code: "Other", status: "Unavailable", text });

@@ -16,7 +16,7 @@ export const standbyKey = "standby/state";
 const relativesMax = 8;
 
 /** Where a standby is in the log of the primary. */
-export interface FollowedPlace {
+export interface LogPosition {
   /** 0: nowhere, because the store is not of that cluster, or not whole. */
   readonly index: Index;
   readonly term: Term;
@@ -31,7 +31,7 @@ export interface HandedOver {
 }
 
 interface Following {
-  readonly place: FollowedPlace;
+  readonly logPosition: LogPosition;
   readonly begunMs: EpochMs;
   /** The next part of what the store lacks (TakenRevisions.part); 0: none is on its way. */
   readonly nextPart: bigint;
@@ -72,9 +72,9 @@ function roleOf(state: StandbyState): Role {
   if (follows) {
     const { index, term, timeMs, nextPart, isFirstClosed } = state;
     const primaryHandOver = handOverIn({ isClosed: isFirstClosed, handOverId, isProvisional });
-    const place = { index: Number(index), term: Number(term), timeMs: Number(timeMs) };
+    const logPosition = { index: Number(index), term: Number(term), timeMs: Number(timeMs) };
     const kind = isPartial ? "syncing" : "standby";
-    return { kind, place, begunMs: Number(begunMs), nextPart, primaryHandOver };
+    return { kind, logPosition, begunMs: Number(begunMs), nextPart, primaryHandOver };
   }
   if (isHandedOver) return { kind: "demoted", handOverId, isFinal: !isProvisional, sinceMs: Number(begunMs) };
   return { kind: "writable" };
@@ -99,14 +99,14 @@ export function encodeStandbyRecord({ role, ...record }: StandbyRecord): Uint8Ar
         : {};
     return StandbyState.encode(newMessage(StandbyState, { ...common, ...handedOver })).finish();
   }
-  const { place, begunMs, nextPart, primaryHandOver } = role;
+  const { logPosition, begunMs, nextPart, primaryHandOver } = role;
   const state = newMessage(StandbyState, {
     ...common,
     follows: true,
     isPartial: role.kind === "syncing",
-    index: BigInt(place.index),
-    term: BigInt(place.term),
-    timeMs: BigInt(place.timeMs),
+    index: BigInt(logPosition.index),
+    term: BigInt(logPosition.term),
+    timeMs: BigInt(logPosition.timeMs),
     begunMs: BigInt(begunMs),
     nextPart,
     isFirstClosed: primaryHandOver !== undefined,
@@ -116,7 +116,7 @@ export function encodeStandbyRecord({ role, ...record }: StandbyRecord): Uint8Ar
   return StandbyState.encode(state).finish();
 }
 
-/** Errors: FailedPrecondition for a hand-over that has ended. Then nothing changes. Without an id, an operator decides. */
+/** Errors: FailedPrecondition for a switchover that has ended. Then nothing changes. Without an id, an operator decides. */
 export function afterHandOver(
   before: HandedOver | undefined,
   { successors, id, isFinal }: HandOver,
@@ -130,15 +130,15 @@ export function afterHandOver(
   return isOver ? { handOverId: id, isFinal: isFinal || id === "" } : undefined;
 }
 
-export function placeIn({
+export function logPositionIn({
   index,
   term,
   timeMs,
-}: Pick<StandbyTakeHead, "index" | "term" | "timeMs">): FollowedPlace {
+}: Pick<StandbyTakeHead, "index" | "term" | "timeMs">): LogPosition {
   return { index: Number(index), term: Number(term), timeMs: Number(timeMs) };
 }
 
-/** The hand-over of the primary, as it was at the place in this head. */
+/** Whether the primary had stopped its writes at the position in this head. */
 export function handOverIn({
   isClosed,
   handOverId,

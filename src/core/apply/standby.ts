@@ -37,9 +37,9 @@ import {
   afterHandOver,
   decodeStandbyRecord,
   encodeStandbyRecord,
-  type FollowedPlace,
   handOverIn,
-  placeIn,
+  type LogPosition,
+  logPositionIn,
   type Role,
   type StandbyRecord,
   standbyKey,
@@ -57,7 +57,7 @@ export interface EntryToApply {
 /** The store that is to replace this one: one that the members have got, or an empty one. */
 export type Replacement = { readonly id: string; readonly head: StandbyTakeHead } | "empty";
 
-const nowhere: FollowedPlace = { index: 0, term: 0, timeMs: 0 };
+const nowhere: LogPosition = { index: 0, term: 0, timeMs: 0 };
 
 export class Standby {
   /** Replaced at each change, never modified. */
@@ -115,8 +115,8 @@ export class Standby {
     return this.deps.store.compactedRevision;
   }
 
-  get place(): FollowedPlace {
-    return this.following?.place ?? nowhere;
+  get logPosition(): LogPosition {
+    return this.following?.logPosition ?? nowhere;
   }
 
   get givenUp(): GivenUpWrites | undefined {
@@ -163,12 +163,12 @@ export class Standby {
   recordAfter(replacement: Replacement, givenUp: GivenUpWrites | undefined): Uint8Array {
     const common = { begunMs: this.following?.begunMs ?? 0, nextPart: 0n };
     if (replacement === "empty") {
-      const role = { kind: "syncing", place: nowhere, primaryHandOver: undefined, ...common } as const;
+      const role = { kind: "syncing", logPosition: nowhere, primaryHandOver: undefined, ...common } as const;
       return encodeStandbyRecord({ ...this.record, role });
     }
     const { id, head } = replacement;
     const primaryHandOver = handOverIn(head);
-    const role = { kind: "standby", place: placeIn(head), primaryHandOver, ...common } as const;
+    const role = { kind: "standby", logPosition: logPositionIn(head), primaryHandOver, ...common } as const;
     const { histories } = head;
     return encodeStandbyRecord({
       ...this.record,
@@ -276,7 +276,7 @@ export class Standby {
       const sinceMs = before.kind === "demoted" ? before.sinceMs : 0;
       const role = {
         kind,
-        place: nowhere,
+        logPosition: nowhere,
         begunMs: Math.min(sinceMs || Number(atMs), Number(atMs)),
         nextPart: 0n,
         primaryHandOver: undefined,
@@ -305,11 +305,11 @@ export class Standby {
 
   private follow({ after, index, term, timeMs, data }: FollowedEntry): EntryToApply | undefined {
     const { following } = this;
-    if (following === undefined || following.nextPart !== 0n || Number(after) !== following.place.index)
+    if (following === undefined || following.nextPart !== 0n || Number(after) !== following.logPosition.index)
       return undefined;
-    const known = timeMs === 0n ? following.place.timeMs : Number(timeMs);
-    const place = { index: Number(index), term: Number(term), timeMs: known };
-    this.keep({ role: { ...following, place } });
+    const known = timeMs === 0n ? following.logPosition.timeMs : Number(timeMs);
+    const logPosition = { index: Number(index), term: Number(term), timeMs: known };
+    this.keep({ role: { ...following, logPosition } });
     return data.length === 0 ? undefined : { index: Number(index), data };
   }
 
@@ -320,7 +320,13 @@ export class Standby {
     // An attempt that continues with the part of an earlier one still has no older state to show.
     const kind = isWhole || this.isPartial ? "syncing" : "standby";
     const { begunMs = 0 } = this.following ?? {};
-    const role = { kind, place: nowhere, begunMs, nextPart: firstPart, primaryHandOver: undefined } as const;
+    const role = {
+      kind,
+      logPosition: nowhere,
+      begunMs,
+      nextPart: firstPart,
+      primaryHandOver: undefined,
+    } as const;
     this.keep({ histories, role });
     // Before the revisions after a gap come: a watch that has seen a lost one must not get them.
     this.deps.store.leaveOut(gapsIn(histories));
@@ -342,7 +348,7 @@ export class Standby {
       histories,
       role: {
         kind: "standby",
-        place: placeIn(head),
+        logPosition: logPositionIn(head),
         begunMs,
         nextPart: 0n,
         primaryHandOver: handOverIn(head),
@@ -366,7 +372,7 @@ export class Standby {
       alarms.reload();
     }
     for (const alarm of alarms.list()) alarms.deactivate(alarm);
-    this.startTimeline(promotion, following.place.timeMs);
+    this.startTimeline(promotion, following.logPosition.timeMs);
   }
 
   /** `endedMs`: of the last timeline; 0 if it is not known. */

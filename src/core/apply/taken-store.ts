@@ -1,5 +1,5 @@
 /**
- * What a standby lacks of the store of the first cluster, when that one no longer has the next entry of its log. The leader of the standby
+ * What a standby lacks of the store of the primary, when that one no longer has the next entry of its log. The leader of the standby
  * puts it into its log in parts: leases first, then the revisions in their order, and in the end all other records.
  */
 import { copyBytes } from "../../base/bytes.js";
@@ -12,7 +12,7 @@ import type { MvccStore } from "../mvcc/store.js";
 import { type Alarms, alarmPrefix } from "./alarms.js";
 import { type UsageLimits, usageLimitsKey } from "./usage-limits.js";
 
-/** The parts of the state that a standby has as the first cluster has them. */
+/** The parts of the state that a standby has as the primary has them. */
 export interface StandbyDeps {
   readonly records: StateRecords;
   readonly store: MvccStore;

@@ -118,14 +118,14 @@ export class StandbyCommands {
   /** The copy becomes a standalone cluster. The primary continues with its other standbys, and forgets this one. */
   private async promoteDrill(caller: Caller): Promise<StandbyPromoteResponse> {
     const { member, source, random } = this.deps;
-    const { histories, place } = member.access.standby;
+    const { histories, logPosition } = member.access.standby;
     const left = clientUrlsOf(member);
     const value = { history: randomId(random), firstRevision: 0n, isPractice: true };
     // First, while the connection is in use.
     await source.confirm?.({ history: histories.at(-1)?.id ?? "", revision: 0n, left }).catch(() => {});
     await writePlace(member, { $case: "promotion", value }, caller);
     const header = generatedHeader(member);
-    return { header, revision: header.revision, timeMs: BigInt(place.timeMs), wasPromoted: false };
+    return { header, revision: header.revision, timeMs: BigInt(logPosition.timeMs), wasPromoted: false };
   }
 
   private promoted(how: { readonly wasPromoted: boolean }): StandbyPromoteResponse {

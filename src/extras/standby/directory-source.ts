@@ -6,7 +6,7 @@
 import type { ClusterId, EpochMs } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
 import { inSteps } from "../../base/next-turn.js";
-import type { FollowedPlace } from "../../core/apply/standby-record.js";
+import type { LogPosition } from "../../core/apply/standby-record.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { newTimeline, type Timeline } from "../../core/timeline/history.js";
 import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision } from "../../gen/quorate.js";
@@ -58,7 +58,7 @@ export class DirectorySource implements Source {
     throw new Error(`no backup in ${this.directory}`);
   }
 
-  async *follow(from: FollowedPlace, signal: AbortSignal): AsyncGenerator<Followed> {
+  async *follow(from: LogPosition, signal: AbortSignal): AsyncGenerator<Followed> {
     const tail = new LogTail(from);
     let missingSinceMs: number | undefined;
     for (; !signal.aborted; await pause(this.clock, lookMs)) {

@@ -134,9 +134,12 @@ export class FullResync {
   private async keepLog(log: KeptLog, head: StandbyTakeHead, signal: AbortSignal): Promise<void> {
     const { source, endpoints } = this.deps;
     const history = head.histories.at(-1)!.id;
-    const place = { index: Number(head.index), term: Number(head.term), timeMs: Number(head.timeMs) };
+    const logPosition = { index: Number(head.index), term: Number(head.term), timeMs: Number(head.timeMs) };
     try {
-      for await (const { entries, revision } of source.follow({ ...place, history, endpoints }, signal)) {
+      for await (const { entries, revision } of source.follow(
+        { ...logPosition, history, endpoints },
+        signal,
+      )) {
         const fields = { entries: [...entries], revision: BigInt(revision) };
         const part = StandbyFollowResponse.encode(newMessage(StandbyFollowResponse, fields)).finish();
         await log.append([part], { sync: false });

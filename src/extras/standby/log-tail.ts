@@ -1,10 +1,10 @@
 /**
- * Reads the archived log of the first cluster as it grows, from one entry on. The files may be copies that are replaced again and again,
+ * Reads the archived log of the primary as it grows, from one entry on. The files may be copies that are replaced again and again,
  * so each look opens them again, and goes on behind the last record that was read.
  */
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
-import type { FollowedPlace } from "../../core/apply/standby-record.js";
+import type { LogPosition } from "../../core/apply/standby-record.js";
 import { leavesTimeline, storeEntryKind } from "../../core/apply/store-entries.js";
 import type { FollowedEntry } from "../../gen/quorate.js";
 import { type BackupFiles, newestFirst, type PieceFile } from "../../storage/backups/backup-files.js";
@@ -32,13 +32,13 @@ export class LogTail {
   /** By path: of the pieces that may have the next entry. */
   private readonly readings = new Map<string, Reading>();
 
-  constructor(from: FollowedPlace) {
+  constructor(from: LogPosition) {
     this.last = { index: from.index, term: from.term, checksum: undefined };
     this.after = BigInt(from.index);
     this.knownMs = from.timeMs;
   }
 
-  /** Everything was read that the first cluster wrote until then. */
+  /** Everything was read that the primary wrote until then. */
   get timeMs(): EpochMs {
     return this.knownMs;
   }
@@ -140,7 +140,7 @@ export class LogTail {
     return reading;
   }
 
-  /** Errors: LogGone if there is another entry in the place of the last known one: the first cluster was restored. */
+  /** Errors: LogGone if there is another entry in the place of the last known one: the primary was restored. */
   private isLast(entry: EntryId): boolean {
     if (entry.index !== this.last.index) return false;
     if (!isSameEntry(entry, this.last)) throw this.gone();

@@ -64,7 +64,7 @@ async function ask(url: string, access: Access, { connect, clock }: SurveyDeps):
   }
 }
 
-/** The URLs of the first cluster among `answers` that accepts writes. A member that lags may still say so of a cluster that has stopped. */
+/** The URLs of one cluster among `answers` that accepts writes. A member that lags may still say so of a cluster that has stopped. */
 export function primaryAmong(answers: readonly Answer[]): readonly string[] {
   const timelineOf = ({ status }: Answer): string | undefined => status.histories.at(-1)?.id;
   const demoted = answers.filter(({ status }) => status.role === "handed over").map(timelineOf);

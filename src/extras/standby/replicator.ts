@@ -92,13 +92,13 @@ export class Replicator {
     const { member, source } = this.deps;
     await member.requests.linearize(ownServer);
     if (signal.aborted) return;
-    if (this.standby.place.index === 0) await this.take(signal);
+    if (this.standby.logPosition.index === 0) await this.take(signal);
     await this.rememberNames();
-    const { place, histories } = this.standby;
+    const { logPosition, histories } = this.standby;
     const history = histories.at(-1)!.id;
     const { endpoints } = this;
     try {
-      for await (const followed of source.follow({ ...place, history, endpoints }, signal)) {
+      for await (const followed of source.follow({ ...logPosition, history, endpoints }, signal)) {
         if (signal.aborted) return;
         await this.apply(followed.entries);
         await this.rememberNames();
@@ -143,7 +143,7 @@ export class Replicator {
     if (Number(head.fromRevision) === own.revision)
       await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
     else await this.switchTo(head, rest, signal);
-    if (this.standby.place.index === 0) throw new Error("the store has changed meanwhile");
+    if (this.standby.logPosition.index === 0) throw new Error("the store has changed meanwhile");
     logger.info(caller, "the store has caught up", { revision: member.header().revision });
   }
 
@@ -198,7 +198,7 @@ export class Replicator {
     }
     await this.write(entries.map((value) => ({ $case: "followed", value })));
     const last = entries.at(-1);
-    if (last !== undefined && this.standby.place.index < Number(last.index))
+    if (last !== undefined && this.standby.logPosition.index < Number(last.index))
       throw new Error(`entry ${last.index} did not get into the log of the standby`);
   }
 

@@ -9,6 +9,7 @@ import type { Conditions } from "./conditions.js";
 import { standbyLimits } from "./limits.js";
 import {
   acceptsWrites,
+  type Effect,
   type Event,
   type Flag,
   initial,
@@ -149,7 +150,7 @@ export class RoleMachine {
   }
 
   private noteNews(): void {
-    const { timeMs } = this.standby.place;
+    const { timeMs } = this.standby.logPosition;
     // 0 means that the standby has lost its position, which is no news.
     if (timeMs === this.heard.timeMs || timeMs === 0) return;
     this.heard = { timeMs, atMs: this.deps.clock.monotonicMs() };
@@ -158,19 +159,27 @@ export class RoleMachine {
 
   private enter({ state, effects }: Transition): void {
     if (state.role.kind === "standby" && this.current?.role.kind !== "standby")
-      this.heard = { timeMs: this.standby.place.timeMs, atMs: this.deps.clock.monotonicMs() };
+      this.heard = { timeMs: this.standby.logPosition.timeMs, atMs: this.deps.clock.monotonicMs() };
     this.current = state;
     this.standby.isSettled = state.isVerified;
-    for (const { type, activity } of effects) {
-      assert(this.stops.has(activity) === (type === "stop"), "an activity starts and stops in turn");
-      if (type === "start") this.stops.set(activity, this.begin(activity));
-      else {
-        this.stops.get(activity)?.();
-        this.stops.delete(activity);
-      }
-    }
+    for (const effect of effects) this.carryOut(effect);
     for (const listener of this.listeners) listener();
     this.deps.conditions.check();
+  }
+
+  private carryOut(effect: Effect): void {
+    if (effect.type === "withdrawRequests") {
+      this.deps.member.health.withdraw(({ oneStepCall }) => oneStepCall !== undefined);
+      return;
+    }
+    const { type, activity } = effect;
+    const stop = this.stops.get(activity);
+    assert((stop === undefined) === (type === "start"), "an activity starts and stops in turn");
+    if (stop === undefined) this.stops.set(activity, this.begin(activity));
+    else {
+      this.stops.delete(activity);
+      stop();
+    }
   }
 
   /** Returns how to stop it. */

@@ -2,7 +2,7 @@
 import type { Revision } from "../../base/brand.js";
 import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, QuorateClientError } from "../../client/errors.js";
-import type { FollowedPlace } from "../../core/apply/standby-record.js";
+import type { LogPosition } from "../../core/apply/standby-record.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type {
   FollowedEntry,
@@ -44,7 +44,7 @@ export interface Source {
   timelines(signal: AbortSignal): Promise<readonly StoreHistory[]>;
   /** Errors: LogGone, and those of the connection or the file system. */
   follow(
-    from: FollowedPlace & { readonly history: string; readonly endpoints: readonly string[] },
+    from: LogPosition & { readonly history: string; readonly endpoints: readonly string[] },
     signal: AbortSignal,
   ): AsyncIterable<Followed>;
   /** `revision`: the last one in common. `lastRevision`: of this store, if it has diverged writes after that. */

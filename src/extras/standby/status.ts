@@ -58,7 +58,7 @@ export class StandbyStatus {
     const { member, clock, roles, replicator, probe } = this.deps;
     const { role, histories } = member.access.standby;
     if (role.kind !== "standby" && role.kind !== "syncing") return { ageMs: 0, behind: 0 };
-    const { timeMs } = role.place;
+    const { timeMs } = role.logPosition;
     // Without any data, it is as old as the wait for them.
     const byClockMs = timeMs === 0 ? clock.nowMs() - role.begunMs : probe.primaryNowMs - timeMs;
     return {
@@ -102,14 +102,14 @@ export class StandbyStatus {
 
   private status(): StandbyStatusResponse {
     const { member, clock, primary, replicator, verification, probe, findFile } = this.deps;
-    const { follows, isHandedOver, histories, others, place, givenUp } = member.access.standby;
+    const { follows, isHandedOver, histories, others, logPosition, givenUp } = member.access.standby;
     const file = givenUp && findFile(givenUp.file);
     return {
       header: generatedHeader(member),
       role: follows ? "standby" : isHandedOver ? "handed over" : "active",
       histories: [...histories],
       others: [...others],
-      timeMs: BigInt(place.timeMs),
+      timeMs: BigInt(logPosition.timeMs),
       firstRevision: BigInt(replicator.primaryRevision),
       problem: follows ? replicator.problem : verification.fenceProblem || verification.flagProblem,
       readers: primary.standbys(),

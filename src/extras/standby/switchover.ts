@@ -129,7 +129,7 @@ export class Switchover {
   private async awaitEntry(index: number, { untilMs }: Caller): Promise<void> {
     const { member, clock, conditions } = this.deps;
     const limitMs = Math.min(untilMs - clock.monotonicMs(), timeoutMs);
-    if (!(await conditions.until(() => member.access.standby.place.index >= index, { limitMs })))
+    if (!(await conditions.until(() => member.access.standby.logPosition.index >= index, { limitMs })))
       throw new Error("the last write did not arrive in time");
   }
 

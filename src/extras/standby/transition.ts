@@ -80,10 +80,10 @@ export type Event =
   | { readonly type: "primaryHeard" }
   | { readonly type: "timeout"; readonly timer: Timer };
 
-export interface Effect {
-  readonly type: "start" | "stop";
-  readonly activity: Task | Timer;
-}
+export type Effect =
+  | { readonly type: "start" | "stop"; readonly activity: Task | Timer }
+  /** Clients' requests that still wait for a leader must not slip past the fence when one is elected. */
+  | { readonly type: "withdrawRequests" };
 
 export interface Transition {
   readonly state: State;
@@ -111,6 +111,9 @@ export function transition(before: State, event: Event): Transition {
   return {
     state,
     effects: [
+      ...(acceptsWrites(before.role) && state.role.kind === "fenced"
+        ? [{ type: "withdrawRequests" } as const]
+        : []),
       ...stopped.map((activity) => ({ type: "stop", activity }) as const),
       ...started.map((activity) => ({ type: "start", activity }) as const),
     ],

@@ -57,10 +57,10 @@ test("an entry of the first cluster has its effect once, in its order, whoever r
   follow(state, 10, 12, putOf("a"));
   // The leader before has lost the entry between both.
   follow(state, 13, 14, putOf("c"));
-  expect([state.store.revision, state.standby.place.index]).toEqual([2, 12]);
+  expect([state.store.revision, state.standby.logPosition.index]).toEqual([2, 12]);
   follow(state, 12, 13, putOf("b"));
   follow(state, 13, 14, putOf("c"));
-  expect([state.store.revision, state.standby.place.index, state.count()]).toEqual([4, 14, 3]);
+  expect([state.store.revision, state.standby.logPosition.index, state.count()]).toEqual([4, 14, 3]);
 });
 
 test("a standby refuses each own write until its promotion, and then begins a history of its own", () => {

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
-import type { FollowedPlace } from "../../../src/core/apply/standby-record.js";
+import type { LogPosition } from "../../../src/core/apply/standby-record.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import { startServer } from "../../../src/embedded/testing.js";
 import { DirectorySource } from "../../../src/extras/standby/directory-source.js";
@@ -97,7 +97,7 @@ class CopiedBackups {
     await rm(join(this.copy, file), { force: true });
   }
 
-  async take(): Promise<{ readonly head: StandbyTakeHead; readonly place: FollowedPlace }> {
+  async take(): Promise<{ readonly head: StandbyTakeHead; readonly place: LogPosition }> {
     const answers: StandbyTakeResponse[] = [];
     for await (const answer of this.source.take()) answers.push(answer);
     const head = answers[0]!.head!;
@@ -107,7 +107,7 @@ class CopiedBackups {
   }
 
   /** The indexes of the entries after `place`, until the source has `until`. */
-  async follow(place: FollowedPlace, until: () => number): Promise<number[]> {
+  async follow(place: LogPosition, until: () => number): Promise<number[]> {
     const ended = new AbortController();
     const found: number[] = [];
     let after = BigInt(place.index);

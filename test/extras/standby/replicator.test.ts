@@ -46,7 +46,7 @@ test("the log of a standby has each kind of failure once, and again after a succ
   const standby = {
     follows: true,
     isPartial: false,
-    place: { index: 7 },
+    logPosition: { index: 7 },
     histories: [{ id: "h" }],
     others: names,
   };

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import {
   acceptsWrites,
   activitiesOf,
+  type Effect,
   type Event,
   type Flag,
   initial,
@@ -26,12 +27,11 @@ const verified: Event = { type: "verified" };
 function story(role: StoredRole, flag: Flag, events: readonly Event[]): readonly string[] {
   const steps = [initial(role, flag)];
   for (const event of events) steps.push(transition(steps.at(-1)!.state, event));
-  return steps.map(({ state, effects }) =>
-    [
-      state.role.kind,
-      ...effects.map(({ type, activity }) => `${type === "start" ? "+" : "-"}${activity}`),
-    ].join(" "),
-  );
+  const shown = (effect: Effect): string =>
+    effect.type === "withdrawRequests"
+      ? "withdraw"
+      : `${effect.type === "start" ? "+" : "-"}${effect.activity}`;
+  return steps.map(({ state, effects }) => [state.role.kind, ...effects.map(shown)].join(" "));
 }
 
 test("a standalone member accepts writes from its start, and runs nothing once it has its log", () => {
@@ -45,7 +45,7 @@ test("a standalone member accepts writes from its start, and runs nothing once i
 
 test("a member is fenced if the end of its log names a standby", () => {
   expect(story(alone, "nothing", [leads, stored(primary)]).at(-1)).toBe(
-    "fenced -catchUp +findSuccessor +probe",
+    "fenced withdraw -catchUp +findSuccessor +probe",
   );
 });
 
@@ -58,14 +58,14 @@ test("a primary is fenced after a start and after a long time without a leader, 
     "primary +leaderless",
     "primary -leaderless",
     "primary +leaderless",
-    "fenced -leaderless",
+    "fenced withdraw -leaderless",
     "fenced +findSuccessor",
   ]);
 });
 
 test("a primary that was frozen is fenced, and a standalone member is not", () => {
   const events = [leads, verified, { type: "thawed" } as const];
-  expect(story(primary, "nothing", events).at(-1)).toBe("fenced +findSuccessor");
+  expect(story(primary, "nothing", events).at(-1)).toBe("fenced withdraw +findSuccessor");
   expect(story(alone, "nothing", events).at(-1)).toBe("standalone");
 });
 
@@ -133,7 +133,7 @@ test("in every reachable state, the effects keep exactly the activities of that 
     for (const event of [...always, ...timers.map((timer) => ({ type: "timeout", timer }) as const)]) {
       const { state, effects } = transition(before, event);
       const running = new Set(activitiesOf(before));
-      for (const { type, activity } of effects) {
+      for (const { type, activity } of effects.filter((effect) => "activity" in effect)) {
         expect(running.delete(activity)).toBe(type === "stop");
         if (type === "start") running.add(activity);
       }

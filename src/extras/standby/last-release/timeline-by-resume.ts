@@ -6,7 +6,10 @@ import type { QuorateClient } from "../../../client/client.js";
 import type { StandbyStatusResponse } from "../../../gen/quorate.js";
 
 /** `diverged`: the loser's last revision, if the primary with this status lacks it. That release reports no time. */
-export function ignoresDiverged({ role, nowMs, header }: StandbyStatusResponse, diverged: bigint | undefined): boolean {
+export function ignoresDiverged(
+  { role, nowMs, header }: StandbyStatusResponse,
+  diverged: bigint | undefined,
+): boolean {
   return role === "active" && nowMs === 0n && diverged !== undefined && diverged >= (header?.revision ?? 0n);
 }
 
