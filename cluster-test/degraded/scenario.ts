@@ -13,6 +13,8 @@ import { type Row, rowsNamed, type Target } from "./rows.js";
 
 /** The program under test. Only its figures are judged. */
 const ours = "quorate";
+/** A healthy cluster on a quiet machine stays well below this share of felt requests. */
+const noisyPercent = 5;
 
 export const degraded: Scenario = {
   name: "degraded",
@@ -77,6 +79,8 @@ async function measureAll(
       const figures = await measure(binary, row, libraries[row.client]!, variant);
       cells.push(describeFigures(figures));
       log(`${row.name}, client ${row.client}, ${program}: ${cells.at(-1)}`);
+      if (figures.feltBefore > noisyPercent)
+        log("this machine is too busy: that share of felt requests says little");
       if (program === ours && target !== undefined)
         misses.push(...missesOf(figures, target).map((miss) => `${row.name}: ${miss}`));
     }

@@ -1,11 +1,14 @@
 /**
  * One day of a whole control plane of Kubernetes on three members. Deployments roll while members are restarted, killed and
  * upgraded. Then they roll without faults: half of them to warm the members, and the other half to measure their processor time.
+ * At the end, the disk of the leader stalls.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import { cpuSeconds } from "../../bench/proc.js";
 import { patienceMs } from "../../test/support/patience.js";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import type { KubernetesPrograms } from "../../test/tools/kubernetes.js";
+import { delaySyncs, stalledSyncMs, straceRefusal } from "../degradations.js";
 import { loopback, Victims } from "../victims.js";
 import { within } from "../within.js";
 import { KubeApiServer } from "./api-server.js";
@@ -37,6 +40,8 @@ export interface Cost {
 
 export interface DayReport extends Cost {
   readonly leads: Readonly<Record<ControllerName, LeadFigures>>;
+  /** How often a controller gave up its lead while the leader's disk stalled. Undefined if this machine cannot stall one. */
+  readonly lossesInStall: number | undefined;
   readonly rolls: number;
   /** Acknowledged changes of ConfigMaps during the faults. */
   readonly changes: number;
@@ -64,6 +69,9 @@ const faults: readonly Fault[] = [
 
 /** Changes of one ConfigMap while a member is down. */
 const changesWhileDown = 10;
+
+/** Twice the time for which a controller tries to renew its Lease. */
+const stallMs = 20_000;
 
 const serverArgs = [
   // The default of five minutes is longer than the day.
@@ -121,11 +129,12 @@ class Day {
       const cost = await this.rollHalf("the measured rolls");
       await this.wait("the last renewals", controllers.renewed());
       const leads = controllers.figures();
+      const lossesInStall = await this.stallLeader();
       await Promise.all([controllers.stop(), kwok.stop()]);
       await using store = this.victims.connect();
       checkOutcome(await within(patienceMs, "the last events", fleet.outcome(store)));
       const counts = { rolls: fleet.rolled, changes, relists: fleet.relists, kwokReminders: kwok.reminders };
-      return { ...cost, leads, ...counts };
+      return { ...cost, leads, lossesInStall, ...counts };
     } finally {
       fleet.stop();
       await Promise.all([controllers.stop(), kwok.stop()]);
@@ -159,6 +168,29 @@ class Day {
       isOver = true;
       maps.stop();
     }
+  }
+
+  /** Returns how often controllers gave up their lead meanwhile. */
+  private async stallLeader(): Promise<number | undefined> {
+    const { victims, controllers } = this;
+    const refusal = straceRefusal();
+    if (refusal !== undefined) {
+      this.log(`no disk stalls: ${refusal}`);
+      return undefined;
+    }
+    const losses = (): number =>
+      Object.values(controllers.figures()).reduce((sum, one) => sum + one.losses, 0);
+    const before = losses();
+    const leader = await victims.leader();
+    this.log(`the disk of ${victims.member(leader).name} stalls, the leader`);
+    const heal = await delaySyncs(victims, leader, stalledSyncMs);
+    try {
+      await this.wait("the end of the stall", delay(stallMs));
+    } finally {
+      await heal();
+    }
+    await this.wait("renewals after the stall", controllers.renewed());
+    return losses() - before;
   }
 
   /** Returns the member, which has ended. */

@@ -27,7 +27,7 @@ export const kubernetes: Scenario = {
 export const kubeDay: Scenario = {
   name: "kube-day",
   about:
-    "deployments roll on so many nodes as rounds (default: 200) while members are restarted, killed and upgraded: nothing is lost, and controllers keep their lead as with etcd",
+    "deployments roll on so many nodes as rounds (default: 200) while members are restarted, killed and upgraded: nothing is lost, controllers keep their lead as with etcd, and also while the leader's disk stalls",
   run: async ({ binary, rounds = 200, from = lastReleaseCommit, log }) => {
     if (findProgram("go") === undefined) return "go is not in PATH";
     const commit = findCommit(from);
@@ -56,6 +56,10 @@ export const kubeDay: Scenario = {
       );
     }
     for (const name of controllerNames) checkLead(name, ours.leads[name], theirs.leads[name]);
+    if (ours.lossesInStall)
+      throw new Error(
+        `a stalled disk at the leader cost the controllers their lead ${ours.lossesInStall} times`,
+      );
     return { quorate: ours, etcd: theirs };
   },
 };
