@@ -257,7 +257,7 @@ export interface Timelines {
    * Gives the current timeline an id, unless it has one or cannot get one now: the store is empty, or a member is down or runs etcd.
    * Errors: those of `propose`.
    */
-  name(caller: Caller): Promise<void>;
+  name(): Promise<void>;
 }
 
 export interface Member {

@@ -7,7 +7,7 @@
 import { StoreError } from "../base/etcd/errors.js";
 import type { Random } from "../base/prng.js";
 import { RequestField } from "../core/apply/raft-request.js";
-import { type Caller, ownServer } from "../core/auth/caller.js";
+import { ownServer } from "../core/auth/caller.js";
 import { type History, isNamed } from "../core/timeline/history.js";
 import { StandbyEntry } from "../gen/quorate.js";
 import type { Requests, Timelines } from "./contract.js";
@@ -27,14 +27,14 @@ export class MemberTimelines implements Timelines {
   /** Call it once after a start. Where it fails, the last member to start names the timeline, or the first call that needs it. */
   async nameIfRestored(): Promise<void> {
     if (this.history.timelines.at(-1)?.isProvisional !== true) return;
-    await this.name(ownServer).catch((error: unknown) => {
+    await this.name().catch((error: unknown) => {
       if (!(error instanceof StoreError)) throw error;
     });
   }
 
-  async name(caller: Caller): Promise<void> {
+  async name(): Promise<void> {
     if (isNamed(this.history.timelines) || !this.canName) return;
-    this.naming ??= this.propose(caller).finally(() => {
+    this.naming ??= this.propose().finally(() => {
       this.naming = undefined;
     });
     await this.naming;
@@ -47,11 +47,11 @@ export class MemberTimelines implements Timelines {
     return !standby.isClosed && !membership.hasEtcd && (revision > 1 || timelines.length > 0);
   }
 
-  private async propose(caller: Caller): Promise<void> {
+  private async propose(): Promise<void> {
     const value = { history: randomId(this.deps.random), endpoints: [] };
     const body = StandbyEntry.encode({ step: { $case: "came", value } }).finish();
     try {
-      await this.deps.requests.propose(RequestField.Standby, body, caller);
+      await this.deps.requests.propose(RequestField.Standby, body, ownServer);
     } catch (error) {
       // A member that is down may not know the entry.
       if (!(error instanceof StoreError) || error.shown[0] !== "FailedPrecondition") throw error;

@@ -123,8 +123,11 @@ export function named(timelines: readonly Timeline[], id: string): Timeline[] {
   return [...timelines.slice(0, -1), newTimeline(id, Number(timelines.at(-1)?.firstRevision ?? 0n))];
 }
 
-/** True if a store has started no timeline between two of its states. To name one starts none. */
-export function isSameTimeline(earlier: readonly Timeline[], later: readonly Timeline[]): boolean {
-  if (isNamed(earlier)) return earlier.at(-1)!.id === later.at(-1)?.id;
-  return Math.max(1, earlier.length) === Math.max(1, later.length) && earlier.at(-2)?.id === later.at(-2)?.id;
+/**
+ * Identifies the point where the current timeline left its parent; "" for a first timeline. Unlike the id, it does not change when the
+ * timeline is named. So it tells whether a store has started a timeline between two of its states.
+ */
+export function branchPointOf(timelines: readonly Timeline[]): string {
+  const parent = timelines.at(-2);
+  return parent === undefined ? "" : `${parent.id} ${parent.lastRevision} ${timelines.at(-1)!.firstRevision}`;
 }

@@ -14,18 +14,21 @@ import { ownServer } from "../../core/auth/caller.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { BackupReport, PeerAsker } from "../../core/ports/peer-questions.js";
-import { isSameTimeline, type Timeline } from "../../core/timeline/history.js";
+import { branchPointOf, type Timeline } from "../../core/timeline/history.js";
 import { askOthers, type Heard } from "../../member/ask-others.js";
 import type { Cluster, Upkeep } from "../../member/contract.js";
 import type { SavedMember } from "../../member/ports.js";
 import { type RepeatedTask, repeat } from "../../member/repeat.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import { backupName, isDatedAhead, snapshotEnding } from "../../storage/backups/backup-files.js";
+import {
+  type BackupFiles,
+  backupName,
+  isDatedAhead,
+  snapshotEnding,
+} from "../../storage/backups/backup-files.js";
 import { type EntryId, idOf, isSameEntry } from "../../storage/backups/piece-format.js";
 import { openSnapshot } from "../../storage/etcd/snapshot.js";
-import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
-import { backupsOf, endOfLog, removeOld, removeUnfinished } from "./cluster-backups.js";
-import { readPlace } from "./find-state.js";
+import { backupsOf, endOfLog, headOf, removeOld, removeUnfinished } from "./cluster-backups.js";
 import { archiveLimits } from "./limits.js";
 import { type ArchivedLog, LogArchiver } from "./log-archiver.js";
 
@@ -153,7 +156,7 @@ export class Backups implements MemberBackups {
 
   private get hasNewTimeline(): boolean {
     const { histories } = this.deps.role();
-    return histories !== this.timelines && !isSameTimeline(this.timelines, histories);
+    return histories !== this.timelines && branchPointOf(histories) !== branchPointOf(this.timelines);
   }
 
   /** The cluster is a standby. The primary has its own backups. */
@@ -162,14 +165,10 @@ export class Backups implements MemberBackups {
     this.archiver.leaveTo(0);
   }
 
-  /** False if the snapshot is of an earlier timeline, or damaged. Errors: those of the system. */
-  private isOnThisTimeline(snapshot: string): boolean {
-    try {
-      return isSameTimeline(readPlace(snapshot, this.deps.disk).timelines, this.timelines);
-    } catch (error) {
-      if (error instanceof SnapshotError) return false;
-      throw error;
-    }
+  /** Asks the log of the backup, because reads of a snapshot block the process. Errors: those of the system. */
+  private async isOnThisTimeline(backup: BackupFiles): Promise<boolean> {
+    const head = await headOf(backup, this.deps.disk);
+    return (head?.branchPoint ?? "") === branchPointOf(this.timelines);
   }
 
   private get isAble(): boolean {
@@ -222,10 +221,11 @@ export class Backups implements MemberBackups {
     const backups = await backupsOf(directory, { clusterId: log.clusterId, name }, clock.nowMs(), disk);
     const newest = backups.findLast(({ snapshot }) => snapshot !== undefined);
     this.savedMs = newest?.savedMs ?? 0;
-    const needsBase = newest !== undefined && !this.isOnThisTimeline(newest.snapshot!);
+    const needsBase = newest !== undefined && !(await this.isOnThisTimeline(newest));
     if (!this.archiver.isActive && !needsBase) {
       const end = await endOfLog(backups, disk);
-      if (end !== undefined && this.knows(end.last)) await this.archiver.begin(end.backup, end.last);
+      if (end !== undefined && this.knows(end.last))
+        await this.archiver.begin(end.backup, end.last, branchPointOf(this.timelines));
     }
     // After a correction of the clock, the log may go to a backup that is not the newest by its time. A restore would miss its end.
     const following = newest === undefined ? [] : backups.slice(backups.indexOf(newest));
@@ -263,6 +263,7 @@ export class Backups implements MemberBackups {
       await this.archiver.begin(
         backup,
         log.idOf(view.applied.index) ?? { ...view.applied, checksum: undefined },
+        branchPointOf(this.timelines),
       );
       const { sizeBytes, chunks } = await openSnapshot(view);
       await checkSpace(directory, sizeBytes, disk);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { ClusterId, EpochMs } from "../../base/brand.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
 import { type BackupFiles, listBackups } from "../../storage/backups/backup-files.js";
-import { type EntryId, idOf } from "../../storage/backups/piece-format.js";
+import { type EntryId, idOf, type PieceHead } from "../../storage/backups/piece-format.js";
 import { CutPiece, PieceReader } from "../../storage/backups/piece-reader.js";
 
 export interface Owner {
@@ -55,16 +55,22 @@ export async function removeUnfinished(directory: string, name: string, disk: Ba
   }
 }
 
-async function isOwn({ member, pieces }: BackupFiles, owner: Owner, disk: BackupDisk): Promise<boolean> {
+async function isOwn(files: BackupFiles, owner: Owner, disk: BackupDisk): Promise<boolean> {
+  const head = await headOf(files, disk);
+  return head === undefined ? files.member === owner.name : head.clusterId === owner.clusterId;
+}
+
+/** Of the first piece that has one. Errors: those of the system. */
+export async function headOf({ pieces }: BackupFiles, disk: BackupDisk): Promise<PieceHead | undefined> {
   for (const { path } of pieces) {
     try {
       await using piece = await PieceReader.open(path, disk);
-      return piece.head.clusterId === owner.clusterId;
+      return piece.head;
     } catch (error) {
       if (!(error instanceof CutPiece)) throw error;
     }
   }
-  return member === owner.name;
+  return undefined;
 }
 
 /** Finds the place in a backup directory where the archived log can go on without another snapshot. */

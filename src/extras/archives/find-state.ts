@@ -3,7 +3,7 @@
  * is written here.
  */
 import type { EpochMs, Revision } from "../../base/brand.js";
-import { isSameTimeline } from "../../core/timeline/history.js";
+import { branchPointOf } from "../../core/timeline/history.js";
 import { type BackupDisk, localDisk } from "../../storage/backups/backup-disk.js";
 import { type BackupFiles, listBackups, newestFirst } from "../../storage/backups/backup-files.js";
 import type { Batch } from "../../storage/backups/piece-format.js";
@@ -69,15 +69,15 @@ export async function findState(
     best ??= reach;
   }
   const next = complete.findLast((candidate) => isAfter(candidate, target));
-  const isAcross = next !== undefined && !isSameTimeline(newest.place.timelines, next.place.timelines);
+  const isAcross =
+    next !== undefined && branchPointOf(newest.place.timelines) !== branchPointOf(next.place.timelines);
   const why = isAcross
     ? ". It is on a new timeline: there was a failover, a switchover or a restore in between"
     : "";
   throw new SnapshotError(unreachable(target, best!, next) + why);
 }
 
-/** Errors: SnapshotError, and those of the system. */
-export function readPlace(snapshot: string, disk: BackupDisk): SnapshotPlace {
+function readPlace(snapshot: string, disk: BackupDisk): SnapshotPlace {
   const file = disk.openSnapshot(snapshot);
   try {
     return placeOf(file);

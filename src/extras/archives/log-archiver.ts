@@ -72,7 +72,7 @@ const cutDelayMsMax = 5_000;
 
 export class LogArchiver {
   /** The backup that the log follows, and the newest entry that is written. Undefined while this member does not archive. */
-  private place: { readonly backup: string; last: EntryId } | undefined;
+  private place: { readonly backup: string; readonly branchPoint: string; last: EntryId } | undefined;
   private piece: Piece | undefined;
   private work: Promise<void> = Promise.resolve();
   /** Times that are not written yet. A member that does not archive notes them too, because it may have to go on. */
@@ -126,15 +126,15 @@ export class LogArchiver {
 
   /**
    * Goes on after the entry `last`, in a new file of `backup`. What was applied before this call also goes to the old file.
-   * Never rejects.
+   * `branchPoint`: as in PieceHead. Never rejects.
    */
-  begin(backup: string, last: EntryId): Promise<void> {
+  begin(backup: string, last: EntryId, branchPoint: string): Promise<void> {
     const now = this.markNow();
     return this.enqueue(async () => {
       const repeats = this.isActive;
       await this.writeMarks(now.index);
       await this.closePiece();
-      this.place = { backup, last };
+      this.place = { backup, last, branchPoint };
       // A restarted member finds its place by this file, even if nothing is written until then.
       await this.openPiece();
       if (repeats) this.marks.unshift(now);
@@ -278,12 +278,13 @@ export class LogArchiver {
   }
 
   private async openPiece(): Promise<Piece> {
-    const { backup, last } = this.place!;
+    const { backup, last, branchPoint } = this.place!;
     const { clusterId, memberId } = this.deps.log;
     const path = join(this.directory, pieceName(backup, last.index + 1, memberId));
     const file = await this.deps.disk.create(path);
     this.piece = { file, sizeBytes: 0 };
-    await file.writeFile(Buffer.concat([encodeFileHead(), encodeHead({ clusterId, previous: last })]));
+    const head = encodeHead({ clusterId, previous: last, branchPoint });
+    await file.writeFile(Buffer.concat([encodeFileHead(), head]));
     return this.piece;
   }
 

@@ -23,7 +23,7 @@ export function timelineMethods(member: Member): readonly ServiceMethod[] {
       },
       handle: async ({ timeline, revision }, caller) => {
         await member.requests.linearize(caller);
-        await member.timelines.name(caller);
+        await member.timelines.name();
         const { history } = member.timelines;
         const found = timeline === "" ? undefined : locate({ timeline, revision: Number(revision) }, history);
         return {

@@ -6,13 +6,13 @@
  *
  * The content is protobuf. The first record is the head, and all others are batches:
  *
- *   head    1: cluster id   2: index   3: term   4: checksum, plus 1, of the entry before the first one
+ *   head    1: cluster id   2: index   3: term   4: checksum, plus 1, of the entry before the first one   5: branch point
  *   batch   1: time in ms   2: revision after the batch; left out in the middle of a series   3: raftpb.Entry, repeated
  *
  * A batch without entries says that nothing was written until its time. After a crash the last record may be incomplete.
  */
 import type { ClusterId, EpochMs, Index, Revision, Term } from "../../base/brand.js";
-import { allocateBytes, utf8Bytes } from "../../base/bytes.js";
+import { allocateBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
 import { entrySizeBytes, readEntry, writeEntry } from "../../core/raft/codec.js";
@@ -35,6 +35,8 @@ export interface PieceHead {
   readonly clusterId: ClusterId;
   /** The entry before the first one. */
   readonly previous: EntryId;
+  /** Of the timeline that the snapshot of this backup is on (core/timeline/history.ts). Earlier releases wrote none. */
+  readonly branchPoint: string;
 }
 
 export interface Batch {
@@ -67,11 +69,11 @@ export function decodeFileHead(bytes: Uint8Array): number | undefined {
   return viewOf(bytes).getUint32(magic.length, true);
 }
 
-export function encodeHead({ clusterId, previous }: PieceHead): Uint8Array {
+export function encodeHead({ clusterId, previous, branchPoint }: PieceHead): Uint8Array {
   const { index, term, checksum } = previous;
   const writer = new ProtoWriter(64).raw(roomForHead).bigField(1, clusterId);
   writer.int64Field(2, index).int64Field(3, term);
-  writer.int64Field(4, checksum === undefined ? 0 : checksum + 1);
+  writer.int64Field(4, checksum === undefined ? 0 : checksum + 1).bytesField(5, utf8Bytes(branchPoint));
   return sealRecord(writer);
 }
 
@@ -79,16 +81,22 @@ export function encodeHead({ clusterId, previous }: PieceHead): Uint8Array {
 export function decodeHead(content: Uint8Array): PieceHead {
   const reader = new ProtoReader(content);
   let clusterId: ClusterId = 0n;
+  let branchPoint = "";
   const numbers: [index: Index, term: Term, checksum: number] = [0, 0, 0];
   while (reader.more) {
     const tag = reader.tag();
     const at = (tag >>> 3) - 2;
     if (tag === 8) clusterId = reader.uint64Big();
+    else if (tag === 5 * 8 + wireBytes) branchPoint = utf8Text(reader.slice());
     else if (at >= 0 && at < numbers.length && (tag & 7) === 0) numbers[at] = reader.int64();
     else reader.skip(tag);
   }
   const [index, term, checksum] = numbers;
-  return { clusterId, previous: { index, term, checksum: checksum === 0 ? undefined : checksum - 1 } };
+  return {
+    clusterId,
+    branchPoint,
+    previous: { index, term, checksum: checksum === 0 ? undefined : checksum - 1 },
+  };
 }
 
 export function encodeBatch({ timeMs, revision = 0, entries }: Batch): Uint8Array {

@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { firstUnusedRevision } from "../../../src/core/timeline/first-revision.js";
 import {
   branch,
+  branchPointOf,
   commonPosition,
-  isSameTimeline,
   locate,
   named,
   newTimeline,
@@ -46,10 +46,9 @@ test("a standby in a resync has not reached the later timelines of its primary",
 
 test("to name a timeline starts none", () => {
   const restored = branch(lost, { ...newTimeline("restored"), isProvisional: true }, 0);
-  expect(isSameTimeline([], named([], "a"))).toBe(true);
-  expect(isSameTimeline(restored, named(restored, "r"))).toBe(true);
-  expect(isSameTimeline([], promoted.timelines)).toBe(false);
-  expect(isSameTimeline(lost.timelines, restored)).toBe(false);
+  expect(branchPointOf(named([], "a"))).toBe(branchPointOf([]));
+  expect(branchPointOf(named(restored, "r"))).toBe(branchPointOf(restored));
+  expect(new Set([lost.timelines, promoted.timelines, restored].map(branchPointOf)).size).toBe(3);
 });
 
 const dayMs = 86_400_000;

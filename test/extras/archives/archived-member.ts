@@ -12,6 +12,7 @@ import type { ReplicatedState } from "../../../src/core/member/replicated-state.
 import type { Clock } from "../../../src/core/ports/clock.js";
 import type { StoreView } from "../../../src/core/ports/revision-store.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
+import { branchPointOf } from "../../../src/core/timeline/history.js";
 import { findState, type RestoreTarget } from "../../../src/extras/archives/find-state.js";
 import { type ArchivedLog, LogArchiver } from "../../../src/extras/archives/log-archiver.js";
 import { replayLog } from "../../../src/extras/archives/replay-log.js";
@@ -118,7 +119,11 @@ export class ArchivedMember implements ArchivedLog {
     this.nowMs += 1_000;
     const view = await this.openStore();
     const name = backupName("m1", this.nowMs);
-    await this.archiver.begin(name, this.idOf(this.applied) ?? { index: 0, term: 0, checksum: undefined });
+    await this.archiver.begin(
+      name,
+      this.idOf(this.applied) ?? { index: 0, term: 0, checksum: undefined },
+      branchPointOf(this.state.standby.histories),
+    );
     const snapshot = await openSnapshot(view);
     const chunks: Uint8Array[] = [];
     for await (const chunk of snapshot.chunks()) chunks.push(chunk);

@@ -13,6 +13,7 @@ import type { MemberRecord } from "../../../src/core/membership/member-record.js
 import type { PeerAsker } from "../../../src/core/ports/peer-questions.js";
 import { Backups, chooseSaver } from "../../../src/extras/archives/backups.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
+import { SiteEntry, StandbyEntry } from "../../../src/gen/quorate.js";
 import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored, startMs } from "./archived-member.js";
@@ -125,6 +126,24 @@ describe("one member", () => {
       "notes.db",
     ]);
     for (const revision of [3, 4, 5, 6]) expect(await revisionAt(revision)).toBe(revision);
+  });
+
+  test("saves a snapshot for a new timeline, also one that started while it was down, and then no more", async () => {
+    await start(1n, { of: [1n] }).look();
+    await end(1n);
+    const value = { history: "b", firstRevision: 1_000n, divergedRevision: 500n };
+    log.apply(
+      "Standby",
+      StandbyEntry.encode({ step: { $case: "came", value: { history: "a", endpoints: [] } } }).finish(),
+    );
+    log.apply("Site", SiteEntry.encode({ step: { $case: "timelineStarted", value } }).finish());
+    for (let life = 0; life < 2; life++) {
+      await start(1n, { of: [1n] }).look();
+      put();
+      await end(1n);
+    }
+    const names = ["a%2F1-2026-12-19T18-00-00.db", "a%2F1-2026-12-19T18-00-02.db"];
+    expect([await filesIn(directory.path, ".db"), await newestRevision()]).toEqual([names, 1_002]);
   });
 
   test("logs and reports a failed backup, leaves no file, and tries again later", async () => {

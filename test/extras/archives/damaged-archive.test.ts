@@ -40,7 +40,7 @@ function put(to: ArchivedMember, count: number): void {
 async function goOn(of: ArchivedMember): Promise<void> {
   await of.restart();
   const end = await endOfLog(await listBackups(directory.path, member.nowMs), localDisk);
-  await of.archiver.begin(end!.backup, end!.last);
+  await of.archiver.begin(end!.backup, end!.last, "");
 }
 
 async function pieces(): Promise<readonly string[]> {

@@ -48,7 +48,7 @@ test("a quiet time can be restored if a quorum confirmed that nothing was writte
   await member.restart();
   await expect(restoreQuiet()).rejects.toThrow("is newer than the backups");
   const end = await endOfLog(await listBackups(directory.path, member.nowMs), localDisk);
-  await member.archiver.begin(end!.backup, end!.last);
+  await member.archiver.begin(end!.backup, end!.last, "");
   member.catchUp = async () => {};
   await member.rest();
   await member.archiver.stop();

@@ -156,7 +156,7 @@ async function take(member: ArchivedMember, step: Step, next: number): Promise<v
     case "restart": {
       await member.restart();
       const end = await endOfLog(await listBackups(member.directory, member.nowMs), localDisk);
-      if (end !== undefined) await member.archiver.begin(end.backup, end.last);
+      if (end !== undefined) await member.archiver.begin(end.backup, end.last, "");
     }
   }
 }
