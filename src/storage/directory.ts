@@ -1,6 +1,6 @@
 /** Directories that survive a power failure. Files are private to their owner, because they hold all data. */
 import { closeSync, fsyncSync, mkdirSync, openSync, statSync } from "node:fs";
-import { open, rename } from "node:fs/promises";
+import { mkdir, open, rename } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 /** Only the owner may read the data (CVE-2020-15113). */
@@ -17,6 +17,17 @@ export function makeDirectory(directory: string): void {
   // Without `recursive`, which names a missing directory where the disk is read-only.
   mkdirSync(path, { mode: directoryMode });
   syncDirectoryNow(dirname(path));
+}
+
+/** As `makeDirectory` in a parent that exists, without blocking the event loop. */
+export async function makeSubdirectory(directory: string): Promise<void> {
+  try {
+    await mkdir(directory, { mode: directoryMode });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EEXIST") return;
+    throw error;
+  }
+  await syncDirectory(dirname(directory));
 }
 
 /** Makes created, renamed and deleted entries of a directory durable, where the system can do that. */

@@ -56,6 +56,10 @@ test.each([
 ])("one put in a quiet cluster that asks $asked", async ({ asked, work }) => {
   // Otherwise the speed of the disk decides what happens in one turn.
   vi.spyOn(SyncPolicy.prototype, "syncsOnLoop").mockReturnValue(true);
+  const { append } = Wal.prototype;
+  vi.spyOn(Wal.prototype, "append").mockImplementation(function (this: Wal, appends, options) {
+    return append.call(this, appends, { ...options, mayBlock: true });
+  });
   await using cluster = await startCluster({ clock: "virtual", flags: { unsafeNoFsync: false } });
   const member = cluster.members.find(({ isLeader }) => isLeader === (asked === "the leader"))!;
   const client = member.client();

@@ -106,8 +106,10 @@ export class Admin {
   }
 
   private hasCaughtUp(id: MemberId): boolean {
-    const running = this.deps.machines.processOf(id)?.running;
-    return running !== undefined && running.core.applied + 50 >= this.deps.history.lastIndex;
+    const process = this.deps.machines.processOf(id);
+    if (process?.running === undefined) return false;
+    const index = Math.min(process.running.core.applied, process.machine.book.durableIndex);
+    return index + 50 >= this.deps.history.lastIndex;
   }
 
   private add(isLearner: boolean): void {

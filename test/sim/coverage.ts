@@ -4,6 +4,7 @@
  */
 import { failpointNames } from "../../src/base/etcd/failpoint.js";
 import { type MessageType, typeNumbers } from "../../src/core/raft/message.js";
+import { degradedKinds } from "./options.js";
 
 /** Failpoints that the simulator cannot reach, with the reason. */
 const elsewhere: ReadonlySet<string> = new Set([
@@ -137,6 +138,12 @@ export const branches = [
   "disk/fsync failed",
   "disk/full",
   "disk/slow",
+  ...degradedKinds.map((kind) => `degraded/${kind}` as const),
+  "degraded/two members",
+  "degraded/answered in time",
+  "degraded/call forwarded",
+  "degraded/call redirected",
+  "degraded/power cut while the log lacked applied entries",
   "disk/flip found at start",
   "disk/flip found by a read",
   "disk/flip found by an image",

@@ -20,7 +20,7 @@ import { DiskFailure } from "./violation.js";
 export class SimulatedDisk {
   log = new Directory();
   files = new Directory();
-  readonly conditions: DiskConditions = { syncUs: 200, full: false, failSync: false };
+  readonly conditions: DiskConditions = { syncUs: 200, delayUs: () => 0, full: false, failSync: false };
   store = new SimulatedStore(this.conditions);
   /** A received image that is just replacing the store. After a crash, either of them may be in use. */
   switchingTo: SimulatedStore | undefined;
@@ -55,7 +55,7 @@ export class SimulatedDisk {
   /** The time that the next sync takes. */
   syncUs(): number {
     if (this.conditions.syncUs > 10_000) this.coverage.hit("disk/slow");
-    return this.conditions.syncUs * (0.5 + this.dice.exponential(0.5));
+    return this.conditions.syncUs * (0.5 + this.dice.exponential(0.5)) + this.conditions.delayUs("log");
   }
 
   /**

@@ -145,6 +145,10 @@ export class Machines {
     trace.event(`${machine.name} crashes${options.power ? " in a power failure" : ""}: ${options.why}`);
     const voted = raft?.state.vote ?? 0n;
     machine.disk.crash(options.power);
+    // A machine without power refuses nothing.
+    if (!options.power) this.deps.network().closePort(machine.id, this.processes());
+    if (options.power && (process.running?.core.applied ?? 0) > machine.book.durableIndex)
+      coverage.hit("degraded/power cut while the log lacked applied entries");
     if (options.power && voted !== 0n && raft!.state.term > machine.book.durableTerm)
       coverage.hit("vote/lost with its disk");
   }

@@ -162,6 +162,12 @@ export class MemberProcess implements Process {
       dice: Dice.of(deps.options.seed, `services ${this.name} ${this.life}`),
     });
     this.running = { ...member.parts, member, seen: initialSeen(member.parts.core.raft), services };
+    const { health } = member;
+    health.onChange(() =>
+      deps.trace.event(
+        `${this.name} is ${health.degradation ?? "healthy"}, with targets [${health.healthyPeers}]`,
+      ),
+    );
     member.publish([`http://${this.name}:2379`]);
     deps.started(this);
   }

@@ -160,6 +160,8 @@ export class Nemesis {
     coverage.hit(
       shape === "oneWay" ? "network/one way" : shape === "ring" ? "network/ring" : "network/partitioned",
     );
+    // A firewall that rejects makes a live member look dead.
+    if (shape === "isolate" && dice.chance(0.3)) network.closePort(victim, this.deps.machines.processes());
     trace.event(`partition: ${shape} around ${victim}`);
     scheduler.after(dice.exponential(2_500_000), undefined, () => {
       if (turn === this.partitions) network.heal();

@@ -60,6 +60,10 @@ export class Network {
     this.cut.add(`${from}>${to}`);
   }
 
+  unblock(from: MemberId, to: MemberId): void {
+    this.cut.delete(`${from}>${to}`);
+  }
+
   heal(): void {
     this.cut.clear();
   }
@@ -251,6 +255,14 @@ export class Network {
         if (trace.verbose) trace.detail(`${process.name} <- ${from.name} ${describe(message)}`);
         running.driver.push({ type: "message", message });
       });
+    }
+  }
+
+  /** `others` lose their connections to `peer`, and find its port closed. */
+  closePort(peer: MemberId, others: readonly Process[]): void {
+    for (const other of others) {
+      if (other.machine.id !== peer)
+        this.deps.scheduler.after(3 * this.delay(), other, () => other.running?.driver.peerGone(peer));
     }
   }
 

@@ -25,9 +25,28 @@ export const faults = [
   "stop",
   "users",
   "suspend",
+  "degraded",
 ] as const;
 
 export type Fault = (typeof faults)[number];
+
+/** What the fault "degraded" does to a member (degrader.ts). */
+export const degradedKinds = [
+  "slowDisk",
+  "stalledDisk",
+  /** As with --wal-dir on a disk of its own. */
+  "stalledLog",
+  "starved",
+  "cutOff",
+  "cutFromLeader",
+  /** It sends, and receives nothing. */
+  "deaf",
+  /** The opposite. */
+  "mute",
+  "killed",
+] as const;
+
+export type DegradedKind = (typeof degradedKinds)[number];
 
 export interface SimOptions {
   readonly seed: number;
@@ -35,6 +54,7 @@ export interface SimOptions {
   /** Simulated time with load and faults. After it, all faults end. */
   readonly durationMs: number;
   readonly faults: ReadonlySet<Fault>;
+  readonly degradedKinds: readonly DegradedKind[];
   /** Clients that read and write. Each has one request at a time. */
   readonly clients: number;
   /** Clients that watch. Each has one stream with several watches. */
@@ -61,7 +81,7 @@ export interface SimOptions {
 export type Overrides = { readonly [Name in keyof SimOptions]?: SimOptions[Name] | undefined };
 
 /** Chosen last, so that existing seeds keep their other options. */
-const addedLater: ReadonlySet<Fault> = new Set(["stop", "users", "suspend"]);
+const addedLater: ReadonlySet<Fault> = new Set(["stop", "users", "suspend", "degraded"]);
 
 /** The options that `seed` chooses, replaced by those in `overrides`. */
 export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
@@ -83,6 +103,7 @@ export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
     preVote: dice.chance(0.8),
     watchers: dice.below(4),
     leaseClients: dice.below(4),
+    degradedKinds,
     bug: undefined,
     verbose: false,
   };
@@ -92,8 +113,17 @@ export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
   // The clients of such a seed write less, because they are often refused.
   if (dice.chance(0.2)) chosen.add("users");
   if (dice.chance(0.3)) chosen.add("suspend");
+  if (dice.chance(0.3)) chosen.add("degraded");
+  const onlyDegraded = dice.chance(0.15) ? { faults: new Set<Fault>(["degraded"]) } : {};
   const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
-  return { ...options, ...alone, ...Object.fromEntries(given) };
+  const all = { ...options, ...alone, ...onlyDegraded, ...Object.fromEntries(given) };
+  // Without pre-vote, a member that was cut off deposes the leader when it comes back.
+  return checksAvailability(all.faults) ? { ...all, preVote: true } : all;
+}
+
+/** True if a majority of the members is always healthy and connected (availability-checks.ts). */
+export function checksAvailability(chosen: ReadonlySet<Fault>): boolean {
+  return chosen.size === 1 && chosen.has("degraded");
 }
 
 /** The options as text. Everything before the bracket can be passed to the command. */

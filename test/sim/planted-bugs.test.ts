@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Bundle, bundleWorker } from "./bundle.js";
 import { type SentJob, sentJob } from "./job.js";
 import { JobWorker } from "./job-worker.js";
-import { type Overrides, optionsOf } from "./options.js";
+import { type DegradedKind, type Overrides, optionsOf } from "./options.js";
 import { type PlantedBug, plantedBugs } from "./planted-bugs.js";
 import type { Outcome } from "./worker.js";
 
@@ -36,6 +36,11 @@ const manyChanges: Overrides = {
   faults: new Set(["membership", "joint"]),
 };
 
+/** Runs with the availability check, and few other clients. */
+function degraded(members: number, ...degradedKinds: DegradedKind[]): Overrides {
+  return { members, degradedKinds, clients: 1, watchers: 0, leaseClients: 0, faults: new Set(["degraded"]) };
+}
+
 interface Expectation {
   /** One of the seeds from 1 to this number must find the bug. */
   readonly seeds: number;
@@ -65,7 +70,8 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     foundBy: ["watch reliable", "process"],
     overrides: { members: 3, keys: 3, faultEveryMs: 400, faults: new Set(["compaction", "kill"]) },
   },
-  "apply-twice": { seeds: 5, foundBy: ["restored state", "configuration"] },
+  // "process": the member refuses a log that was compacted up to the entry that it would apply again.
+  "apply-twice": { seeds: 5, foundBy: ["restored state", "configuration", "process"] },
   "snapshot-ahead-of-data": {
     seeds: 20,
     first: 4,
@@ -113,7 +119,11 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "serve-unconfirmed-read": { seeds: 5, first: 2, foundBy: ["read index"], overrides: manyReads },
   "decide-alone-among-others": { seeds: 5, first: 2, foundBy: ["read index"], overrides: manyReads },
   "progress-overtakes-events": { seeds: 10, first: 3, foundBy: ["watch bookmarkable"] },
-  "event-lost-at-seam": { seeds: 10, foundBy: ["watch bookmarkable", "watch reliable"] },
+  "event-lost-at-seam": {
+    seeds: 10,
+    foundBy: ["watch bookmarkable", "watch reliable"],
+    overrides: { watchers: 3 },
+  },
   "watch-not-told-of-snapshot": {
     seeds: 10,
     first: 4,
@@ -127,7 +137,11 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     },
   },
   "previous-pair-of-wrong-revision": { seeds: 10, foundBy: ["watch previous"] },
-  "compacted-watch-goes-on": { seeds: 10, first: 3, foundBy: ["watch reliable", "watch unique"] },
+  "compacted-watch-goes-on": {
+    seeds: 10,
+    foundBy: ["watch reliable", "watch unique"],
+    overrides: { members: 3, watchers: 3, faults: new Set(["compaction"]) },
+  },
   "promoted-too-early": { seeds: 10, foundBy: ["promoted in time"], overrides: manyChanges },
   "removed-member-votes": { seeds: 20, first: 7, foundBy: ["removed for ever"], overrides: manyChanges },
   "two-changes-at-once": { seeds: 10, foundBy: ["one change at a time"], overrides: manyChanges },
@@ -159,7 +173,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "keep-alive-after-old-confirmation": {
     seeds: 60,
     first: 21,
-    foundBy: ["lease kept alive", "lease vanished", "lease ended early"],
+    foundBy: ["lease kept alive", "lease vanished", "lease ended early", "lease answers"],
     overrides: manyLeases,
   },
   "keep-alive-after-suspension": {
@@ -168,6 +182,12 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     overrides: { ...manyLeases, faults: new Set(["suspend"]) },
   },
   "keep-alive-before-checkpoint-is-back": { seeds: 10, foundBy: ["remaining time"], overrides: manyLeases },
+  "apply-waits-for-own-disk": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "stalledDisk") },
+  "degradation-ignored": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "cutOff") },
+  "dead-leader-awaited": { seeds: 5, foundBy: ["availability"], overrides: degraded(3, "killed") },
+  "store-ahead-of-log": { seeds: 3, foundBy: ["store behind log"], overrides: degraded(3, "stalledLog") },
+  "proposed-write-redirected": { seeds: 5, foundBy: ["at most once"], overrides: degraded(3, "deaf") },
+  "forwarding-loop": { seeds: 100, foundBy: ["one hop"], overrides: degraded(5, "stalledLog") },
   "lease-kept-by-followers": { seeds: 5, foundBy: ["leases", "state machine safety"] },
 };
 

@@ -14,9 +14,11 @@ import type { MvccStore } from "../../src/core/mvcc/store.js";
 import type { WatchSource } from "../../src/core/mvcc/watch/history-slice.js";
 import type { Watch } from "../../src/core/mvcc/watch/watch.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
+import { decide } from "../../src/net/api/routing/decide.js";
 import type { BlockAppend } from "../../src/storage/leveldb/block-disk.js";
 import type { PendingUnits } from "../../src/storage/leveldb/pending-units.js";
 import type { ValueMemory } from "../../src/storage/leveldb/revision-columns.js";
+import { availabilitySabotages, plantedAvailabilityBugs } from "./planted-availability-bugs.js";
 import { commitSabotages, plantedCommitBugs } from "./planted-commit-bugs.js";
 import { leaseSabotages, plantedLeaseBugs } from "./planted-lease-bugs.js";
 import type { Sabotage } from "./sabotage.js";
@@ -51,6 +53,7 @@ export const plantedBugs = [
   "permission-not-checked-when-applied",
   ...plantedLeaseBugs,
   ...plantedCommitBugs,
+  ...plantedAvailabilityBugs,
 ] as const;
 
 export type PlantedBug = (typeof plantedBugs)[number];
@@ -62,6 +65,7 @@ const noBug: Sabotage = {
   log: (log) => log,
   hub: () => {},
   decisions: () => {},
+  decide,
 };
 
 export function sabotageOf(bug: PlantedBug | undefined): Sabotage {
@@ -267,7 +271,14 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
       const open = hub.open.bind(hub);
       hub.open = (outlet) => {
         const stream = open(outlet);
-        Object.defineProperty(stream, "lagging", { get: () => 0, set: () => {} });
+        const tryProgress = stream.tryProgress.bind(stream);
+        stream.tryProgress = () => {
+          const { lagging } = stream;
+          stream.lagging = 0;
+          const isAnswered = tryProgress();
+          stream.lagging = lagging;
+          return isAnswered;
+        };
         inside<{ isUpToDate(watch: Watch): boolean }>(stream).isUpToDate = ({ place }) => place !== "ended";
         return stream;
       };
@@ -400,6 +411,7 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
 
   ...leaseSabotages,
   ...commitSabotages,
+  ...availabilitySabotages,
 };
 
 /** The members of the catch-up part of the hub that planted bugs use. */

@@ -55,7 +55,7 @@ export class SimulatedBlocks implements BlockDisk {
 
   private async sync(file: number): Promise<void> {
     const { conditions } = this;
-    await this.sleep(conditions.syncUs);
+    await this.sleep(conditions.syncUs + conditions.delayUs("store"));
     if (conditions.failSync) {
       conditions.failSync = false;
       throw new DiskFailure("EIO: sync of a file of blocks failed");
@@ -69,6 +69,8 @@ export class SimulatedBlocks implements BlockDisk {
 export interface DiskConditions {
   /** Typical time of a sync, in virtual time. */
   syncUs: number;
+  /** What a degraded disk adds to a sync that begins now. */
+  delayUs: (part: "log" | "store") => number;
   full: boolean;
   /** The next sync fails. */
   failSync: boolean;

@@ -91,7 +91,7 @@ export class SimulatedStore {
       ({ key, value }) => [bytesToLatin1(key), value === undefined ? undefined : copyBytes(value)] as const,
     );
     this.underWay.push(batch);
-    await sleep(conditions.syncUs);
+    await sleep(conditions.syncUs + conditions.delayUs("store"));
     if (conditions.failSync) {
       conditions.failSync = false;
       throw new DiskFailure("EIO: sync of the store failed");

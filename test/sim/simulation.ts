@@ -4,10 +4,13 @@
  */
 import type { MemberId } from "../../src/base/brand.js";
 import { Admin } from "./admin.js";
+import { AvailabilityChecks } from "./availability-checks.js";
+import { BalancedClient } from "./balanced-client.js";
 import { ClientChecks } from "./client-checks.js";
 import { SimulatedClient } from "./clients.js";
 import { ConfigurationChecks } from "./configuration-checks.js";
 import { Coverage } from "./coverage.js";
+import { Degrader } from "./degrader.js";
 import { Dice } from "./dice.js";
 import { Ending } from "./ending.js";
 import { History } from "./history.js";
@@ -20,6 +23,7 @@ import { MemberProcess } from "./member-process.js";
 import { Nemesis } from "./nemesis.js";
 import { Network } from "./network.js";
 import type { SimOptions } from "./options.js";
+import { sabotageOf } from "./planted-bugs.js";
 import { electionTimeoutMs } from "./process.js";
 import { RaftChecks } from "./raft-checks.js";
 import { type Owner, outsidePromises, Scheduler } from "./scheduler.js";
@@ -58,7 +62,8 @@ class Simulation {
   private readonly clientChecks: ClientChecks;
   private readonly machines: Machines;
   private readonly network: Network;
-  private readonly clients: SimulatedClient[];
+  private readonly availability: AvailabilityChecks;
+  private readonly clients: (SimulatedClient | BalancedClient)[];
   private readonly watchers: WatchClient[];
   private readonly leaseChecks: LeaseChecks;
   private readonly leaseClients: LeaseClient[];
@@ -121,6 +126,13 @@ class Simulation {
       { length: options.clients },
       (_, at) => new SimulatedClient(`c${at}`, clientUsers[at % clientUsers.length]!, { ...deps, processes }),
     );
+    const availability = new AvailabilityChecks(options, { history, coverage, nowUs: () => scheduler.nowUs });
+    this.availability = availability;
+    if (options.faults.has("degraded")) {
+      const { decide } = sabotageOf(options.bug);
+      const routing = { availability, decide, network: this.network, leases: leaseChecks };
+      this.clients.push(new BalancedClient("b", { ...deps, ...routing, processes }));
+    }
     this.watchers = Array.from(
       { length: options.watchers },
       (_, at) => new WatchClient(`w${at}`, { ...deps, processes }),
@@ -167,12 +179,14 @@ class Simulation {
       watchers,
       leaseClients,
     } = this;
-    const nemesis = new Nemesis({ scheduler, options, coverage, trace, history, machines, network });
+    const world = { scheduler, options, coverage, trace, history, machines, network };
+    const nemesis = new Nemesis(world);
     const admin = new Admin({ scheduler, options, coverage, trace, history, machines });
     for (const place of machines.places.values()) machines.start(place);
     for (const client of [...clients, ...watchers, ...leaseClients]) client.start();
     this.checkCountdowns();
     nemesis.start();
+    new Degrader({ ...world, availability: this.availability }).start();
     admin.start();
     this.userAdmin.start();
     const isOver = (): boolean => this.violation !== undefined;
@@ -195,7 +209,9 @@ class Simulation {
       trace,
       isOver,
     }).run();
-    if (!isOver()) this.clientChecks.finish();
+    if (isOver()) return;
+    this.clientChecks.finish();
+    this.availability.finish();
   }
 
   /** Checks the lease countdowns of the leaders every 250 ms. */

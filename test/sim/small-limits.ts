@@ -9,6 +9,8 @@ const small = {
   applyBatchBytesMax: 16 * 1024,
   inflightMessagesMax: 16,
   inflightBytesMax: 64 * 1024,
+  unsyncedBytesMax: 256 * 1024,
+  logAppendsUnmergedMax: 4,
   blockInFileBytesMin: 600,
   blockFileBytes: 4 * 1024,
   blockFileBytesMin: 1024,

@@ -12,6 +12,9 @@ const kinds = `
   .trim()
   .split(/\s+/);
 
+/** A member that was away needs a snapshot. */
+const shortLog = { snapshotCount: 5, catchUpEntries: 1 };
+
 test("a trace has each kind of event that the specification knows", async () => {
   const names = new Set<string>();
   const crashes = ["kill", "power", "partition", "membership"] as const;
@@ -21,7 +24,7 @@ test("a trace has each kind of event that the specification knows", async () => 
     [3, crashes],
     [4, ["duplication"]],
   ] as const) {
-    const { events, result } = await traceForSpec(seed, { faults: new Set(faults) });
+    const { events, result } = await traceForSpec(seed, { faults: new Set(faults), ...shortLog });
     expect(result.violation).toBeUndefined();
     for (const { name } of events) names.add(name);
   }

@@ -25,6 +25,21 @@ import type { UserChecks } from "./user-checks.js";
 import { changesUsers } from "./users-model.js";
 import { Violation } from "./violation.js";
 
+/** The store on disk must never be ahead of the log on disk. Only a snapshot, with which a store begins, may be. */
+function checkBehindLog({ machine, name }: Process, store: RevisionStore): void {
+  const begun = store.durableApplied.index;
+  const flush = store.flush.bind(store);
+  store.flush = async (logHas) => {
+    await flush(logHas);
+    const { index, term } = store.durableApplied;
+    if (index === begun || machine.book.holds(index, term)) return;
+    throw new Violation(
+      "store behind log",
+      `the store of ${name} has entry ${index} on disk, and its log has not`,
+    );
+  };
+}
+
 export class StateChecks {
   constructor(
     private readonly deps: {
@@ -56,6 +71,7 @@ export class StateChecks {
     this.deps.leases.countChanges(state.leases);
     this.deps.users.check(process.name, state.auth, index);
     this.countCompactions(store);
+    checkBehindLog(process, store);
     this.watch(process, store, state);
   }
 

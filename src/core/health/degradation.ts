@@ -5,7 +5,8 @@ export const degradations = ["cutOff", "lagging", "starved", "stalledDisk", "slo
 
 /**
  * - cutOff: it hears neither a leader nor a quorum.
- * - lagging: it has applied so much less than the leader has committed that linearizable reads would wait.
+ * - lagging: it has applied so much less than the leader has committed that linearizable reads would wait, or it is about to,
+ *   because its memory for entries that wait for the disk runs out.
  * - starved: its event loop gets too little CPU time.
  * - stalledDisk: a write to its log does not end.
  * - slowDisk: writes to its log take much longer than at the others.

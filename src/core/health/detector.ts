@@ -50,6 +50,8 @@ export interface Symptoms {
   readonly syncMs: number;
   /** Age of the write that is under way, ms; 0 without one. */
   readonly writeAgeMs: number;
+  /** True if what waits for the disk takes half of the memory that it may. At the bound, the member stops applying. */
+  readonly isNearBound: boolean;
   readonly cpuWaitMs: number;
   /** Steps for which the oldest request has waited, or a committed entry for being applied. */
   readonly waitSteps: number;
@@ -104,7 +106,8 @@ export class HealthDetector {
     const isSlow = syncMs >= slowSyncMs && isWorse(syncMs, (vitals) => vitals.syncMs);
 
     cutOff.step(this.isCutOff(own, peers, reporting));
-    lagging.step(this.lags(own, reporting));
+    // Calls move before the bound is reached. Writes that are proposed here would then wait for the disk.
+    lagging.step(this.lags(own, reporting) || (isSlow && own.isNearBound));
     starved.step(own.cpuWaitMs >= starvedMs && isWorse(own.cpuWaitMs, (vitals) => vitals.cpuWaitMs));
     slowDisk.step(isSlow);
     stalledDisk.step(isSlow && slowDisk.isActive && own.writeAgeMs >= stalledSyncMs);

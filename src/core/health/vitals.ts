@@ -23,6 +23,6 @@ export interface ProbedPeer {
   readonly silentSteps: number;
   /** From its last answer. Undefined before that, and for etcd and older releases, which answer without any. */
   readonly vitals: Vitals | undefined;
-  /** False for a peer that never answered a probe. A firewall may allow only its calls to this member, so its silence proves little. */
+  /** False if the link is up only by the peer's own calls. It cannot be probed then, so its silence proves little. */
   readonly isCallable: boolean;
 }

@@ -35,6 +35,8 @@ export type PeerProgram = "etcd" | "quorate";
 export interface PeerState {
   /** True if the link is up. */
   readonly isActive: boolean;
+  /** True if the link is up only by the peer's own calls, because this member cannot call it. Absent otherwise. */
+  readonly isUncallable?: true | undefined;
   /** How long the link has stood; 0 if it is down. */
   readonly activeMs: number;
   /** Why the link is down. Absent while it is up, or nothing has failed yet. */

@@ -144,6 +144,10 @@ export class RaftState {
   send(message: Message): void {
     switch (message.type) {
       case "MsgAppResp":
+        // A rejection confirms nothing. If it waited for a stalled disk, one lost message would stop this member.
+        if (message.reject && this.config.unsyncedBytesMax > 0) this.outbox.messages.push(message);
+        else this.outbox.afterAppend.push(message);
+        return;
       case "MsgVoteResp":
       case "MsgPreVoteResp":
         this.outbox.afterAppend.push(message);

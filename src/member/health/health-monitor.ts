@@ -3,6 +3,7 @@
  * degraded leader. An idle, healthy member runs no timer and sends no message for this.
  */
 import type { Index, MemberId } from "../../base/brand.js";
+import { limits } from "../../base/limits.js";
 import { HealthDetector, healthFigures, isSilent, type Symptoms } from "../../core/health/detector.js";
 import type { Vitals } from "../../core/health/vitals.js";
 import { noMember } from "../../core/raft/message.js";
@@ -134,6 +135,9 @@ export class HealthMonitor {
       hasContact: this.hasContact,
       syncMs: this.syncsMs.min(nowMs) ?? 0,
       writeAgeMs: this.writeAgeMs(nowMs),
+      isNearBound:
+        2 * log.memory.unsyncedBytes > limits.unsyncedBytesMax ||
+        2 * core.state.records.pendingBytes > limits.pendingRevisionBytesMax,
       cpuWaitMs: this.cpu.waitsMs.median(nowMs) ?? 0,
       waitSteps: Math.max(applySteps, requests.longestWaitMs(nowMs) / this.stepMs),
       applied,

@@ -38,6 +38,11 @@ export class GrpcLink implements Link {
     return this.lanes.short.isCalled || this.lanes.long.isCalled;
   }
 
+  /** As `PeerState.isUncallable`. */
+  get isUncallable(): boolean {
+    return this.active && this.lanes.short.channel === undefined;
+  }
+
   get program(): "quorate" | undefined {
     return this.active ? "quorate" : undefined;
   }

@@ -91,6 +91,7 @@ export class PeerLink<Other extends Link> {
     const { program } = this.link;
     return {
       isActive: active,
+      isUncallable: this.grpc.isUncallable || undefined,
       activeMs: sinceMs === undefined ? 0 : this.deps.clock.monotonicMs() - sinceMs,
       problem,
       clockAheadMs: active ? this.peerClock.aheadMs : undefined,

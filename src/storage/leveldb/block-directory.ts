@@ -7,7 +7,7 @@ import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { nextTurn } from "../../base/next-turn.js";
-import { makeDirectory, syncDirectory } from "../directory.js";
+import { makeSubdirectory, syncDirectory } from "../directory.js";
 import { type MakeRoom, writeInRoom } from "../write-in-room.js";
 import { writeParts } from "../write-parts.js";
 import type { BlockAppend, BlockDisk, BlockFileSize } from "./block-disk.js";
@@ -139,6 +139,7 @@ export class BlockDirectory implements BlockDisk {
   }
 
   private async writeAll(writes: readonly BlockAppend[]): Promise<void> {
+    if (writes.some(({ offset }) => offset === 0)) await makeSubdirectory(this.directory);
     const opened = writes.map(({ file, offset, parts }) => {
       const found = (offset === 0 ? this.create(file) : this.find(file))!;
       found.uses++;
@@ -162,7 +163,6 @@ export class BlockDirectory implements BlockDisk {
   }
 
   private create(file: number): OpenFile {
-    makeDirectory(this.directory);
     return this.open.get(file) ?? this.openFile(file, constants.O_RDWR | constants.O_CREAT);
   }
 

@@ -626,6 +626,21 @@ describe("members of quorate", () => {
     protocol = "grpc";
   });
 
+  test("report a peer as gone when its connections close and its port refuses new ones", async () => {
+    const [one, two] = await pair();
+    expect(one.gone.size).toBe(0);
+    await two.close();
+    expect(await one.gone.take()).toBe(2n);
+  });
+
+  test("tell each other their vitals", async () => {
+    const [one] = await pair();
+    expect(await one.links.ask(2n, "vitals", undefined, 5_000)).toEqual({
+      ...{ syncMs: 2, cpuWaitMs: undefined, applied: 7 },
+      ...{ hasLeader: true, degradation: "slowDisk", wasDegraded: true },
+    });
+  });
+
   test("a member that has just called gets the store at once, before the other end calls it", async () => {
     let isCallable = false;
     const connect: ConnectPeer = (url) =>

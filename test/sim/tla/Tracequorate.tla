@@ -2,7 +2,7 @@
 \* Validates traces of Quorate's simulator (test/sim/spec-trace.ts) against etcd-raft's specification, etcdraft.tla, which is
 \* used unchanged. Every event must be a step of that specification, with these exceptions, which are permitted differences:
 \*  - HandOut, Persist, Answer instead of Ready: entries leave before the leader's own write is durable, and several writes are
-\*    under way (asynchronous storage writes). Votes, acknowledgements and requests for votes wait for the disk.
+\*    under way (asynchronous storage writes). Votes, acknowledgements and requests for votes wait for the disk; rejections do not.
 \*  - Recover instead of Restart: the disk may hold any of the writes under way, the last one in part.
 \*  - LearnTerm: a term comes with a message that the specification does not have (pre-votes, forwarded proposals).
 \*  - RefuseVote: a member that knows the leader of the term gives its vote to nobody else.
@@ -81,7 +81,7 @@ Part(S) == [m \in S |-> pendingMessages[m]]
 
 HandOut(i) ==
     LET mine == MessagesOf(i)
-        early == {m \in mine : m.mtype = AppendEntriesRequest \/ (m.mtype = AppendEntriesResponse /\ m.msubtype = "heartbeat")}
+        early == {m \in mine : m.mtype = AppendEntriesRequest \/ (m.mtype = AppendEntriesResponse /\ (m.msubtype = "heartbeat" \/ ~m.msuccess))}
         gone == IF event.prop.write THEN mine ELSE early
     IN  /\ messages' = messages (+) Part(early)
         /\ pendingMessages' = Part(DOMAIN pendingMessages \ gone)

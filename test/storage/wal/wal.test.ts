@@ -3,13 +3,14 @@ import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import type { DurableLog, LogAppend } from "../../../src/core/ports/durable-log.js";
 import { createWal, openWal, walExists } from "../../../src/storage/wal/open.js";
+import { SegmentFile } from "../../../src/storage/wal/segment-file.js";
 import { syncPolicyFigures } from "../../../src/storage/wal/sync-policy.js";
 import { contents, entry, metadata } from "./memory-log.js";
 
@@ -72,6 +73,16 @@ const synced = { mustSync: true, mayBlock: true };
 const segments = async () => (await readdir(directory)).filter((name) => name.endsWith(".wal")).sort();
 
 describe("a log on disk", () => {
+  it("neither writes nor syncs on the event loop unless it may block, so that a stalled disk does not freeze the member", async () => {
+    const log = await create();
+    using write = vi.spyOn(SegmentFile.prototype, "writeOnLoop");
+    using sync = vi.spyOn(SegmentFile.prototype, "syncOnLoop");
+    await log.append([put(1)], { mustSync: true });
+    expect([write.mock.calls, sync.mock.calls]).toEqual([[], []]);
+    await log.append([put(2)], { mustSync: true, mayBlock: true });
+    expect(write).toHaveBeenCalled();
+  });
+
   it("takes the next append while the disk syncs the last one, and keeps their order", async () => {
     const log = await create();
     const sizes = [100_000, 100, 40_000, 100_000, 100_000, 40_000, 100];
