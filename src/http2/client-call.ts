@@ -2,7 +2,13 @@
 import { partsBytes } from "../base/bytes.js";
 import { setTimeout } from "../base/timers.js";
 import type { Connection } from "./connection.js";
-import { MessageReader, messagePrefix, messagePrefixBytes, newMemory } from "./grpc-framing.js";
+import {
+  type MessageMemory,
+  MessageReader,
+  messagePrefix,
+  messagePrefixBytes,
+  newMemory,
+} from "./grpc-framing.js";
 import { percentDecode } from "./grpc-status.js";
 import type { HeaderField } from "./hpack-table.js";
 import { ErrorCode } from "./protocol.js";
@@ -13,6 +19,8 @@ import type { Stream, StreamHandler } from "./stream.js";
 export interface CallEvents {
   /** The receiver may keep `bytes`. If it throws RpcStatus, the call ends. */
   onMessage(bytes: Uint8Array): void;
+  /** Returns memory for a response that arrives in several frames. If it throws RpcStatus, the call ends. Default: new memory. */
+  readonly memory?: MessageMemory;
   /** There is room for more messages, after `write` returned false. */
   onDrain(): void;
   /** The call has ended; `StatusCode.Ok` on success. */
@@ -43,7 +51,7 @@ export class ClientCall implements StreamHandler {
       readonly ended: () => void;
     },
   ) {
-    this.reader = new MessageReader(receiveBytesMax, newMemory, (bytes, compressed) => {
+    this.reader = new MessageReader(receiveBytesMax, deps.events.memory ?? newMemory, (bytes, compressed) => {
       if (compressed)
         throw new RpcStatus(StatusCode.Internal, "the server sent a compressed message without being asked");
       if (!this.over) deps.events.onMessage(bytes);

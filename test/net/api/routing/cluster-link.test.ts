@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { silentLogger } from "../../../src/base/logger.js";
-import { ClusterLink } from "../../../src/net/api/routing/cluster-link.js";
-import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { startServer, type TestServer } from "../../http2/support.js";
-import { openChannel } from "../../support/open-channel.js";
+import { silentLogger } from "../../../../src/base/logger.js";
+import { ClusterLink } from "../../../../src/net/api/routing/cluster-link.js";
+import { nodeClock } from "../../../../src/server/process/node-clock.js";
+import { startServer, type TestServer } from "../../../http2/support.js";
+import { openChannel } from "../../../support/open-channel.js";
 
 let servers: readonly TestServer[];
 let link: ClusterLink;

@@ -1,0 +1,18 @@
+/** Degrades a member of a test, whatever its own detector finds. */
+import { vi } from "vitest";
+import type { Degradation } from "../../../../src/core/health/degradation.js";
+import type { RunningServer } from "../../../../src/server/embed.js";
+
+export type SetHealth = (degradation: Degradation | undefined, healthy?: readonly RunningServer[]) => void;
+
+/** From now on, only the result changes the health of `server`. */
+export function takeOverHealth({ member }: RunningServer): SetHealth {
+  const { health } = member.parts;
+  const update = health.update.bind(health);
+  vi.spyOn(health, "update").mockImplementation(() => {});
+  return (degradation, healthy = []) =>
+    update(
+      degradation,
+      healthy.map((server) => server.member.memberId),
+    );
+}

@@ -1,0 +1,91 @@
+/** A Go client that knows only a member which is cut off. If this fails, redirects use up its attempts, and it fails where it used to wait. */
+import { expect, test } from "vitest";
+import { utf8Bytes } from "../../../../src/base/bytes.js";
+import { isStoreError } from "../../../../src/base/etcd/errors.js";
+import type { Clock } from "../../../../src/core/ports/clock.js";
+import type { Health } from "../../../../src/member/contract.js";
+import { noConnection } from "../../../../src/net/api/routing/clients.js";
+import { DegradedDetour } from "../../../../src/net/api/routing/degraded.js";
+import type { ForwardTarget } from "../../../../src/net/api/routing/target.js";
+import { patientCall } from "../../../support/callers.js";
+
+/** A member that is cut off. Each wait moves its time. */
+function cutOff() {
+  const time = { nowMs: 0 };
+  const clock: Clock = {
+    nowMs: () => time.nowMs,
+    monotonicMs: () => time.nowMs,
+    every: () => () => {},
+    after: (ms, fire) => {
+      queueMicrotask(() => {
+        time.nowMs += ms;
+        fire();
+      });
+      return () => {};
+    },
+  };
+  const health = {
+    canServe: false,
+    healthyPeers: [],
+    onChange: () => () => {},
+    withdraw: () => {},
+  } as unknown as Health;
+  const target = { setEndpoints: () => {}, isReachable: () => false } as unknown as ForwardTarget;
+  const detour = new DegradedDetour(
+    { electionMs: 1_000, requestTimeoutMs: 7_000 },
+    { health, clock, target },
+  );
+  /** One attempt of clientv3. Resolves with its error. */
+  const attempt = (timeoutMs: number | undefined): Promise<unknown> =>
+    detour
+      .redirect({
+        method: { kind: "unary", path: "/etcdserverpb.KV/Put" },
+        call: {
+          ...patientCall,
+          timeoutMs,
+          metadata: (key) => (key === "client-api-version" ? "3.7" : undefined),
+        },
+        need: "primary",
+        request: utf8Bytes("k"),
+        isForwarded: false,
+      })
+      .catch((error: unknown) => error);
+  return { time, attempt };
+}
+
+test.each([undefined, 60_000])(
+  "a call with the deadline %s times out as it would without redirects",
+  async (deadlineMs) => {
+    const { time, attempt } = cutOff();
+    let error: unknown = noConnection;
+    for (let attempts = 0; attempts < 100 && error === noConnection; attempts++) {
+      error = await attempt(deadlineMs && deadlineMs - time.nowMs);
+      time.nowMs += 25;
+    }
+    expect(isStoreError(error, "Timeout")).toBe(true);
+    expect(time.nowMs).toBeGreaterThanOrEqual(7_000);
+    expect(time.nowMs).toBeLessThan(8_000);
+  },
+);
+
+test.each([1, 25, 100])(
+  "equal calls with deadlines of their own, %d ms apart, are all redirected at once",
+  async (pauseMs) => {
+    const { time, attempt } = cutOff();
+    for (let call = 1; call <= 500; call++) {
+      expect(await attempt(5_000)).toBe(noConnection);
+      time.nowMs += pauseMs;
+    }
+    expect(time.nowMs).toBe(500 * pauseMs);
+  },
+);
+
+test("a tight loop of equal calls without a deadline is rarely delayed, and never fails", async () => {
+  const { time, attempt } = cutOff();
+  for (let call = 0; call < 2_000; call++) {
+    expect(await attempt(undefined)).toBe(noConnection);
+    time.nowMs += 1;
+  }
+  const delayed = (time.nowMs - 2_000) / 500;
+  expect(delayed).toBeLessThan(20);
+});
