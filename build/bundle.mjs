@@ -136,6 +136,18 @@ async function bundleEmbedded() {
       onResolve({ filter: /^(?:\.\.\/client|\.\.)\/index\.js$/ }, () => ({ path: client, external: true }));
     },
   });
+  // The recipes also contain modules of the client that it does not export, and those throw and test its errors.
+  const clientErrors = join(root, "src/client/errors.ts");
+  const sharedErrors = {
+    name: "shared errors",
+    setup({ onResolve }) {
+      onResolve({ filter: /\/errors\.js$/ }, ({ path, resolveDir }) =>
+        join(resolveDir, path).replace(/js$/, "ts") === clientErrors
+          ? { path: "./client-errors.cjs", external: true }
+          : undefined,
+      );
+    },
+  };
   const embedded = {
     ...common,
     ...compact,
@@ -158,11 +170,12 @@ async function bundleEmbedded() {
       recipes: "src/client/recipes/index.ts",
       etcd3: "src/client/etcd3/index.ts",
       client: "src/client/index.ts",
+      "client-errors": clientErrors,
       "bundled-member": `${room}/bundled-member.ts`,
     },
     outExtension: { ".js": ".cjs" },
     format: "cjs",
-    plugins: [shared("./client.cjs")],
+    plugins: [shared("./client.cjs"), sharedErrors],
   });
 }
 
