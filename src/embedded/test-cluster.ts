@@ -8,6 +8,7 @@ import { ClusterLinks } from "./cluster-links.js";
 import { ClusterTime, MemberClock } from "./cluster-time.js";
 import { flagTexts } from "./flag-texts.js";
 import { held } from "./quiet-clock.js";
+import { requireNode } from "./require-node.js";
 import type { ServerFlags } from "./server-flags.js";
 import { makeTemporaryDirectory, removeTemporaryDirectory } from "./temporary-directory.js";
 import type { TestClientOptions } from "./test-server.js";
@@ -63,6 +64,7 @@ export interface TestCluster extends AsyncDisposable {
 
 /** Starts a cluster and resolves when all members serve. They print nothing and do not keep the process alive. */
 export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
+  requireNode();
   const { members = 3, clock = "real", flags = {} } = options;
   if (!Number.isInteger(members) || members < 1) throw new RangeError(`a cluster of ${members} members`);
   const cluster = new EmbeddedCluster(clock, flags);

@@ -4,6 +4,7 @@ import { type ConnectOptions, connect, type QuorateClient } from "../client/inde
 import { embedMember, emptyStore, type RunningServer } from "../server/embed.js";
 import { flagTexts, withAdvertisedUrls } from "./flag-texts.js";
 import { held, quietClock } from "./quiet-clock.js";
+import { requireNode } from "./require-node.js";
 import type { ServerFlags } from "./server-flags.js";
 import { makeTemporaryDirectory, removeTemporaryDirectory } from "./temporary-directory.js";
 
@@ -29,6 +30,7 @@ export interface TestServer extends AsyncDisposable {
  * does, for example `{ maxTxnOps: 1000 }`. Rejects if a flag is wrong.
  */
 export async function startServer(flags: ServerFlags = {}): Promise<TestServer> {
+  requireNode();
   return held(start(flags));
 }
 
