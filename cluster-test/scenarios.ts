@@ -6,6 +6,7 @@ import { mountRefusal } from "../test/support/small-disks.js";
 import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../test/tools/go-tools.js";
 import { runAlerts } from "./alerts/run.js";
 import { runBackups } from "./backup.js";
+import { clientCrowd } from "./client-crowd.js";
 import { runCrowdedStream } from "./crowded-stream.js";
 import { runDamages } from "./damage.js";
 import { runDeadFollower } from "./dead-follower.js";
@@ -342,6 +343,7 @@ export const scenarios: readonly Scenario[] = [
   standbyFar,
   leaseMass,
   watchCrowd,
+  clientCrowd,
   upgrade,
   mixed,
   takeover,
