@@ -68,15 +68,13 @@ export interface KnownTtl {
 /** Tells from the answers to renewals when the server may be another one. Behind a proxy, the stream stays the same. */
 class ServerChanges {
   readonly listeners: (() => void)[] = [];
-  private last:
-    | { readonly stream: number; readonly clusterId: bigint; readonly revision: bigint }
-    | undefined;
+  private last: { readonly stream: number; readonly memberId: bigint; readonly revision: bigint } | undefined;
 
   answered(stream: number, header: ResponseHeader | undefined): void {
     const { last } = this;
-    const { clusterId = 0n, revision = 0n } = header ?? {};
-    this.last = { stream, clusterId, revision };
-    if (last?.stream === stream && last.clusterId === clusterId && last.revision <= revision) return;
+    const { memberId = 0n, revision = 0n } = header ?? {};
+    this.last = { stream, memberId, revision };
+    if (last?.stream === stream && last.memberId === memberId && last.revision <= revision) return;
     for (const listener of this.listeners) listener();
   }
 }

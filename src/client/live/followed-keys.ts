@@ -173,7 +173,7 @@ export class FollowedKeys {
 
   private async read(): Promise<"same"> {
     const { signal } = this.closing;
-    const afterRead = await this.guard.beforeRead(signal);
+    const timeline = await this.guard.currentTimeline(signal);
     const startedMs = performance.now();
     const next = new KeyStore(this.range.prefix.length);
     let first: SourceHeader | undefined;
@@ -185,7 +185,7 @@ export class FollowedKeys {
       for (const kv of kvs) next.add(kv);
       this.checkRoom(next.bytes);
     }
-    afterRead(first!);
+    this.guard.begin(first!, timeline);
     if (!signal.aborted) this.replace(next, first!, startedMs);
     return "same";
   }

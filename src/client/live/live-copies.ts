@@ -27,6 +27,7 @@ export class LiveCopies {
     decode: (pair: StoredPair) => Value,
     options: LiveOptions,
   ): Promise<LiveCopy<Value>> {
+    if (options.signal?.aborted === true) throw canceledBy(options.signal);
     const calledMs = performance.now();
     const keys = this.follow(key, options.prefix !== false);
     const stop = await opened(keys, options);
@@ -86,6 +87,6 @@ function opened(keys: FollowedKeys, options: LiveOptions): Promise<() => void> {
     };
     const timer = timeoutMs === undefined ? undefined : setTimeout(onTimeout, timeoutMs);
     const stopListening = onAbort(signal, () => fail(canceledBy(signal)));
-    if (signal?.aborted !== true) keys.add(reader);
+    keys.add(reader);
   });
 }

@@ -54,18 +54,17 @@ export class TimelineGuard {
     private readonly state: FollowedState,
   ) {}
 
-  /**
-   * Call this before all keys are read, and the returned function when they have replaced the old ones. In the other order, old keys
-   * could get the id of a new timeline. Errors: those of a read.
-   */
-  async beforeRead(signal: AbortSignal | undefined): Promise<(header: SourceHeader) => void> {
-    const answer = await this.ask("", signal);
-    return ({ clusterId }) => {
-      this.timeline = answer?.header.clusterId === clusterId ? answer.timeline : "";
-      this.clusterId = clusterId;
-      this.cursor = undefined;
-      this.isPartlyOld = false;
-    };
+  /** Call this before all keys are read, or old keys could get the id of a new timeline. Undefined if the server does not say it. */
+  currentTimeline(signal: AbortSignal | undefined): Promise<SourceTimeline | undefined> {
+    return this.ask("", signal).catch(() => undefined);
+  }
+
+  /** All keys were read, with this header. `current`: from `currentTimeline`. */
+  begin({ clusterId }: SourceHeader, current: SourceTimeline | undefined): void {
+    this.timeline = current?.header.clusterId === clusterId ? current.timeline : "";
+    this.clusterId = clusterId;
+    this.cursor = undefined;
+    this.isPartlyOld = false;
   }
 
   /**

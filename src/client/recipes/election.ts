@@ -112,13 +112,15 @@ export class Election {
    * loop: `QuorateClientError`.
    */
   async *observe(options: WaitOptions & ConnectionListener = {}): AsyncGenerator<Leader, void, undefined> {
-    // Without a server, this fails, whereas `follow` would wait.
-    await readPatiently(this.client, this.prefix, { countOnly: true, signal: options.signal });
     const { signal, onConnectionChange } = options;
+    const updates = follow(this.client, this.prefix, {
+      prefix: true,
+      needsServer: true,
+      signal,
+      onConnectionChange,
+    });
     let seen: KeyValue | undefined;
-    for await (const leader of leadersOf(
-      follow(this.client, this.prefix, { prefix: true, signal, onConnectionChange }),
-    )) {
+    for await (const leader of leadersOf(updates)) {
       if (!isSameWrite(leader.kv, seen)) yield leader;
       seen = leader.kv;
     }

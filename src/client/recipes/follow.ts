@@ -11,31 +11,44 @@ import {
   type ResponseHeader,
   WatchCanceledError,
   type WatchEvent,
+  type Watcher,
 } from "../index.js";
 import { timelineSource } from "../live/client-source.js";
 import { KeyStore } from "../live/key-store.js";
+import type { SourceTimeline } from "../live/live-source.js";
 import { TimelineGuard } from "../live/timeline-guard.js";
 import { isTransient } from "../reconnecting-stream.js";
+import { readPatiently } from "./patient-reads.js";
+
+/** The answer to a read of all keys. */
+export interface State {
+  readonly header: ResponseHeader;
+  readonly kvs: readonly KeyValue[];
+}
 
 export interface FollowOptions extends ConnectionListener {
   readonly prefix?: boolean;
+  /** What the caller has read itself. It saves the first read, and is not yielded. */
+  readonly from?: State | undefined;
+  /** True: the loop throws if no server answers the first read. Default: it waits for a server. */
+  readonly needsServer?: boolean;
   readonly signal: AbortSignal | undefined;
 }
 
 export type Update =
   /** All keys. This comes first, and again whenever the events since the last update are unknown. */
-  | { readonly kind: "state"; readonly header: ResponseHeader; readonly kvs: readonly KeyValue[] }
+  | ({ readonly kind: "state" } & State)
   /** Whole transactions. */
   | { readonly kind: "events"; readonly header: ResponseHeader; readonly events: readonly WatchEvent[] };
 
 /** Longest pause in ms before the next attempt. It is random, so that the clients of a member do not all come at once. */
 const retryPauseMsMax = 200;
 
-/** Never ends by itself, and waits for a server. Errors: `QuorateClientError` that another attempt does not solve. */
+/** Never ends by itself. Errors: `QuorateClientError` that another attempt does not solve. */
 export async function* follow(
   client: QuorateClient,
   key: BytesLike,
-  { prefix = false, signal, onConnectionChange }: FollowOptions,
+  { prefix = false, from, needsServer = false, signal, onConnectionChange }: FollowOptions,
 ): AsyncGenerator<Update, never, undefined> {
   const keys = new Keys(client, key, prefix, signal);
   let problem: QuorateClientError | undefined;
@@ -43,33 +56,36 @@ export async function* follow(
     if (next?.message !== problem?.message) queueMicrotask(() => onConnectionChange?.(next));
     problem = next;
   };
-  for (let mustRead = true; ; ) {
+  if (from !== undefined) keys.take(from);
+  for (let mustRead = from === undefined; ; await pause(Math.random() * retryPauseMsMax, signal)) {
     if (signal?.aborted === true) throw canceledBy(signal);
-    // The watch begins before the read or the check. So no store can be replaced unnoticed between both.
-    const watch = client.watches.watchOneServer(key, {
-      prefix,
-      signal,
-      startRevision: mustRead ? 0n : keys.revision + 1n,
-      onConnectionChange: (error) => error && report(error),
-    });
+    let watch: Watcher | undefined;
     try {
+      const state = mustRead ? await keys.read() : undefined;
+      mustRead = false;
+      watch = client.watches.watchOneServer(key, {
+        prefix,
+        signal,
+        startRevision: keys.revision + 1n,
+        onConnectionChange: (error) => error && report(error),
+      });
+      if (state !== undefined) yield { kind: "state", ...state };
+      // The watch begins before the check. So no store can be replaced unnoticed between both.
       await watch.ready({ timeoutMs: Number.POSITIVE_INFINITY });
-      const state: Update | undefined = mustRead ? await keys.read() : undefined;
-      mustRead = state === undefined && !(await keys.areOnTimeline());
+      mustRead = !(await keys.areOnTimeline());
       if (mustRead) continue;
       report(undefined);
-      if (state !== undefined) yield state;
       for await (const batch of watch) {
-        const events = keys.apply(batch.events);
-        if (events.length > 0) yield { kind: "events", header: batch.header, events };
+        keys.apply(batch.events);
+        if (batch.events.length > 0) yield { kind: "events", ...batch };
       }
     } catch (error) {
+      const mayWait = !signal?.aborted && !(needsServer && keys.revision === 0n);
       if (error instanceof WatchCanceledError && error.compactRevision !== undefined) mustRead = true;
-      else if (isTransient(error) && !signal?.aborted) report(error);
+      else if (isTransient(error) && mayWait) report(error);
       else throw error;
-      await pause(Math.random() * retryPauseMsMax, signal);
     } finally {
-      watch.close();
+      watch?.close();
     }
   }
 }
@@ -79,9 +95,9 @@ export async function untilGone(
   client: QuorateClient,
   key: Uint8Array,
   createRevision: bigint,
-  signal: AbortSignal,
+  options: Pick<FollowOptions, "from" | "signal">,
 ): Promise<void> {
-  for await (const update of follow(client, key, { signal })) {
+  for await (const update of follow(client, key, options)) {
     if (update.kind === "state" && update.kvs[0]?.createRevision !== createRevision) return;
     if (update.kind === "events" && update.events.some(({ type }) => type === "delete")) return;
   }
@@ -108,15 +124,22 @@ class Keys {
     this.guard = new TimelineGuard(source, toKeyRange(key, { prefix }), state);
   }
 
-  async read(): Promise<Update> {
+  async read(): Promise<State> {
     const { prefix, signal } = this;
-    const afterRead = await this.guard.beforeRead(signal);
-    const { header, kvs } = await this.client.kv.get(this.key, { prefix, signal });
+    const [timeline, { header, kvs }] = await Promise.all([
+      this.guard.currentTimeline(signal),
+      readPatiently(this.client, this.key, { prefix, signal }),
+    ]);
+    const state = { header: header!, kvs };
+    this.take(state, timeline);
+    return state;
+  }
+
+  take({ header, kvs }: State, timeline?: SourceTimeline): void {
     this.store = new KeyStore(0);
     for (const kv of kvs) this.store.add(kv);
-    this.revision = header!.revision;
-    afterRead(header!);
-    return { kind: "state", header: header!, kvs };
+    this.revision = header.revision;
+    this.guard.begin(header, timeline);
   }
 
   async areOnTimeline(): Promise<boolean> {
@@ -126,11 +149,8 @@ class Keys {
     return (await guard.compareRest(signal)) && (!guard.isPartlyOld || guard.compareRest(signal));
   }
 
-  /** Returns the events that are newer than the read. */
-  apply(all: readonly WatchEvent[]): readonly WatchEvent[] {
-    const events = all.filter(({ kv }) => kv.modRevision > this.revision);
+  apply(events: readonly WatchEvent[]): void {
     this.store.apply(events);
     this.revision = events.at(-1)?.kv.modRevision ?? this.revision;
-    return events;
   }
 }

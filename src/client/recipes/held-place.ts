@@ -3,7 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { onAbort } from "../../base/on-abort.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
-import { untilGone } from "./follow.js";
+import { type State, untilGone } from "./follow.js";
 import { persistently, readPatiently } from "./patient-reads.js";
 import { frontOptions, type Place } from "./queue-key.js";
 import { placeLost, sessionLost } from "./recipe-error.js";
@@ -19,13 +19,13 @@ class PlaceGuard {
   constructor(
     private readonly session: Session,
     private readonly place: Place,
-    isGivenUp: boolean,
+    /** The key as it was just read. */
+    from: State | undefined,
   ) {
     setMaxListeners(0, this.losing.signal);
-    if (isGivenUp) return;
     this.stopListening = onAbort(session.lost, () => this.lose(session.lost.reason));
     // Without a server, the session ends in time.
-    void persistently(this.over.signal, () => this.follow());
+    void persistently(this.over.signal, () => this.follow(from));
   }
 
   get lost(): AbortSignal {
@@ -42,8 +42,11 @@ class PlaceGuard {
     this.losing.abort(reason);
   }
 
-  private async follow(): Promise<void> {
-    await untilGone(this.session.client, this.place.key, this.place.revision, this.over.signal);
+  private async follow(from: State | undefined): Promise<void> {
+    await untilGone(this.session.client, this.place.key, this.place.revision, {
+      from,
+      signal: this.over.signal,
+    });
     if (!this.over.signal.aborted) this.lose(placeLost());
   }
 }
@@ -73,7 +76,8 @@ export abstract class HeldPlace implements AsyncDisposable {
    * lost the key. Not aborted once this object has given it up.
    */
   get lost(): AbortSignal {
-    this.guard ??= new PlaceGuard(this.session, this.place, this.isGivenUp);
+    if (this.guard === undefined && this.isGivenUp) return new AbortController().signal;
+    this.guard ??= new PlaceGuard(this.session, this.place, undefined);
     return this.guard.lost;
   }
 
@@ -123,10 +127,13 @@ export async function waitForFront(
       if (own?.createRevision !== place.revision) throw placeLost();
       if (next === undefined) return header!;
       if (guard === undefined) {
-        guard = new PlaceGuard(session, place, false);
+        guard = new PlaceGuard(session, place, { header: header!, kvs: [own] });
         onAbort(guard.lost, () => over.abort());
       }
-      await untilGone(client, next.key, next.createRevision, either);
+      await untilGone(client, next.key, next.createRevision, {
+        from: { header: header!, kvs: [next] },
+        signal: either,
+      });
     }
   } catch (error) {
     if (session.lost.aborted) throw sessionLost(session.lost.reason);
