@@ -118,3 +118,18 @@ test("a lock of one package excludes that of the other", async () => {
   client.close();
   old.close();
 });
+
+test("the error classes are classes, which test runners accept and programs can make", async () => {
+  const client = new ours.Etcd3({ hosts: server.endpoint });
+  await expect(client.put("k").lease(7).exec()).rejects.toThrow(ours.EtcdLeaseInvalidError);
+  client.close();
+  const closed = await client.get("k").catch((error: unknown) => error);
+  expect(closed).toBeInstanceOf(ours.ClientClosedError);
+  class Own extends ours.ClientClosedError {}
+  expect([closed instanceof Own, closed instanceof ours.GRPCGenericError]).toEqual([false, false]);
+  const made = new ours.GRPCUnavailableError("down");
+  expect([made instanceof ours.GRPCUnavailableError, made instanceof ours.GRPCGenericError]).toEqual([
+    true,
+    true,
+  ]);
+});

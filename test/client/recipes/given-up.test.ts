@@ -1,6 +1,7 @@
 /** A program that gives up a request for a lock must not keep the lock: nobody would know of it, and the session would renew it. */
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { connect, GrpcCode, type QuorateClient } from "../../../src/client/index.js";
+import { clientLimits } from "../../../src/client/limits.js";
 import { Election, Mutex, openSession, type Session } from "../../../src/client/recipes/index.js";
 import { startServer, type TestServer } from "../../../src/embedded/testing.js";
 import { type BreakingProxy, startProxy } from "../breaking-proxy.js";
@@ -124,4 +125,40 @@ test("tasks that wait for each other hear of the end of their session", async ()
   );
   await session.close();
   await Promise.all(waiting);
+});
+
+test("`lost` is not aborted after the holder's own unlock, also if it is first read then, or the unlock has failed", async () => {
+  const unlocked = await new Mutex(session, "job").lock();
+  await unlocked.unlock();
+  const failed = await new Mutex(session, "job").lock();
+  const signals = [unlocked.lost, failed.lost];
+  await expect(failed.unlock({ signal: AbortSignal.abort() })).rejects.toMatchObject({
+    code: GrpcCode.Canceled,
+  });
+  await new Mutex(other, "job").lock();
+  await session.close();
+  expect(signals.map(({ aborted }) => aborted)).toEqual([false, false]);
+});
+
+test("requests for many locks that were given up cost one write each, and spare the other keys of the lease", async () => {
+  const { kv } = server.client();
+  const own = `workers/${session.lease.toString(16)}`;
+  await kv.put(own, "", { lease: session.lease });
+  const count = 2 * clientLimits.clientPlainSeatNamesMax;
+  const keys = async (): Promise<number> => Number((await kv.get("job/", { prefix: true })).count);
+  const appliedIndex = async (): Promise<bigint> =>
+    (await other.client.maintenance.status()).raftAppliedIndex;
+  proxy.hold("answers");
+  const caller = new AbortController();
+  const calls = Array.from({ length: count }, (_, at) =>
+    new Mutex(session, `job/${at % (count - 10)}`).tryLock({ signal: caller.signal }),
+  );
+  await expect.poll(keys).toBe(count);
+  const before = await appliedIndex();
+  caller.abort();
+  await Promise.allSettled(calls);
+  proxy.release();
+  await expect.poll(keys).toBe(0);
+  expect((await appliedIndex()) - before).toBe(BigInt(count));
+  expect((await kv.get(own)).count).toBe(1n);
 });

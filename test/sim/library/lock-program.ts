@@ -67,9 +67,9 @@ export class LockProgram {
     while (!stopping.signal.aborted) {
       await world.pause(this.dice.exponential(200_000));
       try {
-        if (this.session?.lost.aborted !== false) this.session = await this.open(client);
-        if (this.dice.chance(0.04)) await this.burst(this.session);
-        else await this.use(client, this.session);
+        if (this.session?.lost.aborted !== false) await this.open(client);
+        if (this.dice.chance(0.04)) await this.burst(this.session!);
+        else await this.use(client, this.session!);
       } catch (error) {
         if (!(error instanceof QuorateClientError || error instanceof RecipeError)) throw error;
         world.trace.detail(`${this.name}: ${error.message}`);
@@ -87,15 +87,15 @@ export class LockProgram {
     }
   }
 
-  private async open(client: QuorateClient): Promise<Session> {
+  private async open(client: QuorateClient): Promise<void> {
     // A member would choose a random id.
     const id = BigInt(this.dice.below(2 ** 31)) + 1n;
     const lease = await client.leases.keep(this.dice.pick(ttlsSeconds), { id });
     const session = await openSession(client, { lease });
     const key = `${sessionPrefix}${session.lease.toString(16)}`;
+    this.session = session;
     this.sessions.set(key, session);
     await client.kv.put(key, this.name, { lease: session.lease });
-    return session;
   }
 
   /** Many tasks ask at once, for one lock or for one each, and give up before an answer can come. */

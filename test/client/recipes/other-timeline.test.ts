@@ -1,0 +1,66 @@
+/** The store comes back with older data, and then has more revisions than before. Two programs must not hold one lock unnoticed. */
+import { once } from "node:events";
+import { expect, test } from "vitest";
+import type { QuorateClient } from "../../../src/client/index.js";
+import { clientLimits } from "../../../src/client/limits.js";
+import { Election, Mutex, openSession, Services } from "../../../src/client/recipes/index.js";
+import { startRestorableServer } from "../restorable-server.js";
+
+const ttlSeconds = 600;
+
+/** Then no revision shows that the store has gone back. */
+async function overtake(client: QuorateClient): Promise<void> {
+  for (let at = 0; at < 20; at++) await client.kv.put("other", "");
+}
+
+test("holders, waiters, observers and registered services notice that their keys are missing", async () => {
+  const { far, near, proxy, save, restore } = await startRestorableServer();
+  const session = await openSession(far, { ttlSeconds });
+  await save();
+  const held = await new Mutex(session, "job").lock();
+  const unread = await new Mutex(session, "unread").lock();
+  const leadership = await new Election(far, "boss").campaign(session, "A");
+  const lost = [held.lost, leadership.lost].map((signal) => once(signal, "abort"));
+  const waiter = expect(new Mutex(session, "job").lock()).rejects.toMatchObject({ reason: "session-lost" });
+  await expect.poll(async () => (await far.kv.get("job/", { prefix: true })).count).toBe(2n);
+  const leaders = new Election(far, "boss").observe();
+  expect(String((await leaders.next()).value!.kv.value)).toBe("A");
+  const nextLeader = leaders.next();
+  await using _entry = await new Services(far).register("shop", "10.0.0.7:80", { ttlSeconds });
+
+  await restore();
+  const other = await openSession(near(), { ttlSeconds });
+  expect((await new Mutex(other, "job").lock()).fencingRevision).toBe(held.fencingRevision);
+  await new Election(other.client, "boss").campaign(other, "B");
+  await overtake(other.client);
+  proxy.resume();
+
+  await Promise.all([...lost, waiter, once(unread.lost, "abort")]);
+  expect(String((await nextLeader).value!.kv.value)).toBe("B");
+  await leaders.return();
+  await expect.poll(() => new Services(other.client).resolve("shop")).toHaveLength(1);
+  expect(session.lost.aborted).toBe(false);
+});
+
+test("a session releases again what it has given up, and keeps the rest", async () => {
+  const { far, near, proxy, save, restore } = await startRestorableServer();
+  const session = await openSession(far, { ttlSeconds });
+  const own = `q/own/${session.lease.toString(16)}`;
+  await far.kv.put(own, "", { lease: session.lease });
+  const kept = await new Mutex(session, "q/kept").lock();
+  const given: AsyncDisposable[] = [await new Election(far, "q/boss").campaign(session, "A")];
+  for (let at = 0; at < clientLimits.clientPlainSeatNamesMax + 2; at++)
+    given.push(await new Mutex(session, `q/${at}`).lock());
+  await save();
+  await far.kv.get(own);
+  for (const held of given) await held[Symbol.asyncDispose]();
+
+  await restore();
+  const { kv } = near();
+  const keys = async (): Promise<string[]> =>
+    (await kv.get("q/", { prefix: true })).kvs.map(({ key }) => String(key));
+  expect(await keys()).toHaveLength(given.length + 2);
+  proxy.resume();
+  await expect.poll(keys).toEqual([Buffer.from(kept.key).toString(), own]);
+  expect(kept.lost.aborted).toBe(false);
+});
