@@ -6,10 +6,10 @@ import { X509Certificate } from "node:crypto";
 import { type ClientRequest, type RequestOptions, request as requestHttp } from "node:http";
 import { connect as connectNet, isIP, type Socket } from "node:net";
 import { type ConnectionOptions, connect, type SecureContext, type TLSSocket } from "node:tls";
-import { secondVerdict, sentChain } from "../base/certificate-chain.js";
 import { whenConnected } from "../base/dial.js";
-import { chainError, wrongHostError } from "../base/tls-error.js";
+import { wrongHostError } from "../base/tls-error.js";
 import { alternativeNames, isValidForHost } from "./certificate-name.js";
+import { verifyAgain } from "./refused-chain.js";
 import type { SocketAddress } from "./server-contract.js";
 
 export interface ClientTls
@@ -46,7 +46,9 @@ export function clientTls({ context, trusted, warn, admit }: ServerTrust, host: 
   const common = { secureContext: context, host, ...(isIP(host) === 0 && { servername: host }) };
   if (trusted === undefined) return { ...common, rejectUnauthorized: false };
   const verify = (socket: TLSSocket): void => {
-    const certificate = verifiedCertificate(socket, trusted);
+    const certificate = socket.authorized
+      ? new X509Certificate(socket.getPeerCertificate().raw)
+      : verifyAgain(socket, String(socket.authorizationError), trusted, "server");
     if (!isValidForHost(certificate, host, "etcd")) {
       if (!isValidForHost(certificate, host, "node"))
         throw wrongHostError(alternativeNames(certificate), host);
@@ -57,15 +59,6 @@ export function clientTls({ context, trusted, warn, admit }: ServerTrust, host: 
     admit?.(certificate);
   };
   return { ...common, rejectUnauthorized: true, verify };
-}
-
-function verifiedCertificate(socket: TLSSocket, trusted: readonly X509Certificate[]): X509Certificate {
-  if (socket.authorized) return new X509Certificate(socket.getPeerCertificate().raw);
-  // Only the first call returns the whole chain.
-  const sent = sentChain(socket.getPeerX509Certificate());
-  const fault = secondVerdict(String(socket.authorizationError), sent, trusted, "server");
-  if (fault !== undefined) throw chainError(fault);
-  return sent[0]!;
 }
 
 /** Makes the handshake on `socket`. If that fails or `signal` is aborted, the socket is destroyed. Errors: TlsSocketError. */

@@ -39,8 +39,8 @@ export interface HttpExchange {
 export type HttpHandler = (request: HttpRequest, response: HttpResponse) => void;
 
 export interface TlsListenOptions extends SecureContextOptions {
+  /** True: each client needs a certificate of a CA in `ca`. */
   readonly requestCert: boolean;
-  readonly rejectUnauthorized: boolean;
   /** Also serve clients without TLS, on the same address. */
   readonly alsoPlain: boolean;
   /**

@@ -2,14 +2,14 @@
 import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
-import { secondVerdict, sentChain } from "../base/certificate-chain.js";
 import type { LogFields } from "../base/logger.js";
 import { readCertificates } from "../base/pem.js";
 import { emitTlsErrors, opensslRefusal } from "../base/runtime/tls-server.js";
-import { chainError, type TlsSocketError, tlsErrorText } from "../base/tls-error.js";
+import { type TlsSocketError, tlsErrorText } from "../base/tls-error.js";
 import { alternativeNames } from "./certificate-name.js";
 import { fairTimeout } from "./fair-timer.js";
 import { http2Limits } from "./limits.js";
+import { verifyAgain } from "./refused-chain.js";
 import { formatRemoteAddress } from "./remote-address.js";
 import type { TlsListenOptions } from "./server-contract.js";
 import { trustingContext } from "./tls-context.js";
@@ -32,26 +32,31 @@ export class ServerTls {
 
   /** Resolves to the secure connection, or to undefined if it was refused or closed. */
   async accept(socket: Socket): Promise<TLSSocket | undefined> {
-    const { requestCert, rejectUnauthorized, refreshed, admit } = this.options;
+    const { requestCert, refreshed, admit } = this.options;
     const fresh = refreshed();
     if (fresh !== undefined) this.credentials = credentialsOf(fresh);
     const { secureContext, trusted } = this.credentials;
     // A closed socket has no address.
     const address = formatRemoteAddress(socket);
     const ALPNProtocols = ["h2", "http/1.1"];
-    const settings = { isServer: true, secureContext, requestCert, rejectUnauthorized, ALPNProtocols };
+    const settings = {
+      isServer: true,
+      secureContext,
+      requestCert,
+      rejectUnauthorized: requestCert,
+      ALPNProtocols,
+    };
     const secure = new TLSSocket(socket, settings);
     let certificate: X509Certificate | undefined;
     try {
       if (!(await handshake(secure, socket))) return undefined;
       if (!requestCert) return secure;
-      // Only the first call returns the whole chain.
-      const sent = sentChain(secure.getPeerX509Certificate());
-      const refusal = sent.length === 0 ? "NO_CERTIFICATE" : opensslRefusal(secure);
-      const fault = refusal === undefined ? undefined : secondVerdict(refusal, sent, trusted, "client");
-      if (fault !== undefined && rejectUnauthorized) throw chainError(fault);
-      if (fault !== undefined) return secure;
-      certificate = sent[0]!;
+      const refusal = opensslRefusal(secure);
+      certificate =
+        refusal === undefined
+          ? secure.getPeerX509Certificate()
+          : verifyAgain(secure, refusal, trusted, "client");
+      if (certificate === undefined) throw new Error("tls: client didn't provide a certificate");
       await admit(secure, certificate);
       secure.authorized = true;
       return secure;

@@ -244,7 +244,7 @@ describe("links that break", () => {
 test("links under TLS", async () => {
   const { ca, server: pair } = makeCertificates();
   const server = await startServer({
-    tls: { ...pair, requestCert: false, rejectUnauthorized: false, ...staticTls },
+    tls: { ...pair, requestCert: false, ...staticTls },
   });
   await expect(connectGrpc({ ...channelOptions, port: server.port, tls: {} })).rejects.toThrow();
   const channel = await connectGrpc({ ...channelOptions, port: server.port, tls: { ca } });

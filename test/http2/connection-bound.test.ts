@@ -28,7 +28,7 @@ function plain(): Listener {
 
 function secure(): Listener {
   const { ca, server } = makeCertificates();
-  const tls = { ...server, requestCert: false, rejectUnauthorized: false, ...staticTls };
+  const tls = { ...server, requestCert: false, ...staticTls };
   return { scheme: "https", options: { tls }, ca };
 }
 

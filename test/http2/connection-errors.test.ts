@@ -45,7 +45,6 @@ test.each([
     ...pair,
     ca: pair.cert,
     requestCert: true,
-    rejectUnauthorized: true,
     ...staticTls,
     refreshed,
   };

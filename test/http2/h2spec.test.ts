@@ -32,9 +32,7 @@ describe("h2spec", () => {
   for (const { name, withTls } of doors) {
     for (const { title, flags, summary } of runs) {
       test(`${title}, ${name}`, async () => {
-        const tls = withTls
-          ? { ...makeCertificates().server, requestCert: false, rejectUnauthorized: false, ...staticTls }
-          : undefined;
+        const tls = withTls ? { ...makeCertificates().server, requestCert: false, ...staticTls } : undefined;
         const server = await startServer({ concurrentStreamsMax: 100, tls });
         const address = ["-h", "127.0.0.1", "-p", String(server.port), ...(withTls ? ["-t", "-k"] : [])];
         const finished = await runToEnd(program, [...address, "-o", answerTimeoutSeconds, ...flags]);

@@ -171,7 +171,7 @@ describe("with TLS", () => {
   beforeAll(async () => {
     certificates = makeCertificates();
     const { ca } = certificates;
-    const tls = { ...certificates.server, ca, requestCert: true, rejectUnauthorized: true, ...staticTls };
+    const tls = { ...certificates.server, ca, requestCert: true, ...staticTls };
     server = await startServer({ methods, http, tls }, log);
   });
   afterAll(() => server.close());
@@ -231,7 +231,7 @@ describe("with TLS", () => {
 
   test("plain and TLS connections on one port", async () => {
     const { ca, client } = certificates;
-    const tls = { ...certificates.server, ca, requestCert: true, rejectUnauthorized: true, ...staticTls };
+    const tls = { ...certificates.server, ca, requestCert: true, ...staticTls };
     const both = await startServer({ methods, http, tls: { ...tls, alsoPlain: true } });
     const secure = ChannelCredentials.createSsl(ca, client.key, client.cert);
     for (const [credentials, name] of [
@@ -258,7 +258,7 @@ describe("with TLS", () => {
     const warnings: string[] = [];
     const log: Logger = { ...silentLogger, warn: (_caller, message) => warnings.push(message) };
     const { ca, server: pair } = certificates;
-    const tls = { ca, ...pair, requestCert: true, rejectUnauthorized: true, ...staticTls };
+    const tls = { ca, ...pair, requestCert: true, ...staticTls };
     const peers = await startServer({ tls, endpoint: "peer" }, log);
     const stranger = await RawPeer.connect(peers.port);
     stranger.send(Buffer.from("not TLS"));

@@ -106,7 +106,7 @@ describe("floods end in ENHANCE_YOUR_CALM", () => {
 
   test("PING over TLS, but clients may send more of them than without TLS", async () => {
     const { ca, server: pair } = makeCertificates();
-    const tls = { ...pair, requestCert: false, rejectUnauthorized: false, ...staticTls };
+    const tls = { ...pair, requestCert: false, ...staticTls };
     const secure = await startServer({ tls });
     const pings = (count: number): Buffer =>
       Buffer.concat(Array.from({ length: count }, () => frame(0x6, 0, 0, Buffer.alloc(8))));
@@ -309,7 +309,7 @@ describe("connections that are slow or send nonsense", () => {
   test("a TLS handshake that is never completed: closed after the handshake timeout", async () => {
     const { cert, key } = makeCertificates().server;
     const secure = await startServer({
-      tls: { cert, key, requestCert: false, rejectUnauthorized: false, ...staticTls },
+      tls: { cert, key, requestCert: false, ...staticTls },
     });
     for (const bytes of [Buffer.alloc(0), Buffer.from("16030102000100", "hex")]) {
       const peer = await RawPeer.connect(secure.port);

@@ -63,7 +63,7 @@ export function listenTls(
   const admit = (socket: TLSSocket, certificate: X509Certificate): Promise<void> =>
     admission.admit(certificate, socket.remoteAddress ?? "");
   const { alsoPlain } = address;
-  return { ...first, requestCert, rejectUnauthorized: requestCert, alsoPlain, refreshed, admit };
+  return { ...first, requestCert, alsoPlain, refreshed, admit };
 }
 
 /** OpenSSL may accept a chain that the second verifier refuses for another reason. */
