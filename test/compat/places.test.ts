@@ -4,13 +4,13 @@
  */
 import { describe, expect, onTestFinished, test } from "vitest";
 import { GoClientLoad } from "../../cluster-test/steady-load.js";
-import { startPlaces, type TwoPlaces } from "../extras/standby/two-places.js";
+import { startSites, type TwoSites } from "../extras/standby/sites.js";
 import { runToEnd, TestProcess } from "../support/child-process.js";
 import { leaveOut } from "../support/leave-out.js";
 import { findProgram } from "../support/server-binary.js";
 import { goTool } from "../tools/go-tools.js";
 
-type Order = readonly [title: string, endpointsOf: (places: TwoPlaces) => readonly string[]];
+type Order = readonly [title: string, endpointsOf: (places: TwoSites) => readonly string[]];
 const orders: readonly Order[] = [
   ["the old place first", ({ first, standby }) => [first.endpoint, standby.endpoint]],
   ["the new place first", ({ first, standby }) => [standby.endpoint, first.endpoint]],
@@ -21,7 +21,7 @@ const afterChangeMs = 6_000;
 
 function clientv3Tests(): void {
   test.for(orders)("works on through a planned change, with %s", async ([, endpointsOf]) => {
-    const places = await startPlaces();
+    const places = await startSites();
     const load = await GoClientLoad.start(endpointsOf(places), { putsPerSecond: 50 });
     const { kv, standby } = places.standby.client();
     const keys = async (): Promise<number> => {
@@ -42,7 +42,7 @@ function clientv3Tests(): void {
 
 function etcdctlTests(pathOf: () => string | Promise<string>): void {
   test.for(orders)("puts, reads and watches after a planned change, with %s", async ([, endpointsOf]) => {
-    const places = await startPlaces();
+    const places = await startSites();
     const path = await pathOf();
     const flags = [`--endpoints=${endpointsOf(places).join()}`];
     const env = { ETCDCTL_API: "3" };

@@ -4,7 +4,7 @@ import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { locate, type Position, positionOf } from "../../core/timeline/history.js";
 import type { Member } from "../../member/contract.js";
-import type { Conditions } from "./conditions.js";
+import { Conditions } from "./conditions.js";
 import { refused } from "./steps.js";
 
 export interface ConfirmationsDeps {
@@ -19,29 +19,36 @@ export interface ConfirmationsDeps {
 const anyStandby = "";
 
 export class Confirmations {
-  private readonly waits = new Set<{ readonly revision: Revision; readonly standby: string }>();
-  /** The highest confirmed revision of `timeline`, by client URL of the standby, and for `anyStandby`. */
+  /** The highest revisions of `timeline` that were waited for and confirmed, by client URL of the standby, and for `anyStandby`. */
+  private readonly awaited = new Map<string, Revision>();
   private readonly confirmed = new Map<string, Revision>();
   private timeline = "";
+  /** Not those of the member: a thousand waits must not be tested after each turn. */
+  private readonly waits: Conditions;
 
-  constructor(private readonly deps: ConfirmationsDeps) {}
+  constructor(private readonly deps: ConfirmationsDeps) {
+    this.waits = new Conditions(deps.clock);
+  }
 
-  /** The highest revision that somebody waits for from the standby at `endpoints`; 0 if there is none. */
+  /** The highest revision that the standby at `endpoints` is yet to confirm; 0 if there is none. */
   awaitedFrom(endpoints: readonly string[]): Revision {
     let highest = 0;
-    for (const { revision, standby } of this.waits)
-      if (isNamed(endpoints, standby)) highest = Math.max(highest, revision);
+    for (const [standby, revision] of this.awaited)
+      if (isNamed(endpoints, standby) && revision > this.confirmedBy(standby))
+        highest = Math.max(highest, revision);
     return highest;
+  }
+
+  /** To be called when a standby has disconnected. */
+  standbyLeft(): void {
+    this.waits.check();
   }
 
   /** `endpoints`: empty for a standby of an earlier release, which does not name itself. */
   confirm({ timeline, revision }: Position, endpoints: readonly string[]): void {
     if (timeline !== this.position.timeline) return;
-    if (timeline !== this.timeline) this.confirmed.clear();
-    this.timeline = timeline;
-    for (const name of [anyStandby, ...endpoints])
-      this.confirmed.set(name, Math.max(this.confirmed.get(name) ?? 0, revision));
-    this.deps.conditions.check();
+    for (const name of [anyStandby, ...endpoints]) this.raise(this.confirmed, name, revision);
+    this.waits.check();
   }
 
   /**
@@ -52,18 +59,19 @@ export class Confirmations {
     const { member, clock, conditions, standbys } = this.deps;
     await member.requests.linearize(caller);
     const { timeline, revision: newest } = this.position;
-    if (asked > newest || asked < 0) throw refused("OutOfRange", `revision ${asked} is in the future`);
-    const wait = { revision: asked || newest, standby };
-    this.checkNotLost({ timeline, revision: wait.revision });
-    const isConfirmed = (): boolean => this.confirmedBy(standby) >= wait.revision;
+    if (asked < 0) throw refused("InvalidArgument", `revision ${asked} is negative`);
+    if (asked > newest) throw refused("OutOfRange", `revision ${asked} is in the future`);
+    const revision = asked || newest;
+    this.checkNotLost({ timeline, revision });
+    const isConfirmed = (): boolean => this.confirmedBy(standby) >= revision;
     const isConnected = (): boolean => standbys().some((endpoints) => isNamed(endpoints, standby));
-    this.waits.add(wait);
+    if (isConnected()) this.raise(this.awaited, standby, revision);
+    // The log readers pass the revision on.
     conditions.check();
     const limitMs = caller.untilMs - clock.monotonicMs();
-    await conditions.until(() => isConfirmed() || !isConnected(), { limitMs });
-    this.waits.delete(wait);
+    await this.waits.until(() => isConfirmed() || !isConnected(), { limitMs });
     // The cluster may have changed its timeline meanwhile.
-    this.checkNotLost({ timeline, revision: wait.revision });
+    this.checkNotLost({ timeline, revision });
     if (isConfirmed()) return this.confirmedBy(standby);
     if (isConnected()) throw refused("DeadlineExceeded", "the standby has not confirmed yet");
     // Another member may have the standby. The client asks there.
@@ -75,8 +83,16 @@ export class Confirmations {
     return positionOf(this.deps.member.timelines.history);
   }
 
+  private raise(marks: Map<string, Revision>, standby: string, revision: Revision): void {
+    const { timeline } = this.position;
+    if (timeline !== this.timeline) for (const old of [this.awaited, this.confirmed]) old.clear();
+    this.timeline = timeline;
+    marks.set(standby, Math.max(marks.get(standby) ?? 0, revision));
+  }
+
   private confirmedBy(standby: string): Revision {
-    return this.timeline === this.position.timeline ? (this.confirmed.get(standby) ?? 0) : 0;
+    const current = this.deps.member.access.standby.histories.at(-1)?.id;
+    return this.timeline === current ? (this.confirmed.get(standby) ?? 0) : 0;
   }
 
   private checkNotLost(position: Position): void {

@@ -136,7 +136,7 @@ export class Primary {
         } finally {
           const isMissed = this.readers.delete(reader) && !isPractice;
           if (isMissed) this.left.set(endpoints.join(), { endpoints, arrivals, atMs: clock.nowMs() });
-          conditions.check();
+          this.confirmations.standbyLeft();
         }
       },
     };

@@ -127,7 +127,7 @@ export class Replicator {
     const own = member.timelines.history;
     const shared = commonPosition(own, await source.timelines(signal));
     if (shared === undefined && own.revision > 1) throw strangers(own.timelines.length === 0);
-    logger.info(caller, "fetching what the store lacks", { of: source.names, ...shared });
+    logger.info(caller, "taking over what is missing of the store", { of: source.names, ...shared });
     const { timeline: history = "", revision = own.revision } = shared ?? {};
     const { endpoints } = this;
     const lacking = await headOf(
@@ -144,7 +144,7 @@ export class Replicator {
       await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
     else await this.switchTo(head, rest, signal);
     if (this.standby.logPosition.index === 0) throw new Error("the store has changed meanwhile");
-    logger.info(caller, "the store has caught up", { revision: member.header().revision });
+    logger.info(caller, "took over the store", { revision: member.header().revision });
   }
 
   /** All members get the new store, and switch to it together. The old one serves until then. */

@@ -11,9 +11,10 @@ import { run } from "../../cli/fake-host.js";
 import { startProxy } from "../../client/breaking-proxy.js";
 import { RawClient } from "../../net/api/watch-session.js";
 import { noDeadline, openChannel } from "../../support/open-channel.js";
-import { caughtUp, clientOf, DailyWork, startPlaces, type TwoPlaces } from "./two-places.js";
+import { DailyWork } from "./daily-work.js";
+import { caughtUp, clientOf, startSites, type TwoSites } from "./sites.js";
 
-const orders: readonly (readonly [string, (places: TwoPlaces) => readonly string[]])[] = [
+const orders: readonly (readonly [string, (places: TwoSites) => readonly string[]])[] = [
   ["the old place", ({ first, standby }) => [first.endpoint, standby.endpoint]],
   ["the new place", ({ first, standby }) => [standby.endpoint, first.endpoint]],
 ];
@@ -21,7 +22,7 @@ const orders: readonly (readonly [string, (places: TwoPlaces) => readonly string
 test.for(orders)(
   "a client whose list begins with %s works on through a planned change",
   async ([, listOf]) => {
-    const places = await startPlaces();
+    const places = await startSites();
     const work = await DailyWork.begin(clientOf(listOf(places)));
     await work.goOn();
     await places.standby.client().standby.promote({ afterLastWrite: true });
@@ -31,7 +32,7 @@ test.for(orders)(
 );
 
 test("a client that knows one name goes where it leads after a planned change", async () => {
-  const { first, standby } = await startPlaces();
+  const { first, standby } = await startSites();
   const name = await startProxy(new URL(first.endpoint).host);
   onTestFinished(() => name.stop());
   const work = await DailyWork.begin(clientOf([name.endpoint]));
@@ -43,7 +44,7 @@ test("a client that knows one name goes where it leads after a planned change", 
 });
 
 test("a client whose places change back and forth loses nothing", async () => {
-  const { first, standby } = await startPlaces();
+  const { first, standby } = await startSites();
   const work = await DailyWork.begin(clientOf([first.endpoint, standby.endpoint]));
   await standby.client().standby.promote({ afterLastWrite: true });
   await work.goOn();
@@ -55,7 +56,7 @@ test("a client whose places change back and forth loses nothing", async () => {
 });
 
 test("a client goes on when the first place is gone and its standby was promoted", async () => {
-  const { first, standby } = await startPlaces();
+  const { first, standby } = await startSites();
   const client = clientOf([first.endpoint, standby.endpoint]);
   const copy = await client.live("app/");
   const held = await new Mutex(await openSession(client, { ttlSeconds: 10 }), "lock").lock();
@@ -70,14 +71,14 @@ test("a client goes on when the first place is gone and its standby was promoted
 });
 
 test("a member of a standby is healthy for etcdctl, and so is its container", async () => {
-  const { standby } = await startPlaces();
+  const { standby } = await startSites();
   const { out, exitCode } = await run(["endpoint", "health", `--endpoints=${standby.endpoint}`]);
   expect([out.toString(), exitCode]).toEqual([expect.stringContaining("is healthy"), 0]);
 });
 
 test("load balancers find the place that takes writes, and nobody restarts a member because of its role", async () => {
-  const { first, standby } = await startPlaces();
-  const statusOf = async ({ endpoint }: TwoPlaces["first"]): Promise<readonly unknown[]> => {
+  const { first, standby } = await startSites();
+  const statusOf = async ({ endpoint }: TwoSites["first"]): Promise<readonly unknown[]> => {
     const paths = ["/health", "/readyz", "/livez", "/readyz?exclude=takes_writes"];
     const answers = await Promise.all(paths.map((path) => fetch(`${endpoint}${path}`)));
     const channel = await openChannel(new URL(endpoint).host);
@@ -95,16 +96,16 @@ test("load balancers find the place that takes writes, and nobody restarts a mem
 });
 
 test("a client that knows only the old place is told the new one", async () => {
-  const { first, standby } = await startPlaces();
+  const { first, standby } = await startSites();
   await standby.client().standby.promote({ afterLastWrite: true });
   await expect(first.client().kv.put("k", "")).rejects.toThrow(`has handed over, and takes no writes`);
   await expect(first.client().kv.put("k", "")).rejects.toThrow(standby.endpoint);
 });
 
-const rawClientOf = ({ endpoint }: TwoPlaces["first"]): RawClient => new RawClient(new URL(endpoint).host);
+const rawClientOf = ({ endpoint }: TwoSites["first"]): RawClient => new RawClient(new URL(endpoint).host);
 
 test("a cluster that hands over ends its watches, and takes no new ones", async () => {
-  const { first, standby } = await startPlaces();
+  const { first, standby } = await startSites();
   const client = rawClientOf(first);
   const open = client.watch();
   open.create("k");
@@ -117,7 +118,7 @@ test("a cluster that hands over ends its watches, and takes no new ones", async 
 });
 
 test("a standby that is cut off ends the watches that ask for a leader, and keeps the others", async () => {
-  const { first, standby } = await startPlaces();
+  const { first, standby } = await startSites();
   const client = rawClientOf(standby);
   const wanting = client.watch({ hasleader: "true" });
   const content = client.watch();

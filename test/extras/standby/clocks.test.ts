@@ -3,8 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
 import { quietClock } from "../../../src/embedded/quiet-clock.js";
 import { embedMember } from "../../../src/server/embed.js";
-import { lastingSite, replicated, typed } from "./sites.js";
-import { clientOf, server } from "./two-places.js";
+import { clientOf, lastingSite, replicated, server, typed } from "./sites.js";
 
 async function sitesWith(aheadMs: number) {
   const primary = await server();

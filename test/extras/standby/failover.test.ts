@@ -2,11 +2,11 @@
 import { expect, onTestFinished, test } from "vitest";
 import { WatchCanceledError } from "../../../src/client/errors.js";
 import { startCluster } from "../../../src/embedded/testing.js";
-import { lastingSite, outcomeOfPut, replicated, typed } from "./sites.js";
-import { caughtUp, server, startPlaces } from "./two-places.js";
+import { patienceMs } from "../../support/patience.js";
+import { caughtUp, lastingSite, outcomeOfPut, replicated, server, startSites, typed } from "./sites.js";
 
 test("the winner of a split brain continues above the loser's revisions, and tells the watches that saw them", async () => {
-  const { first, standby } = await startPlaces();
+  const { first, standby } = await startSites();
   const [a, b] = [first.client(), standby.client()];
   await b.standby.promote();
   const seen = (await b.kv.put("x", "diverged")).header!.revision;
@@ -57,7 +57,7 @@ test("a standby that is down delays the start of its primary, which reports it u
 });
 
 test("a demoted cluster is not promoted, and resumes only when its successor is no primary", async () => {
-  const { first, standby } = await startPlaces();
+  const { first, standby } = await startSites();
   await standby.client().standby.promote({ afterLastWrite: true });
   await first.client().standby.begin([standby.endpoint]);
   await caughtUp(standby.client(), first.client());
@@ -72,7 +72,7 @@ test("a demoted cluster is not promoted, and resumes only when its successor is 
 });
 
 test("a wait counts no drill, and only the standby that it names", async () => {
-  const { first, standby } = await startPlaces();
+  const { first, standby } = await startSites();
   const a = first.client();
   const second = await server({ standbyOf: [first.endpoint] });
   const drill = await server({ standbyOf: [first.endpoint], standbyPractice: true });
@@ -90,6 +90,16 @@ test("a wait counts no drill, and only the standby that it names", async () => {
   expect(await typed(drill, "standby", "promote", "--after-last-write")).toContain("must not end the writes");
   await drill.client().standby.promote();
   expect(await drill.client().standby.status()).toMatchObject({ role: "active", histories: [] });
+});
+
+test("five hundred clients wait at once", async () => {
+  const { first } = await startSites();
+  const a = first.client();
+  const putAndWait = async (at: number): Promise<boolean> => {
+    const { revision } = (await a.kv.put(`key/${at}`, "", { timeoutMs: patienceMs })).header!;
+    return (await a.standby.wait(revision, { timeoutMs: patienceMs })).revision >= revision;
+  };
+  expect(await Promise.all(Array.from({ length: 500 }, (_, at) => putAndWait(at)))).not.toContain(false);
 });
 
 test("a switchover to a standby above its quota is refused while the primary still accepts writes", async () => {

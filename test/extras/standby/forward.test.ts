@@ -5,7 +5,8 @@ import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
 import { noConnection } from "../../../src/net/api/routing/clients.js";
 import { postJson } from "../../support/http-post.js";
 import { openChannel } from "../../support/open-channel.js";
-import { caughtUp, clientOf, DailyWork, server } from "./two-places.js";
+import { DailyWork } from "./daily-work.js";
+import { caughtUp, clientOf, server } from "./sites.js";
 
 const root = { auth: { user: "root", password: "pw" } };
 

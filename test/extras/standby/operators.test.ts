@@ -1,23 +1,11 @@
-/** What people type at two places. If this fails, two clusters take writes and nobody knows, or writes vanish without a trace. */
+/** What people type at two sites. If this fails, two clusters take writes and nobody knows, or writes vanish without a trace. */
 import { readFileSync } from "node:fs";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
-import { startServer, type TestServer } from "../../../src/embedded/testing.js";
-import { run } from "../../cli/fake-host.js";
-
-async function server(flags: Parameters<typeof startServer>[0] = {}): Promise<TestServer> {
-  const started = await startServer(flags);
-  onTestFinished(() => started.stop());
-  return started;
-}
-
-async function typed({ endpoint }: TestServer, ...words: readonly string[]): Promise<string> {
-  const { out, error } = await run([...words, `--endpoints=${endpoint}`], { program: "quorate" });
-  return `${out}${error}`;
-}
+import { server, type TwoSites, typed } from "./sites.js";
 
 /** A cluster with one key, and a standby that has it. */
-async function twoPlaces(): Promise<{ readonly first: TestServer; readonly standby: TestServer }> {
+async function twoSites(): Promise<TwoSites> {
   const first = await server();
   await first.client().kv.put("both", "1");
   const standby = await server({ standbyOf: [first.endpoint] });
@@ -31,12 +19,12 @@ async function valueAt(client: QuorateClient, key: string): Promise<string | und
 }
 
 test("two clusters that both take writes name each other, and the one that is given up saves its own ones", async () => {
-  const { first, standby } = await twoPlaces();
+  const { first, standby } = await twoSites();
   expect(await typed(standby, "standby", "promote")).toContain("promoted");
   for (const value of ["1", "2"]) await first.client().kv.put("lost", value);
   await standby.client().kv.put("kept", "1");
   const choice = `quorate standby follow ${standby.endpoint} --endpoints=${first.endpoint}`;
-  for (const place of [first, standby]) await expect.poll(() => typed(place, "why")).toContain(choice);
+  for (const site of [first, standby]) await expect.poll(() => typed(site, "why")).toContain(choice);
 
   expect(await typed(first, "standby", "follow", standby.endpoint)).toContain("Follows");
   await expect.poll(() => valueAt(first.client(), "kept")).toBe("1");
@@ -53,7 +41,7 @@ test("two clusters that both take writes name each other, and the one that is gi
 });
 
 test("a promotion that is typed twice ends in one state, and says so", async () => {
-  const { first, standby } = await twoPlaces();
+  const { first, standby } = await twoSites();
   expect(await typed(standby, "standby", "promote", "--after-last-write")).toContain("promoted");
   const { header } = await standby.client().kv.put("a", "1");
   expect(await typed(standby, "standby", "promote", "--after-last-write")).toContain("was promoted before");
@@ -61,8 +49,8 @@ test("a promotion that is typed twice ends in one state, and says so", async () 
   expect(await typed(first, "standby", "promote")).toContain("follows no other one");
 });
 
-test("nobody misses a copy that was promoted for practice, and nobody takes it for a rival", async () => {
-  const { first, standby } = await twoPlaces();
+test("nobody misses a copy that was promoted for practice, and nobody takes it for another primary", async () => {
+  const { first, standby } = await twoSites();
   expect(await typed(standby, "standby", "promote", "--practice")).toContain("promoted");
   await standby.client().kv.put("only here", "1");
   const own = standby.client().standby;
@@ -76,7 +64,7 @@ test("nobody misses a copy that was promoted for practice, and nobody takes it f
 });
 
 test("whoever must not lose a write waits until the standby has it", async () => {
-  const { first, standby } = await twoPlaces();
+  const { first, standby } = await twoSites();
   const { header } = await first.client().kv.put("precious", "1");
   expect(await typed(first, "standby", "wait")).toContain(String(header!.revision));
   expect(await valueAt(standby.client(), "precious")).toBe("1");
@@ -86,7 +74,7 @@ test("whoever must not lose a write waits until the standby has it", async () =>
   expect(await typed(first, "standby", "wait", "--command-timeout=300ms")).toContain("Error");
 });
 
-test("two places that were both started as a standby of the other say how to go on", async () => {
+test("two sites that were both started as a standby of the other say how to go on", async () => {
   const first = await server({ standbyOf: ["http://127.0.0.1:1"] });
   const second = await server({ standbyOf: [first.endpoint] });
   await expect

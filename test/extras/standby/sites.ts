@@ -1,9 +1,48 @@
-/** What the tests of failovers do at a site: start it again at the same address, and type commands there. */
+/** A primary and its standby inside a test, and what an operator does at either site. */
 import { expect, onTestFinished } from "vitest";
-import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
+import { type ConnectOptions, connect, type QuorateClient } from "../../../src/client/index.js";
+import { type ServerFlags, startServer, type TestServer } from "../../../src/embedded/testing.js";
 import { run } from "../../cli/fake-host.js";
 import { freePorts } from "../../support/ports.js";
 import { makeTempDir } from "../../support/temp-dir.js";
+
+export interface TwoSites {
+  readonly first: TestServer;
+  readonly standby: TestServer;
+}
+
+export async function startSites(): Promise<TwoSites> {
+  const first = await server();
+  const standby = await server({ standbyOf: [first.endpoint] });
+  await caughtUp(first.client(), standby.client());
+  return { first, standby };
+}
+
+export async function server(flags: Parameters<typeof startServer>[0] = {}): Promise<TestServer> {
+  const started = await startServer(flags);
+  onTestFinished(() => started.stop());
+  return started;
+}
+
+/** Resolves when the standby has everything that the primary has now. */
+export async function caughtUp(first: QuorateClient, standby: QuorateClient): Promise<void> {
+  const revision = (await first.kv.get("x")).header!.revision;
+  const until = BigInt(Date.now());
+  const hasAll = async (): Promise<unknown> => {
+    const { role, problem, header, timeMs } = await standby.standby.status();
+    return { role, problem, hasAll: header!.revision >= revision && timeMs >= until };
+  };
+  await expect.poll(hasAll).toEqual({ role: "standby", problem: "", hasAll: true });
+}
+
+export function clientOf(
+  endpoints: readonly string[],
+  options: Omit<ConnectOptions, "endpoints"> = {},
+): QuorateClient {
+  const client = connect({ balance: "ordered", ...options, endpoints });
+  onTestFinished(() => client.close());
+  return client;
+}
 
 /** The flags of a member that keeps its data and its client URL over restarts. */
 export async function lastingSite(
@@ -25,7 +64,7 @@ export async function typed(
 }
 
 /** Resolves with "accepted", or with the error of a put. */
-export function outcomeOfPut(client: ReturnType<TestServer["client"]>): Promise<string> {
+export function outcomeOfPut(client: QuorateClient): Promise<string> {
   return client.kv.put("probe", "", { timeoutMs: 500 }).then(
     () => "accepted",
     (error: Error) => error.message,
@@ -33,7 +72,7 @@ export function outcomeOfPut(client: ReturnType<TestServer["client"]>): Promise<
 }
 
 /** Resolves when the primary remembers the standby, and that one has all writes so far. */
-export async function replicated(primary: ReturnType<TestServer["client"]>, standby: string): Promise<void> {
+export async function replicated(primary: QuorateClient, standby: string): Promise<void> {
   const waited = (): Promise<string> =>
     primary.standby.wait(0, { standby }).then(
       () => "confirmed",

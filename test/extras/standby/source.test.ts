@@ -1,4 +1,4 @@
-/** Where a standby looks for its first cluster. If this fails, it does not find it, or gives its password to somebody else. */
+/** Where a standby looks for its primary. If this fails, it does not find it, or gives its password to somebody else. */
 import { expect, test } from "vitest";
 import { ClusterSource } from "../../../src/extras/standby/source.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";

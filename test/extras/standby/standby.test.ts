@@ -1,16 +1,11 @@
-/** A cluster that follows another one and takes its place. If this fails, the second place is of no use on the day that it is for. */
+/** A cluster that follows another one and replaces it. If this fails, the standby is of no use on the day that it is for. */
 import { expect, onTestFinished, test } from "vitest";
 import { GrpcCode, type QuorateClient } from "../../../src/client/index.js";
-import { startCluster, startServer, type TestServer } from "../../../src/embedded/testing.js";
+import { startCluster, type TestServer } from "../../../src/embedded/testing.js";
 import { run } from "../../cli/fake-host.js";
 import { freePorts } from "../../support/ports.js";
 import { makeTempDir } from "../../support/temp-dir.js";
-
-async function server(flags: Parameters<typeof startServer>[0] = {}): Promise<TestServer> {
-  const started = await startServer(flags);
-  onTestFinished(() => started.stop());
-  return started;
-}
+import { caughtUp, server } from "./sites.js";
 
 async function temporaryDirectory(): Promise<string> {
   const { path, remove } = await makeTempDir("standby");
@@ -20,17 +15,6 @@ async function temporaryDirectory(): Promise<string> {
 
 async function standbyOf(first: TestServer): Promise<TestServer> {
   return server({ standbyOf: [first.endpoint] });
-}
-
-/** Resolves when the standby has everything that the first cluster has now. */
-async function caughtUp(first: QuorateClient, standby: QuorateClient): Promise<void> {
-  const revision = (await first.kv.get("x")).header!.revision;
-  const until = BigInt(Date.now());
-  const hasAll = async (): Promise<unknown> => {
-    const { role, problem, header, timeMs } = await standby.standby.status();
-    return { role, problem, hasAll: header!.revision >= revision && timeMs >= until };
-  };
-  await expect.poll(hasAll).toEqual({ role: "standby", problem: "", hasAll: true });
 }
 
 async function expectSameStore(first: QuorateClient, standby: QuorateClient): Promise<void> {
@@ -118,7 +102,7 @@ test("the old cluster comes back as a standby without what it alone had written,
   expect((await c.kv.put("last", "of c")).header!.revision).toBe(revision + 1n);
 });
 
-test("a standby that finds neither the log nor its revision any more takes the whole store", async () => {
+test("a standby that finds neither the log nor its revision any more does a full resync", async () => {
   const dataDir = await temporaryDirectory();
   const first = await server({ snapshotCount: 10, snapshotCatchupEntries: 5 });
   const a = first.client();
@@ -157,7 +141,7 @@ test("a standby that was away goes on where it was, also when the log there is g
   expect(seen).toEqual(Array.from({ length: 50 }, (_, at) => `${at}`));
 });
 
-test("a first cluster that was founded again does not empty its standby", async () => {
+test("a primary that was bootstrapped again does not empty its standby", async () => {
   const [clientPort] = await freePorts(1);
   const listenClientUrls = `http://127.0.0.1:${clientPort}`;
   const first = await server({ listenClientUrls });
@@ -223,7 +207,7 @@ test("a standby leaves a member that is cut off from the others", async () => {
   await expectSameStore(a, b);
 });
 
-/** The only member of the first cluster is replaced by another one, with other addresses. */
+/** The only member of the primary is replaced by another one, with other addresses. */
 async function replacedCluster(): Promise<{
   readonly old: TestServer;
   readonly oldClientPort: number;
@@ -263,7 +247,7 @@ async function replacedCluster(): Promise<{
   return { old, oldClientPort: clientPort!, replace };
 }
 
-test("a standby finds the first cluster after all its members were replaced, also after a restart, and no other cluster", async () => {
+test("a standby finds the primary after all its members were replaced, also after a restart, and no other cluster", async () => {
   const dataDir = await temporaryDirectory();
   const { old, oldClientPort, replace } = await replacedCluster();
   await old.client().kv.put("before", "1");
@@ -288,7 +272,7 @@ test("a standby finds the first cluster after all its members were replaced, als
   await stranger.client().kv.put("of a stranger", "still writes");
 });
 
-test("a standby goes on where the members advertise URLs that only work in their own place", async () => {
+test("a standby goes on where the members advertise URLs that only work at their own site", async () => {
   const dataDir = await temporaryDirectory();
   const unreachable = "http://127.0.0.1:1";
   const first = await server({ advertiseClientUrls: unreachable });

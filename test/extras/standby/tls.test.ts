@@ -3,8 +3,7 @@ import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { writeTlsFiles } from "../../support/certificates.js";
 import { makeTempDir } from "../../support/temp-dir.js";
-import { lastingSite, outcomeOfPut, replicated, typed } from "./sites.js";
-import { server } from "./two-places.js";
+import { lastingSite, outcomeOfPut, replicated, server, typed } from "./sites.js";
 
 async function sites({ isMutual }: { readonly isMutual: boolean }) {
   const { path, remove } = await makeTempDir("tls");

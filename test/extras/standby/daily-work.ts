@@ -1,11 +1,6 @@
-/** A cluster with a standby, and the daily work of a client that knows both places. */
-import { expect, onTestFinished } from "vitest";
-import {
-  type ConnectOptions,
-  connect,
-  type LiveCopy,
-  type QuorateClient,
-} from "../../../src/client/index.js";
+/** The daily work of a client that knows both sites. */
+import { expect } from "vitest";
+import type { LiveCopy, QuorateClient } from "../../../src/client/index.js";
 import {
   Election,
   type HeldLock,
@@ -13,47 +8,8 @@ import {
   Mutex,
   openSession,
 } from "../../../src/client/recipes/index.js";
-import { startServer, type TestServer } from "../../../src/embedded/testing.js";
 
-export interface TwoPlaces {
-  readonly first: TestServer;
-  readonly standby: TestServer;
-}
-
-export async function startPlaces(): Promise<TwoPlaces> {
-  const first = await server();
-  const standby = await server({ standbyOf: [first.endpoint] });
-  await caughtUp(first.client(), standby.client());
-  return { first, standby };
-}
-
-export async function server(flags: Parameters<typeof startServer>[0] = {}): Promise<TestServer> {
-  const started = await startServer(flags);
-  onTestFinished(() => started.stop());
-  return started;
-}
-
-/** Resolves when the standby has everything that the first cluster has now. */
-export async function caughtUp(first: QuorateClient, standby: QuorateClient): Promise<void> {
-  const revision = (await first.kv.get("x")).header!.revision;
-  const until = BigInt(Date.now());
-  const hasAll = async (): Promise<unknown> => {
-    const { role, problem, header, timeMs } = await standby.standby.status();
-    return { role, problem, hasAll: header!.revision >= revision && timeMs >= until };
-  };
-  await expect.poll(hasAll).toEqual({ role: "standby", problem: "", hasAll: true });
-}
-
-export function clientOf(
-  endpoints: readonly string[],
-  options: Omit<ConnectOptions, "endpoints"> = {},
-): QuorateClient {
-  const client = connect({ balance: "ordered", ...options, endpoints });
-  onTestFinished(() => client.close());
-  return client;
-}
-
-/** Short, so that a lock that is not renewed at the new place is lost before the test ends. */
+/** Short, so that a lock that is not renewed at the new primary is lost before the test ends. */
 const ttlSeconds = 3;
 const writers = 4;
 
@@ -108,7 +64,7 @@ export class DailyWork {
   /** Ends the work. Checks that nothing was lost, done twice or refused. */
   async end(): Promise<void> {
     const { copy, held, leadership, next } = this.parts;
-    // Nobody renews these leases any more if the client did not find the new place.
+    // Nobody renews these leases any more if the client did not find the new primary.
     await new Promise((resolve) => setTimeout(resolve, ttlSeconds * 1_000));
     const { succeeded } = await this.client.txn().if(held.isOwner(), leadership.isLeader()).commit();
     expect(succeeded).toBe(true);
