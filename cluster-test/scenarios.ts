@@ -14,6 +14,7 @@ import { degraded } from "./degraded/scenario.js";
 import { effects } from "./effects/scenario.js";
 import { runFailpointLoop } from "./failpoint-loop.js";
 import { runFullDisk } from "./full-disk.js";
+import { greedy } from "./greedy/scenario.js";
 import { kubeDay, kubernetes } from "./kubernetes/scenarios.js";
 import { runLeaseMass } from "./lease-mass.js";
 import { mix } from "./mix/scenario.js";
@@ -344,6 +345,7 @@ export const scenarios: readonly Scenario[] = [
   leaseMass,
   watchCrowd,
   clientCrowd,
+  greedy,
   upgrade,
   mixed,
   takeover,

@@ -1,0 +1,193 @@
+/**
+ * Greedy clients send requests at their limits to members with the heap of a 256 MB container: every method of the schema, in bursts,
+ * often without reading the answers. The members must survive, serve a modest client meanwhile, free the memory afterwards, and start
+ * again.
+ *
+ * Authentication is on. An administrator may stop a cluster on purpose, so the greedy clients are administrators only for the calls
+ * that fill memory.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { DescMethod } from "@bufbuild/protobuf";
+import { utf8Bytes } from "../../src/base/bytes.js";
+import { newMessage } from "../../src/base/new-message.js";
+import { type Random, seededRandom } from "../../src/base/prng.js";
+import * as pb from "../../src/gen/etcdserver.js";
+import { until } from "../../test/net/api/raw-client.js";
+import { TestProcess } from "../../test/support/child-process.js";
+import { memberArgs, planCluster, RunningMember } from "../../test/support/cluster.js";
+import { schema } from "../../test/support/schema.js";
+import type { ServerBinary } from "../../test/support/server-binary.js";
+import { pick } from "../effects/draw.js";
+import type { Scenario } from "../scenario.js";
+import { type Burst, Crowd } from "./crowd.js";
+import { greedyKeys, largeKey, RequestShape, smallKey } from "./draw.js";
+import { addUsers, beModest, User } from "./users.js";
+
+export interface GreedyOptions {
+  readonly seed: number;
+  readonly members: number;
+  readonly heapMib: number;
+  readonly smallKeys: number;
+  readonly largeKeys: number;
+  /** Bursts for each method. Those that work with keys get `keyBursts`. */
+  readonly bursts: number;
+  readonly keyBursts: number;
+  /** Bytes of all requests of a burst, and the time after which the next one begins. */
+  readonly burstBytes: number;
+  readonly burstMs: number;
+  readonly log: (line: string) => void;
+}
+
+export interface GreedyReport {
+  readonly methods: number;
+  readonly bursts: number;
+  /** Calls of the greedy clients that succeeded. */
+  readonly served: number;
+  readonly refusals: number;
+  readonly evictions: number;
+  readonly modestMsMax: number;
+}
+
+const methods = [...schema].flatMap((type) => (type.kind === "service" ? type.methods : []));
+const needsAdministrator = /^(User|Role|Hash|Snapshot)/;
+const worksWithKeys = /\.(KV|Watch)$/;
+
+export const greedy: Scenario = {
+  name: "greedy",
+  about:
+    "clients send every method at its limits to members with a small heap: they survive and serve a modest client",
+  run: ({ binary, log, rounds = 3, members = 3, seed = 1 + Math.floor(Math.random() * 1e6) }) => {
+    log(`seed ${seed}`);
+    const data = { heapMib: 153, smallKeys: 40_000, largeKeys: 64 };
+    const load = { bursts: rounds, keyBursts: 10 * rounds, burstBytes: 96 * 2 ** 20, burstMs: 1_000 };
+    return runGreedy(binary, { ...data, ...load, seed, members, log });
+  },
+};
+
+export async function runGreedy(binary: ServerBinary, options: GreedyOptions): Promise<GreedyReport> {
+  const plan = await planCluster(options.members);
+  const env = { NODE_OPTIONS: `--max-old-space-size=${options.heapMib}` };
+  const flags = ["--bcrypt-cost=4", "--auth-token-ttl=86400"];
+  const start = () =>
+    plan.members.map(
+      (own) =>
+        new RunningMember(
+          own,
+          new TestProcess(binary.path, [...memberArgs(binary, own, plan.members), ...flags], { env }),
+        ),
+    );
+  const kill = () => Promise.all(members.map(({ process }) => process.kill()));
+  let members = start();
+  try {
+    await Promise.all(members.map((member) => member.healthy()));
+    await addUsers(members[0]!.endpoint);
+    const report = await overload(members[0]!, options);
+    await Promise.all(members.map((member) => member.healthy()));
+    await kill();
+    members = start();
+    await Promise.all(members.map((member) => member.healthy()));
+    return report;
+  } catch (cause) {
+    const logs = members.map(
+      ({ plan, process }) => `${plan.name}:\n${process.stderr.tail(process.running ? 5 : 30)}`,
+    );
+    throw new Error(`seed ${options.seed} failed\n${logs.join("\n")}`, { cause });
+  } finally {
+    await kill();
+    await plan.directory.remove();
+  }
+}
+
+async function overload(member: RunningMember, options: GreedyOptions): Promise<GreedyReport> {
+  const random = seededRandom(options.seed);
+  const logIn = (name: string) => User.connect(member.endpoint, name);
+  const [root, greedyUser, modest] = await Promise.all([logIn("root"), logIn("greedy"), logIn("modest")]);
+  const order = shuffled(
+    random,
+    methods.flatMap((method) =>
+      Array<DescMethod>(worksWithKeys.test(method.parent.typeName) ? options.keyBursts : options.bursts).fill(
+        method,
+      ),
+    ),
+  );
+  const crowds: Crowd[] = [];
+  let served = 0;
+  let modestMsMax = 0;
+  try {
+    for (const method of order) {
+      await refill(root, options);
+      const { token } = needsAdministrator.test(method.name) ? root : greedyUser;
+      const burst = drawBurst(random, method, token, options.burstBytes);
+      const crowd = new Crowd(member.url(""), burst);
+      // The burst before this one still holds its memory.
+      if (crowds.push(crowd) > 2) crowds.shift()!.close();
+      await Promise.race([crowd.ended, sleep(options.burstMs)]);
+      const { connections, calls, requests, reads } = burst;
+      const statuses = Object.fromEntries(crowd.statuses);
+      options.log(`${method.name} ${JSON.stringify({ connections, calls, requests, reads, statuses })}`);
+      const startedMs = performance.now();
+      await beModest(modest);
+      modestMsMax = Math.max(modestMsMax, Math.round(performance.now() - startedMs));
+      served += crowd.statuses.get("0") ?? 0;
+    }
+  } finally {
+    for (const each of [...crowds, root, greedyUser, modest]) each.close();
+  }
+  return { methods: methods.length, bursts: order.length, served, ...(await freed(member)), modestMsMax };
+}
+
+function drawBurst(random: Random, method: DescMethod, token: string, burstBytes: number): Burst {
+  const shape = new RequestShape(method.input, random);
+  const fitting = Math.ceil(burstBytes / (shape.next().length + 1));
+  const calls = Math.min(pick(random, [8, 200, 3_000]), fitting);
+  const requests =
+    method.methodKind === "bidi_streaming" ? Math.floor(Math.min(fitting, 150_000) / calls) : 1;
+  const connections = Math.min(calls, pick(random, [1, 8, 64]));
+  return {
+    method,
+    token,
+    connections,
+    calls,
+    requests,
+    reads: random.below(2) === 0,
+    next: () => shape.next(),
+  };
+}
+
+/** Puts the keys back after a burst has deleted them, and compacts the history. */
+async function refill(root: User, { smallKeys, largeKeys }: GreedyOptions): Promise<void> {
+  const all = { key: utf8Bytes(greedyKeys.key), rangeEnd: utf8Bytes(greedyKeys.rangeEnd), countOnly: true };
+  if ((await root.call(pb.KVDefinition, "range", all)).count >= smallKeys + largeKeys / 2) return;
+  const value = Buffer.alloc(1_000_000, "v");
+  let revision = 0n;
+  for (let number = 0; number < largeKeys; number++)
+    await root.call(pb.KVDefinition, "put", { key: utf8Bytes(largeKey(number)), value });
+  for (let first = 0; first < smallKeys; first += 125) {
+    const success = Array.from({ length: 125 }, (_, at): pb.RequestOp => {
+      const put = newMessage(pb.PutRequest, { key: utf8Bytes(smallKey(first + at)), value: utf8Bytes("v") });
+      return { request: { $case: "requestPut", value: put } };
+    });
+    revision = (await root.call(pb.KVDefinition, "txn", { success })).header!.revision;
+  }
+  await root.call(pb.KVDefinition, "compact", { revision });
+}
+
+/** Waits until nothing is charged but leases, users, and the request for the metrics. */
+async function freed(member: RunningMember): Promise<Pick<GreedyReport, "refusals" | "evictions">> {
+  let metrics = "";
+  const read = (name: string): number =>
+    Number(metrics.split(`\nquorate_client_memory_${name} `)[1]?.split("\n")[0]);
+  const used = (use: string): number => read(`used_bytes{use="${use}"}`);
+  await until(async () => {
+    metrics = (await member.get("/metrics")).body;
+    return used("answers") + used("sorts") + used("watches") === 0 && used("requests") < 100_000;
+  }).catch(() => {
+    throw new Error(`memory stays charged: ${metrics.match(/^quorate_client_memory_used.*/gm)}`);
+  });
+  return { refusals: read("refusals_total"), evictions: read("evictions_total") };
+}
+
+function shuffled<Item>(random: Random, items: readonly Item[]): readonly Item[] {
+  const ranked = items.map((item) => ({ item, rank: random.fraction() }));
+  return ranked.sort((a, b) => a.rank - b.rank).map(({ item }) => item);
+}
