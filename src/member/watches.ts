@@ -1,5 +1,6 @@
 /** Runs the watch hub beside a member: after each turn of the core, and in steps while watches catch up. */
 import { limits } from "../base/limits.js";
+import { clientMemory } from "../base/memory-budget.js";
 import { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { Ground } from "./ground.js";
 import type { StoreKeeper } from "./store-keeper.js";
@@ -10,7 +11,7 @@ export function openWatchHub(
   const { core, driver, keeper } = deps;
   let isScheduled = false;
   const hub: WatchHub = new WatchHub({
-    source: () => ({ store: core.state.mvcc, history: keeper.store, readable: keeper.readable }),
+    source: () => ({ store: core.state.mvcc, history: keeper.store, readable: keeper.readable, eventBytesMax: clientMemory.limitBytes }),
     wake: () => {
       if (isScheduled) return;
       isScheduled = true;

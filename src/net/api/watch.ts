@@ -200,9 +200,11 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
     return keepsUp;
   }
 
-  /** As in etcd, the answer has neither a revision nor a reason, but only the compacted revision. */
-  compacted(watchId: WatchId, compactRevision: Revision): boolean {
-    return this.answer({ watchId, canceled: true, compactRevision }, 0);
+  /** As in etcd, the answer after a compaction has neither a revision nor a reason. */
+  compacted(watchId: WatchId, compactRevision: Revision, isOversized: boolean): boolean {
+    const detail = `the events of revision ${compactRevision - 1} are too large`;
+    const cancelReason = isOversized ? this.deps.account.budget.refuse(detail) : "";
+    return this.answer({ watchId, canceled: true, compactRevision, cancelReason }, 0);
   }
 
   progress(watchId: WatchId, revision: Revision): boolean {

@@ -14,54 +14,123 @@ export interface WatchSource {
   readonly history: RevisionHistory;
   /** False while a snapshot replaces the store. Nothing is read during that time. */
   readonly readable: boolean;
+  /** Memory that the events of one revision may take. A watch gets a revision whole or not at all. */
+  readonly eventBytesMax: number;
 }
 
 export interface HistorySlice {
   /** The events of each group that watches a key which was written. */
   readonly batches: Iterable<readonly [WatchGroup, EventBatch]>;
+  /** Groups whose events exceed `eventBytesMax`. If there are any, the slice has only the revision `to`. */
+  readonly oversized: ReadonlySet<WatchGroup>;
   readonly to: Revision;
 }
 
-/** Reads a slice of whole revisions from `from` on, for the watches in `index`. */
-export function readSlice({ store, history }: WatchSource, index: WatchIndex, from: Revision): HistorySlice {
-  const writes = new Map<WatchGroup, WatchedWrite[]>();
-  /** The pairs before the writes, where a watch wants them. */
-  const previous = new Map<WatchedWrite, Uint8Array | undefined>();
+/** Reads a slice of whole revisions from `from` on, for the watches in `index`. It ends at `last` at the latest. */
+export function readSlice(source: WatchSource, index: WatchIndex, from: Revision, last = source.store.revision): HistorySlice {
+  const { store, history, eventBytesMax } = source;
+  const events = new SliceEvents(store);
   const loadedBytesMax = store.log.loadedBytes + limits.sliceLoadedBytesMax;
-  let to = store.revision;
+  let to = last;
   let main = from;
   let records = 0;
   let bytes = 0;
   history.walk(from, (record) => {
     // The history already has a part of the transaction that is running.
-    if (record.main > store.revision) return false;
+    if (record.main > last) return false;
     const isFull =
       records >= limits.sliceKeysMax ||
-      bytes >= limits.watchSliceBytes ||
+      bytes + events.previousBytes >= limits.watchSliceBytes ||
+      events.memoryBytes >= limits.sliceBytesMax ||
       store.log.loadedBytes >= loadedBytesMax;
-    if (record.main !== main && isFull) {
+    if (record.main !== main && (isFull || events.oversized.size > 0)) {
       to = record.main - 1;
       return false;
     }
     main = record.main;
     records++;
     bytes += record.keyValue.length;
+    events.add(record, index);
+    if (events.memoryBytes > eventBytesMax && main === from) events.dropLargest();
+    return events.memoryBytes <= eventBytesMax || main === from;
+  });
+  // The large revision begins the next slice.
+  if (events.memoryBytes > eventBytesMax && main > from) return readSlice(source, index, from, main - 1);
+  return { batches: events.batches(), oversized: events.oversized, to: events.oversized.size > 0 ? from : to };
+}
+
+/** Heap of an event, of the pair before it, and of its place in the list of one group. */
+const writeBytes = 270;
+const previousPairBytes = 160;
+const matchBytes = 12;
+
+const noGroups: ReadonlySet<WatchGroup> = new Set();
+
+/** The writes of a slice, by the groups that watch them. */
+class SliceEvents {
+  /** An estimate, for all lists. */
+  memoryBytes = 0;
+  previousBytes = 0;
+  oversized = noGroups;
+  private readonly writes = new Map<WatchGroup, WatchedWrite[]>();
+  /** The pairs before the writes, where a watch wants them. */
+  private readonly previous = new Map<WatchedWrite, Uint8Array | undefined>();
+
+  constructor(private readonly store: MvccStore) {}
+
+  add(record: RevisionRecord, index: WatchIndex): void {
+    const { writes, previous } = this;
     const key = storedKey(record.keyValue);
     let write: WatchedWrite | undefined;
     index.visit(key, (group) => {
-      write ??= writeOf(record, key);
+      if (this.oversized.has(group)) return;
+      if (write === undefined) {
+        write = writeOf(record, key);
+        this.memoryBytes += writeBytes + write.keyValue.length;
+      }
       const others = writes.get(group);
       if (others === undefined) writes.set(group, [write]);
       else others.push(write);
+      this.memoryBytes += matchBytes;
       if (group.previousWanted === 0 || previous.has(write)) return;
       // A small write may have replaced a large pair.
-      const pair = previousPair(store, write);
+      const pair = previousPair(this.store, write);
       previous.set(write, pair);
-      bytes += pair?.length ?? 0;
+      this.previousBytes += pair?.length ?? 0;
+      this.memoryBytes += previousPairBytes + (pair?.length ?? 0);
     });
-    return true;
-  });
-  return { batches: [...writes].map(([group, some]) => [group, new EventBatch(some, previous)]), to };
+  }
+
+  /** Gives up the groups that take at least half as much as the largest one. */
+  dropLargest(): void {
+    const sizes = [...this.writes].map(([group, writes]) => ({ group, bytes: this.bytesOf(group, writes) }));
+    const largestBytes = sizes.reduce((largest, { bytes }) => Math.max(largest, bytes), 0);
+    const dropped = sizes.filter(({ bytes }) => 2 * bytes >= largestBytes).map(({ group }) => group);
+    this.oversized = new Set([...this.oversized, ...dropped]);
+    for (const group of dropped) this.writes.delete(group);
+    const [kept, withPrevious] = [new Set<WatchedWrite>(), new Set<WatchedWrite>()];
+    this.memoryBytes = 0;
+    for (const [group, writes] of this.writes) {
+      this.memoryBytes += writes.length * matchBytes;
+      for (const write of writes) kept.add(write);
+      if (group.previousWanted > 0) for (const write of writes) withPrevious.add(write);
+    }
+    for (const write of this.previous.keys()) if (!withPrevious.has(write)) this.previous.delete(write);
+    for (const write of kept) this.memoryBytes += this.bytesOfWrite(write, withPrevious.has(write));
+  }
+
+  batches(): HistorySlice["batches"] {
+    return [...this.writes].map(([group, writes]) => [group, new EventBatch(writes, this.previous)]);
+  }
+
+  private bytesOf({ previousWanted }: WatchGroup, writes: readonly WatchedWrite[]): number {
+    return writes.reduce((sum, write) => sum + this.bytesOfWrite(write, previousWanted > 0), 0);
+  }
+
+  private bytesOfWrite(write: WatchedWrite, withPrevious: boolean): number {
+    const before = withPrevious ? previousPairBytes + (this.previous.get(write)?.length ?? 0) : 0;
+    return writeBytes + write.keyValue.length + before;
+  }
 }
 
 /** A stored tombstone contains only the key. Its event also names the revision. */

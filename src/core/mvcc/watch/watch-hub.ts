@@ -59,9 +59,9 @@ export class WatchHub implements StreamHub {
       maySend: () => this.sendsLeft-- > 0,
       park: (watch) => this.move(watch, "parked"),
       promote: (watch) => this.move(watch, "live"),
-      endCompacted: (watch, compactRevision) => {
+      endCompacted: (watch, compactRevision, isOversized) => {
         this.move(watch, "ended");
-        watch.stream.sendCompacted(watch, compactRevision);
+        watch.stream.sendCompacted(watch, compactRevision, isOversized);
       },
     });
   }
@@ -214,7 +214,9 @@ export class WatchHub implements StreamHub {
     }
     this.sendsLeft = limits.watchSendsPerStep;
     for (let from = this.delivered + 1; from <= source.store.revision && this.live.size > 0; ) {
-      const { batches, to } = readSlice(source, this.live, from);
+      const { batches, oversized, to } = readSlice(source, this.live, from);
+      for (const { watches } of oversized)
+        for (const watch of [...watches]) if (watch.next <= from) this.fallBehind(watch, from);
       for (const [group, batch] of batches) this.send(group, batch);
       from = to + 1;
     }

@@ -1,5 +1,6 @@
 /** The watches of one client stream, and the answers that go to it. */
 
+import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
 import { bytesToLatin1, latin1ToBytes } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
@@ -17,8 +18,8 @@ import { WatchOption } from "./watch-options.js";
 export interface WatchOutlet {
   /** Events of whole revisions. With them the watch has received everything up to `revision` that it asked for. */
   events(watch: Watch, events: EncodedEvents, revision: Revision): boolean;
-  /** The watch has ended, because the next revision that it needs is compacted. */
-  compacted(watchId: WatchId, compactRevision: Revision): boolean;
+  /** The watch has ended, because the next revision that it needs is compacted, or too large for memory. */
+  compacted(watchId: WatchId, compactRevision: Revision, isOversized: boolean): boolean;
   /** The watch has received everything up to `revision`; `noWatchId`: all watches of the stream have. */
   progress(watchId: WatchId, revision: Revision): boolean;
 }
@@ -146,12 +147,14 @@ export class WatchStream implements StreamOfWatch {
   }
 
   sendEvents(watch: Watch, events: EncodedEvents, revision: Revision): void {
+    assert(!this.behind, "a stream that is behind gets no events");
+    assert(revision >= watch.next, "a watch gets no revision twice");
     watch.idle = false;
     this.behind = !this.outlet.events(watch, events, revision);
   }
 
-  sendCompacted(watch: Watch, compactRevision: Revision): void {
-    this.behind = !this.outlet.compacted(watch.id, compactRevision);
+  sendCompacted(watch: Watch, compactRevision: Revision, isOversized = false): void {
+    this.behind = !this.outlet.compacted(watch.id, compactRevision, isOversized);
   }
 
   /** For the hub: answers a progress request, unless all watches have ended. Returns false if it is too early. */

@@ -43,8 +43,8 @@ export interface StreamOfWatch {
   readonly parked: Set<Watch>;
   /** Sends events. The stream must not be behind. */
   sendEvents(watch: Watch, events: EncodedEvents, revision: Revision): void;
-  /** Reports that a compaction ended the watch. The stream must not be behind. */
-  sendCompacted(watch: Watch, compactRevision: Revision): void;
+  /** Reports that a compaction ended the watch. See `WatchOutlet.compacted`. */
+  sendCompacted(watch: Watch, compactRevision: Revision, isOversized?: boolean): void;
 }
 
 export class Watch {

@@ -159,11 +159,12 @@ export class WatchBench {
   readonly hub: WatchHub;
   readonly written: RecordedEvent[] = [];
   readable = true;
+  eventBytesMax = Number.POSITIVE_INFINITY;
   woken = false;
 
   constructor() {
     this.hub = new WatchHub({
-      source: () => ({ store: this.store, history: this.log, readable: this.readable }),
+      source: () => ({ store: this.store, history: this.log, readable: this.readable, eventBytesMax: this.eventBytesMax }),
       wake: () => {
         this.woken = true;
       },
