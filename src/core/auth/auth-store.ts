@@ -5,6 +5,7 @@
  * The methods that change something throw etcd's errors, and then have changed nothing. Who may call them is checked before
  * (access.ts).
  */
+import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { compareBytes, copyBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
@@ -252,6 +253,11 @@ export class AuthStore {
   }
 
   private setUser(user: User): void {
+    const wasRoot = user.name === rootName && this.users.get(rootName)?.roles.includes(rootName) === true;
+    assert(
+      !(this.isEnabled && wasRoot) || user.roles.includes(rootName),
+      "root keeps its role while authentication is on",
+    );
     this.users.set(user, this.currentRevision);
     this.changed();
   }

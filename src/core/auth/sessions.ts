@@ -2,6 +2,7 @@
  * The users that have logged in and were given a simple token. The log begins and ends sessions, so each member knows the same
  * tokens. The time since the last use is counted by each member alone.
  */
+import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
 
 export interface Sessions {
@@ -57,6 +58,7 @@ export class SessionTable implements Sessions {
 
   /** To be called at every heartbeat: ends the sessions that were not used for the time to live. */
   tick(nowMs: number): void {
+    assert(nowMs >= this.nowMs, "sessions are in the order of their last use, so time never goes back");
     this.nowMs = nowMs;
     for (const [token, { usedMs }] of this.sessions) {
       if (nowMs - usedMs < this.options.ttlMs) return;

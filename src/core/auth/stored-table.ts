@@ -1,4 +1,5 @@
 /** Users or roles by name, each with its record in the store. */
+import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { StateRecords } from "../../base/state-records.js";
@@ -59,6 +60,7 @@ export class StoredTable<Item extends { readonly name: string }> {
     if (row === undefined) return;
     this.rows.delete(name);
     this.memoryBytes -= row.memoryBytes;
+    assert(this.rows.size > 0 || this.memoryBytes === 0, "the memory of a table is that of its rows");
     this.records.setState(row.recordKey, undefined);
   }
 

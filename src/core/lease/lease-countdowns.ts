@@ -89,6 +89,7 @@ export class LeaseCountdowns {
     this.queue.remove(countdown);
     if (countdown.isEnding) {
       this.endingCount--;
+      assert(this.endingCount >= 0, "each ending lease is counted");
       this.metrics.expired.add();
     }
     // Lists that still hold this countdown skip it, as it is no longer the lease's.
@@ -168,6 +169,7 @@ export class LeaseCountdowns {
       const countdown = this.expired[at]!;
       if (!countdown.isCurrent) continue;
       if (countdown.deadlineMs > confirmedMs) break;
+      assert(countdown.hasRunOut(this.nowMs) && !countdown.isEnding, "a lease ends once, and never early");
       countdown.isEnding = true;
       taken.push(countdown.lease);
     }
@@ -369,7 +371,7 @@ export class LeaseCountdowns {
     this.count(countdown, lease.ttlSeconds * 1_000);
     this.metrics.renewed.add(waiting.length);
     this.answer(waiting, lease.ttlSeconds);
-    // No keep-alive is late: that happens only after the deadline.
+    assert(countdown.late === undefined, "a keep-alive is late only after the deadline");
     this.waitedFor.delete(countdown);
   }
 

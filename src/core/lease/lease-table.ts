@@ -90,7 +90,8 @@ export class LeaseTable {
   /** Removes a lease. Its keys must be deleted before. */
   remove(lease: Lease): void {
     assert(lease.keyCount === 0, "a lease outlives its keys");
-    this.leases.delete(lease.id);
+    const wasKnown = this.leases.delete(lease.id);
+    assert(wasKnown, "a lease is removed once");
     this.deps.records.setState(leaseRecordKey(lease.id), undefined);
     this.countdowns.end(lease);
     this.deps.metrics.revoked.add();

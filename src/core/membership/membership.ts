@@ -5,6 +5,7 @@
  * Removed ids are stored forever: a removed member that returned with its old id could vote twice in one term
  * (etcd-io/etcd #12227).
  */
+import { assert } from "../../base/assert.js";
 import type { Index, MemberId } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
@@ -234,12 +235,14 @@ export class Membership {
 
   private setPlan(id: MemberId, plan: LearnerPlan | undefined): void {
     if (plan === undefined && !this.planned.delete(id)) return;
+    assert(plan === undefined || this.byId.has(id), "only a member has a plan");
     if (plan !== undefined) this.planned.set(id, plan);
     const bytes = plan && utf8Bytes(plan.replaces.toString(16));
     this.deps.records.setState(idKey(planPrefix, id), bytes);
   }
 
   private put(member: MemberRecord): void {
+    assert(!this.removed.has(member.id), "a removed id never returns");
     this.byId.set(member.id, member);
     this.deps.records.setState(
       idKey(memberPrefix, member.id),

@@ -13,6 +13,7 @@
  * HashKv gives the same hash just before the compaction, but for the case of this example: a deletion does not count there, so
  * it covers revision 3 too. `isComparable` tells these cases apart.
  */
+import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { utf8Bytes } from "../../base/bytes.js";
 import { crc32c, joinCrc32c } from "../../base/crc32c.js";
@@ -93,6 +94,7 @@ export class CompactionHashes {
 export class RevisionHash {
   private hash = crc32c(utf8Bytes("key"));
   private readonly revisionKey = revisionKeyMemory();
+  private lastMain = 0;
 
   get value(): number {
     return this.hash;
@@ -100,6 +102,8 @@ export class RevisionHash {
 
   /** Records must come in ascending order. */
   add({ main, sub, tombstone, keyValue, isHead }: RevisionRecord): void {
+    assert(main >= this.lastMain, "records are hashed in ascending order");
+    this.lastMain = main;
     const { revisionKey } = this;
     writeRevisionKey(revisionKey, main, sub);
     const afterKey = crc32c(revisionKey, this.hash, 0, tombstone ? tombstoneKeyBytes : revisionKeyBytes);

@@ -16,6 +16,7 @@
  * A compaction at 6 leaves 6,1,4,2 | 7,0,0,0 and the cell. A compaction at 7 leaves the tombstone and the
  * cell; the tombstone stays as long as 7 is the compacted revision. A compaction at 8 leaves only the cell.
  */
+import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 
 /** Large enough for few inner nodes, small enough for cheap inserts. */
@@ -104,6 +105,7 @@ export class KeyLeaf {
   /** Makes room for `key` at `slot`. The leaf must not be full. The caller sets the cell. */
   insert(slot: number, key: string): void {
     const { keys, cells, older, size } = this;
+    assert(size < leafKeysMax && slot <= size, "a key is inserted into a leaf with a free slot");
     if (slot < size) {
       for (let at = size; at > slot; at--) keys[at] = keys[at - 1]!;
       cells.copyWithin((slot + 1) * cellSize, slot * cellSize, size * cellSize);
@@ -218,6 +220,7 @@ export class KeyLeaf {
 
   /** Moves the slots from `from` on to `target`, which must be empty, and counts the live keys and bytes of both leaves again. */
   moveTail(from: number, target: KeyLeaf): void {
+    assert(target.size === 0, "a leaf is split into an empty one");
     target.take(this, from);
     this.size = from;
     if (this.older !== undefined) this.older.length = from;
@@ -228,6 +231,11 @@ export class KeyLeaf {
 
   /** Appends all slots of `right`. Its keys must be greater than those of this leaf, and all must fit. */
   absorb(right: KeyLeaf): void {
+    assert(this.size + right.size <= leafKeysMax, "joined leaves fit into one");
+    assert(
+      this.size === 0 || right.size === 0 || this.keys[this.size - 1]! < right.keys[0]!,
+      "joined leaves are in key order",
+    );
     this.take(right, 0);
     this.live += right.live;
     this.bytes += right.bytes;
@@ -258,6 +266,7 @@ export class KeyLeaf {
     if (keptOlder !== undefined) keptOlder.length = kept;
     this.older = keptOlder;
     this.size = kept;
+    assert(this.live <= kept, "a compaction drops no key that exists");
   }
 
   private take(source: KeyLeaf, from: number): void {

@@ -2,6 +2,7 @@
  * The lease of every key that has one. With it, a put or delete can detach its key from the old lease without
  * reading the old pair. The lease room stores the other direction (see LeaseBook).
  */
+import { assert } from "../../base/assert.js";
 import type { LeaseId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
@@ -29,6 +30,7 @@ export class LeasedKeys {
 
   /** From now on, `keysOf` does not change until `show`. */
   hide(): void {
+    assert(this.hidden === undefined, "one transaction runs at a time");
     this.isHidden = true;
   }
 

@@ -135,6 +135,10 @@ export class RangeCursor {
     };
     if (this.listed === undefined) {
       const next = index.visit(this.rest, this.revisions.atMain, keysMax, give, this.revisions.subEnd);
+      assert(
+        next !== undefined || this.remaining === 0,
+        "a range has as many keys as were counted at its revision",
+      );
       if (next !== undefined) this.rest = { start: next, end: this.rest.end };
     } else {
       const end = this.position + keysMax;

@@ -230,6 +230,7 @@ export class MvccStore {
 
   /** Adds stored records to a new store. The caller passes all records in ascending order, in one or more calls. */
   restoreSlice(slice: RevisionSlice): void {
+    assert(this.currentRevision === 1, "only a new store is restored");
     this.restore ??= new Restore(this.index, this.leased);
     this.restore.take(slice);
   }
@@ -306,6 +307,8 @@ export class MvccStore {
 
   /** Makes the writes of a transaction the state of the store. */
   private end({ revision, operations }: Transaction): void {
+    const step = revision - this.currentRevision;
+    assert(step === 0 || step === 1, "one transaction runs at a time, and takes at most one revision");
     if (operations > 1) this.counts.transactions++;
     this.currentRevision = revision;
   }

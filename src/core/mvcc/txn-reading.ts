@@ -84,6 +84,7 @@ export class TxnReading {
 
   /** Call it when everything is measured. */
   result(): TxnResult {
+    assert(this.unmeasured.length === 0, "an answer begins after all its pairs are measured");
     return this.measured(this.txn);
   }
 

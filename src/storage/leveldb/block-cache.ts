@@ -2,6 +2,7 @@
  * Keeps blocks in memory within a byte budget. Eviction is by second chance (the CLOCK algorithm, Corbató 1968): a
  * hit only sets a flag, so reading a cached value costs no bookkeeping.
  */
+import { assert } from "../../base/assert.js";
 import type { Block } from "./block-codec.js";
 import type { IndexedBlock } from "./block-index.js";
 
@@ -18,7 +19,9 @@ export class BlockCache {
 
   /** Keeps `block`, unless it alone exceeds the budget. `indexed` is its place in the index. */
   add(indexed: IndexedBlock, block: Block): void {
+    assert(!this.blocks.has(indexed), "a block is cached once");
     if (block.sizeBytes > this.bytesMax) return;
+    assert(block.sizeBytes === indexed.sizeBytes, "a block has the size that its key states");
     while (this.bytes + block.sizeBytes > this.bytesMax) this.evictNext();
     indexed.cached = block;
     this.blocks.add(indexed);

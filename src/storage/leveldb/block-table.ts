@@ -1,4 +1,5 @@
 /** The durable blocks for reads: an index, a cache, and behind them LevelDB and the files of large blocks. */
+import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
@@ -128,7 +129,10 @@ export class BlockTable {
    */
   apply(splices: readonly BlockSplice[], places: ReadonlyMap<Block, BlockPlace>): readonly IndexedBlock[] {
     const replaced: IndexedBlock[] = [];
+    let laterFrom = this.index.length;
     for (const { from, to, blocks } of [...splices].reverse()) {
+      assert(from <= to && to <= laterFrom, "splices are in ascending order and do not overlap");
+      laterFrom = from;
       const keys = blocks.map((block) => storedKeyOf(block, places.get(block)));
       for (const indexed of this.index.replace(from, to, keys)) {
         this.cache.remove(indexed);

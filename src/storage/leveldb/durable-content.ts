@@ -49,6 +49,8 @@ const remeasureBytes = 2 * limits.storeWriteBufferBytes;
 export class DurableContent {
   private bytesOnDisk = 0;
   private bytesSinceMeasured = 0;
+  /** It stays set after a failed batch, which no other may follow. */
+  private isCommitting = false;
 
   private constructor(
     readonly ordered: OrderedStore,
@@ -95,6 +97,7 @@ export class DurableContent {
 
   /** No batch may be running at the call. Later batches do not change the view. */
   view(): HeldView {
+    assert(!this.isCommitting, "a view is opened between two batches");
     const { ordered, files } = this;
     const view: OrderedView = ordered.view();
     const release = files.hold();
@@ -125,6 +128,8 @@ export class DurableContent {
    * when the batch is built.
    */
   async commit(change: ContentChange, beforeWrite: () => Promise<void> | undefined): Promise<void> {
+    assert(!this.isCommitting, "one batch is written at a time");
+    this.isCommitting = true;
     const places = await this.writeLargeBlocks(change.splices);
     await beforeWrite();
     const prepared = this.prepare(change, places);
@@ -134,6 +139,7 @@ export class DurableContent {
     await this.files.release(replaced);
     for (const [key, checksum] of prepared.stateChecksums) this.state.makeDurable(key, checksum);
     this.newest = prepared.mark;
+    this.isCommitting = false;
     this.bytesSinceMeasured += prepared.bytes;
     if (this.bytesSinceMeasured > remeasureBytes) await this.measure();
   }

@@ -85,6 +85,7 @@ export class PendingUnits {
   seal(applied: AppliedMark): void {
     const { open, sealed } = this;
     const newest = sealed.at(-1);
+    assert(applied.index >= (newest?.applied.index ?? 0), "batches are sealed in the order of the log");
     if (newest !== undefined && newest.bytes + open.bytes <= limits.storeBatchBytesMax) {
       newest.take(open);
       newest.applied = applied;

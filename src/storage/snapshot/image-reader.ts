@@ -1,5 +1,7 @@
 /** Parses a received image: chunks of any size in, complete records out. Any error in the stream rejects it. */
+
 import { createHash } from "node:crypto";
+import { assert } from "../../base/assert.js";
 import { equalBytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
@@ -32,6 +34,7 @@ export class ImageReader {
 
   /** Must be called first. */
   async readMark(): Promise<StoreMark> {
+    assert(this.mark === undefined, "the mark is read once");
     if (!equalBytes(await this.take(imageMagic.length), imageMagic))
       throw refusedImage("it is not a store image");
     const version = await this.takeUint32();
@@ -47,6 +50,7 @@ export class ImageReader {
 
   /** All records, each verified. A block that is left out has no value. Ends without an error only if the stream was complete and matches its mark. */
   async *records(): AsyncGenerator<readonly [key: Uint8Array, value: Uint8Array | undefined]> {
+    assert(this.mark !== undefined, "the mark is read before the records");
     const content = new ContentSummary();
     let count = 0;
     for (;;) {

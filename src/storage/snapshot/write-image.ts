@@ -2,6 +2,7 @@
  * Writes a received image into a store that is empty, or has blocks from before (held-blocks.ts). Large blocks go into files, as when a
  * member writes them itself.
  */
+import { assert } from "../../base/assert.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { Block } from "../leveldb/block-codec.js";
@@ -80,6 +81,7 @@ async function write(
   const placed = operations.map(({ key, value }) => {
     if (value === undefined || !isLargeBlock(key, value)) return { key, value };
     const { value: place } = places.next();
+    assert(place !== undefined, "each large block has a place in a file");
     return { key: encodeStoredKey(decodeBlockKey(key)!, place), value: headsOf(new Block(value)) };
   });
   if (placed.length > 0) await ordered.batch(placed);
