@@ -12,6 +12,7 @@ import { utf8Bytes } from "../../src/base/bytes.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { type Random, seededRandom } from "../../src/base/prng.js";
 import * as pb from "../../src/gen/etcdserver.js";
+import { RpcStatus } from "../../src/http2/rpc.js";
 import { until } from "../../test/net/api/raw-client.js";
 import { TestProcess } from "../../test/support/child-process.js";
 import { memberArgs, planCluster, RunningMember } from "../../test/support/cluster.js";
@@ -115,7 +116,10 @@ async function overload(member: RunningMember, options: GreedyOptions): Promise<
   let modestMsMax = 0;
   try {
     for (const method of order) {
-      await refill(root, options);
+      if (await needsRefill(root, options)) {
+        for (const crowd of crowds.splice(0)) crowd.close();
+        await repeated(isOverload, () => refill(root, options));
+      }
       const { token } = needsAdministrator.test(method.name) ? root : greedyUser;
       const burst = drawBurst(random, method, token, options.burstBytes);
       const crowd = new Crowd(member.url(""), burst);
@@ -126,7 +130,7 @@ async function overload(member: RunningMember, options: GreedyOptions): Promise<
       const statuses = Object.fromEntries(crowd.statuses);
       options.log(`${method.name} ${JSON.stringify({ connections, calls, requests, reads, statuses })}`);
       const startedMs = performance.now();
-      await beModest(modest);
+      await repeated(isTimeout, () => beModest(modest));
       modestMsMax = Math.max(modestMsMax, Math.round(performance.now() - startedMs));
       served += crowd.statuses.get("0") ?? 0;
     }
@@ -154,10 +158,32 @@ function drawBurst(random: Random, method: DescMethod, token: string, burstBytes
   };
 }
 
+/** Entries are applied in the order of the log, so a write can time out behind long transactions. */
+function isTimeout(error: unknown): boolean {
+  return error instanceof RpcStatus && error.message.includes("request timed out");
+}
+
+function isOverload(error: unknown): boolean {
+  return isTimeout(error) || (error instanceof RpcStatus && error.message.includes("memory budget"));
+}
+
+/** Repeats `work` after the errors that `isPassing` accepts, for a limited time. */
+function repeated(isPassing: (error: unknown) => boolean, work: () => Promise<void>): Promise<unknown> {
+  return until(() =>
+    work().then(
+      () => true,
+      (error: unknown) => (isPassing(error) ? false : Promise.reject(error)),
+    ),
+  );
+}
+
+async function needsRefill(root: User, { smallKeys, largeKeys }: GreedyOptions): Promise<boolean> {
+  const all = { key: utf8Bytes(greedyKeys.key), rangeEnd: utf8Bytes(greedyKeys.rangeEnd), countOnly: true };
+  return (await root.call(pb.KVDefinition, "range", all)).count < smallKeys + largeKeys / 2;
+}
+
 /** Puts the keys back after a burst has deleted them, and compacts the history. */
 async function refill(root: User, { smallKeys, largeKeys }: GreedyOptions): Promise<void> {
-  const all = { key: utf8Bytes(greedyKeys.key), rangeEnd: utf8Bytes(greedyKeys.rangeEnd), countOnly: true };
-  if ((await root.call(pb.KVDefinition, "range", all)).count >= smallKeys + largeKeys / 2) return;
   const value = Buffer.alloc(1_000_000, "v");
   let revision = 0n;
   for (let number = 0; number < largeKeys; number++)

@@ -165,6 +165,11 @@ export class KeyIndex {
       // over the heap.
       const isWhole = end === undefined || leaf.size === 0 || leaf.keys[leaf.size - 1]! < end;
       const inRange = isWhole ? leaf.size : leaf.lowerBound(end);
+      // A leaf of deleted keys counts as one key: each operation of a transaction may pass the same thousands.
+      if (leaf.live === 0 && leaf.changedMain <= atMain && subEnd === undefined && left > 0) {
+        slot = Math.max(slot, inRange);
+        left--;
+      }
       const stop = Math.min(inRange, slot + left);
       left -= Math.max(stop - slot, 0);
       for (; slot < stop; slot++) {
