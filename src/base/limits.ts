@@ -17,6 +17,8 @@ export const limits = {
    * most of the rest.
    */
   memoryHeapPart: 0.3,
+  /** V8's limit includes the young generation, which holds nothing for long: three times --max-semi-space-size of bin/etcd. */
+  youngHeapBytes: 24 * mib,
   /** Up to this part of the budget, every client is served. The rest is for clients that hold little. */
   memoryOpenPart: 3 / 4,
   /** The same for leases, users and roles. They stay when their client has gone, so they leave room for large requests. */

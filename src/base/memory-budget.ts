@@ -55,6 +55,11 @@ export class MemoryBudget {
     return this.heldBytes + this.storedBytes;
   }
 
+  /** About so much of it lies in V8's heap. Answers, and the bytes of requests, lie outside. */
+  get heapBytes(): number {
+    return this.usedBytes - this.bytesOf(MemoryUse.Answers) - this.bytesOf(MemoryUse.Requests) / 2;
+  }
+
   /** True if so many answers wait that others should be read from the store only when their clients take them. */
   get isCongested(): boolean {
     const answerBytes = this.bytesByUse[MemoryUse.Answers]!;
@@ -296,7 +301,7 @@ function mibText(bytes: number): string {
 
 /** The heap belongs to the process, so members that share a process share the budget. */
 export const clientMemory = new MemoryBudget(
-  Math.floor(getHeapStatistics().heap_size_limit * limits.memoryHeapPart),
+  Math.floor((getHeapStatistics().heap_size_limit - limits.youngHeapBytes) * limits.memoryHeapPart),
 );
 
 /** For other members, and for the client's side of a connection. It admits everything. */

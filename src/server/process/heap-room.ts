@@ -14,7 +14,9 @@
  */
 import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
+import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
+import { clientMemory } from "../../base/memory-budget.js";
 import { garbageCollector } from "../../base/runtime/garbage-collector.js";
 import { sharedInterval } from "../../base/shared-interval.js";
 
@@ -29,15 +31,11 @@ const newKeyBytes = 500;
 const smallestPart = 1 / 32;
 /** Arrays that grow become half longer than needed. This is also the room for the memory budget of clients. */
 const growthFactor = 1.5;
-/**
- * V8's limit includes the young generation, which holds no keys: three times --max-semi-space-size, which is 8 MiB in bin/etcd
- * and by default 16 MiB in other programs.
- */
-const youngBytes = { member: 24 * mib, program: 48 * mib } as const;
-/**
- * What a program must have free, as a part of the limit. V8 ends a process when collections free little and more than four fifths
- * of the limit are in use.
- */
+/** Other programs have V8's default for the young generation, which is twice that of bin/etcd. */
+const youngBytes = { member: limits.youngHeapBytes, program: 2 * limits.youngHeapBytes } as const;
+/** V8 ends a process when collections free little and more than this part of the limit is in use. */
+const safePart = 4 / 5;
+/** What a program must have free, as a part of the limit. */
 const programPart = 1 / 4;
 /** After a shortage, the heap must fill no more than this part of the limit before the member accepts data again. */
 const resumeShare = 0.95;
@@ -128,10 +126,15 @@ export class HeapRoom {
 
   private neededBytes(aliveBytes: number): number {
     const keys = this.keys();
-    const growingBytes = this.owner === "member" ? aliveBytes : Math.min(aliveBytes, newKeyBytes * keys);
+    // The reserve is meant for what clients hold. Counted twice, the watches of one client would stop the writes of all.
+    const dataBytes = Math.max(0, aliveBytes - clientMemory.heapBytes);
+    const growingBytes = this.owner === "member" ? dataBytes : Math.min(dataBytes, newKeyBytes * keys);
     const growthBytes = (growthFactor - 1) * growingBytes;
     const reserveBytes = this.owner === "member" ? 0 : programPart * this.limitBytes;
-    return aliveBytes + Math.max(growthBytes, reserveBytes) + deletedKeyBytes * keys;
+    return (
+      Math.max(dataBytes + Math.max(growthBytes, reserveBytes), aliveBytes / safePart) +
+      deletedKeyBytes * keys
+    );
   }
 
   private decide(aliveBytes: number): void {
