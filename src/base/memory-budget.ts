@@ -36,6 +36,8 @@ const sharedPartBytesMin = 512;
 export class MemoryBudget {
   /** Of leases, users and roles. The member sets it after each turn. */
   storedBytes = 0;
+  /** Of those that are on their way through the log. */
+  proposedBytes = 0;
   refusals = 0;
   evictions = 0;
   /** By `MemoryUse`. Memory that several answers share counts once. */
@@ -115,10 +117,10 @@ export class MemoryBudget {
   }
 
   admitsStored(account: MemoryAccount, bytes: number): boolean {
-    const freeBytes = this.limitBytes * limits.memoryOpenPart - this.storedBytes - bytes;
+    const storedBytes = this.storedBytes + this.proposedBytes + bytes;
     return (
-      this.storedBytes + bytes <= this.limitBytes * limits.memoryStoredPart ||
-      account.storedBytes + bytes <= freeBytes * freePart
+      storedBytes <= this.limitBytes * limits.memoryStoredPart ||
+      account.storedBytes + bytes <= (this.limitBytes * limits.memoryOpenPart - storedBytes) * freePart
     );
   }
 
@@ -220,12 +222,23 @@ export class MemoryAccount {
     this.countPart(part, -1);
   }
 
-  /** Call it before a request that adds a lease, a user or a role is proposed. Errors: ResourceExhausted. */
-  takeStored(bytes: number): void {
+  /**
+   * Runs `propose`, which adds a lease, a user or a role of this size, if the budget has room. Rejects with ResourceExhausted, or as
+   * `propose` does.
+   */
+  async store<Result>(bytes: number, propose: () => PromiseLike<Result>): Promise<Result> {
     const { budget } = this;
     if (!budget.admitsStored(this, bytes))
-      throw budget.refusal(`leases, users and roles take ${mibText(budget.storedBytes)}`);
+      throw budget.refusal(
+        `leases, users and roles take ${mibText(budget.storedBytes + budget.proposedBytes)}`,
+      );
     this.storedBytes += bytes;
+    budget.proposedBytes += bytes;
+    try {
+      return await propose();
+    } finally {
+      budget.proposedBytes -= bytes;
+    }
   }
 
   /** See `MemoryBudget.refuse`. */

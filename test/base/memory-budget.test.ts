@@ -81,14 +81,16 @@ test("one message at a time may be larger than the budget", () => {
   expect(budget.overdraw(200 * mib)).toBeDefined();
 });
 
-test("a connection that leaks leases is refused, and another one still gets a lease", () => {
+test("a connection that leaks leases is refused, also for those on their way, and another one still gets a lease", async () => {
   const { budget, open } = budgetOf100();
-  const grant = (account: MemoryAccount): void => {
-    account.takeStored(mib / 2);
-    budget.storedBytes += mib / 2;
-  };
+  const grant = (account: MemoryAccount) =>
+    account.store(mib / 2, async () => {
+      await Promise.resolve();
+      budget.storedBytes += mib / 2;
+    });
   const greedy = open("greedy");
-  for (let count = 0; count < 125; count++) grant(greedy);
-  expect(() => grant(greedy)).toThrow("leases, users and roles take 63 MiB");
-  grant(open("modest"));
+  const grants = await Promise.allSettled(Array.from({ length: 200 }, () => grant(greedy)));
+  expect(grants.filter(({ status }) => status === "fulfilled").length).toBe(125);
+  await expect(grant(greedy)).rejects.toThrow("leases, users and roles take 63 MiB");
+  await grant(open("modest"));
 });

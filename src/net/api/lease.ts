@@ -62,8 +62,9 @@ export async function grantLease(
   const ttlSeconds = Math.max(wanted.ttlSeconds, options.ttlSecondsMin);
   const body = encodeLeaseGrant({ id: wanted.id === 0n ? randomLeaseId() : wanted.id, ttlSeconds });
   if (isOverQuota(member, body)) await refuseForSpace(member, caller);
-  call.account.takeStored(limits.leaseBytes);
-  return member.requests.propose(RequestField.LeaseGrant, body, caller);
+  return call.account.store(limits.leaseBytes, () =>
+    member.requests.propose(RequestField.LeaseGrant, body, caller),
+  );
 }
 
 /** Returns a random positive id of up to 63 bits. */

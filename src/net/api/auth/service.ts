@@ -68,8 +68,10 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
       handle: async (request, caller, call) => {
         const prepared = method.prepare === undefined ? request : await method.prepare(request, call);
         const body = entry.encode(prepared).finish();
-        if (method.adds?.(prepared)) call.account.takeStored(authMemoryBytes(1, body.length));
-        const result = await member.requests.propose(method.field, body, caller);
+        const propose = () => member.requests.propose(method.field, body, caller);
+        const result = await (method.adds?.(prepared)
+          ? call.account.store(authMemoryBytes(1, body.length), propose)
+          : propose());
         if (method.says !== undefined)
           logger.info(logCaller, method.says, { ...method.fields?.(request), by: nameOf(caller) });
         return method.answer(result, generatedHeader(member));
