@@ -90,7 +90,8 @@ export async function runGreedy(binary: ServerBinary, options: GreedyOptions): P
     return report;
   } catch (cause) {
     const logs = members.map(
-      ({ plan, process }) => `${plan.name}:\n${process.stderr.tail(process.running ? 5 : 30)}`,
+      ({ plan, process }) =>
+        `${plan.name}:\n${process.stderr.tail(process.running ? 5 : 30).replace(/(.{300}).+/g, "$1…")}`,
     );
     throw new Error(`seed ${options.seed} failed\n${logs.join("\n")}`, { cause });
   } finally {
