@@ -53,8 +53,9 @@ export class MemoryBudget {
 
   constructor(readonly limitBytes: number) {}
 
+  /** Stored data may exceed its part, after an upgrade or beside members with more memory. Requests must still be served then. */
   get usedBytes(): number {
-    return this.heldBytes + this.storedBytes;
+    return this.heldBytes + Math.min(this.storedBytes, this.limitBytes * limits.memoryStoredPart);
   }
 
   /** About so much of it lies in V8's heap. Answers, and the bytes of requests, lie outside. */

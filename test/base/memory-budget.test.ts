@@ -94,3 +94,9 @@ test("a connection that leaks leases is refused, also for those on their way, an
   await expect(grant(greedy)).rejects.toThrow("leases, users and roles take 63 MiB");
   await grant(open("modest"));
 });
+
+test("a member that has more leases than its whole budget still serves requests, so that they can be revoked", () => {
+  const { budget, open } = budgetOf100();
+  budget.storedBytes = 300 * mib;
+  expect(open("modest").admits(10 * mib)).toBe(true);
+});
