@@ -5,8 +5,10 @@
  * call with this name gets the rest of the same file. A compaction frees no space of an open view, so only
  * the newest file is kept.
  */
+
 import { utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
+import { limits } from "../../base/limits.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
 import { setTimeout } from "../../base/timers.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
@@ -28,6 +30,9 @@ interface Piece {
   readonly receivedBytes: number;
 }
 
+/** Memory of one call: a slice of the store, the one that is read ahead, and the pages made of them. */
+const sendingBytes = 4 * limits.blockReadBytesMax;
+
 export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequest, Piece> {
   const files = new OpenFiles(member);
   return {
@@ -40,6 +45,7 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     decode: generatedCodec(SnapshotRequest, SnapshotResponse).decode,
     encode: encodeResponse,
     handle: async ({ name, receivedBytes }, _caller, call, sink) => {
+      call.reserve(sendingBytes);
       const known = receivedBytes === 0n ? undefined : files.known(name);
       const file = known ?? (await files.open(name));
       try {
