@@ -9,7 +9,6 @@ import { emptyBytes, withoutBlock } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { LongMessage } from "../../base/long-message.js";
-import type { MemoryAccount } from "../../base/memory-budget.js";
 import { bytesFieldSize } from "../../base/protowire.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { PairSink } from "./range-cursor.js";
@@ -29,7 +28,11 @@ export class PairMeter implements PairSink {
   }
 }
 
-type PartAccount = Pick<MemoryAccount, "chargePart" | "releasePart">;
+/** The account of the client in the memory budget (base/memory-budget.ts). */
+interface PartAccount {
+  chargePart(part: Uint8Array): void;
+  releasePart(part: Uint8Array): void;
+}
 
 export class LongAnswer extends LongMessage {
   readonly bytes: number;
