@@ -68,7 +68,12 @@ class Bench {
   constructor() {
     const log = new BenchLog();
     this.hub = new WatchHub({
-      source: () => ({ store: this.store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY }),
+      source: () => ({
+        store: this.store,
+        history: log,
+        readable: true,
+        eventBytesMax: Number.POSITIVE_INFINITY,
+      }),
       wake: () => {
         this.woken = true;
       },

@@ -11,7 +11,12 @@ export function openWatchHub(
   const { core, driver, keeper } = deps;
   let isScheduled = false;
   const hub: WatchHub = new WatchHub({
-    source: () => ({ store: core.state.mvcc, history: keeper.store, readable: keeper.readable, eventBytesMax: clientMemory.limitBytes }),
+    source: () => ({
+      store: core.state.mvcc,
+      history: keeper.store,
+      readable: keeper.readable,
+      eventBytesMax: clientMemory.limitBytes,
+    }),
     wake: () => {
       if (isScheduled) return;
       isScheduled = true;

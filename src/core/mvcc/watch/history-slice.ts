@@ -27,7 +27,12 @@ export interface HistorySlice {
 }
 
 /** Reads a slice of whole revisions from `from` on, for the watches in `index`. It ends at `last` at the latest. */
-export function readSlice(source: WatchSource, index: WatchIndex, from: Revision, last = source.store.revision): HistorySlice {
+export function readSlice(
+  source: WatchSource,
+  index: WatchIndex,
+  from: Revision,
+  last = source.store.revision,
+): HistorySlice {
   const { store, history, eventBytesMax } = source;
   const events = new SliceEvents(store);
   const loadedBytesMax = store.log.loadedBytes + limits.sliceLoadedBytesMax;
@@ -56,7 +61,11 @@ export function readSlice(source: WatchSource, index: WatchIndex, from: Revision
   });
   // The large revision begins the next slice.
   if (events.memoryBytes > eventBytesMax && main > from) return readSlice(source, index, from, main - 1);
-  return { batches: events.batches(), oversized: events.oversized, to: events.oversized.size > 0 ? from : to };
+  return {
+    batches: events.batches(),
+    oversized: events.oversized,
+    to: events.oversized.size > 0 ? from : to,
+  };
 }
 
 /** Heap of an event, of the pair before it, and of its place in the list of one group. */

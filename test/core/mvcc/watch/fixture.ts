@@ -164,7 +164,12 @@ export class WatchBench {
 
   constructor() {
     this.hub = new WatchHub({
-      source: () => ({ store: this.store, history: this.log, readable: this.readable, eventBytesMax: this.eventBytesMax }),
+      source: () => ({
+        store: this.store,
+        history: this.log,
+        readable: this.readable,
+        eventBytesMax: this.eventBytesMax,
+      }),
       wake: () => {
         this.woken = true;
       },

@@ -396,21 +396,25 @@ describe("one write for many watches with overlapping ranges", () => {
 test.each([
   ["live", 0],
   ["catching up", 2],
-])("a %s watch ends as compacted at a revision whose events exceed the memory, and smaller watches go on", (_state, start) => {
-  const bench = new WatchBench();
-  bench.eventBytesMax = 20_000;
-  putAll(bench, ...Array.from({ length: 200 }, (_, number) => `k${number}`));
-  bench.settle();
-  const client = bench.client();
-  const startRevision = start && bench.store.revision + 1;
-  const create = () => [client.create("k", { rangeEnd: "l", startRevision }), client.create("k7", { startRevision })] as const;
-  const early = start === 0 ? create() : undefined;
-  putAll(bench, "k7");
-  const { revision } = bench.store.deleteRange(del("k", "l"));
-  putAll(bench, "k7");
-  const [wide, narrow] = early ?? create();
-  bench.settle();
-  expect(client.eventsOf(wide)).toEqual([`k7@${revision - 1}`]);
-  expect(client.answersOf(wide).at(-1)).toMatchObject({ canceled: true, compactRevision: revision + 1 });
-  expect(client.eventsOf(narrow)).toEqual([`k7@${revision - 1}`, `-k7@${revision}`, `k7@${revision + 1}`]);
-});
+])(
+  "a %s watch ends as compacted at a revision whose events exceed the memory, and smaller watches go on",
+  (_state, start) => {
+    const bench = new WatchBench();
+    bench.eventBytesMax = 20_000;
+    putAll(bench, ...Array.from({ length: 200 }, (_, number) => `k${number}`));
+    bench.settle();
+    const client = bench.client();
+    const startRevision = start && bench.store.revision + 1;
+    const create = () =>
+      [client.create("k", { rangeEnd: "l", startRevision }), client.create("k7", { startRevision })] as const;
+    const early = start === 0 ? create() : undefined;
+    putAll(bench, "k7");
+    const { revision } = bench.store.deleteRange(del("k", "l"));
+    putAll(bench, "k7");
+    const [wide, narrow] = early ?? create();
+    bench.settle();
+    expect(client.eventsOf(wide)).toEqual([`k7@${revision - 1}`]);
+    expect(client.answersOf(wide).at(-1)).toMatchObject({ canceled: true, compactRevision: revision + 1 });
+    expect(client.eventsOf(narrow)).toEqual([`k7@${revision - 1}`, `-k7@${revision}`, `k7@${revision + 1}`]);
+  },
+);
