@@ -53,6 +53,10 @@ const methods = [...schema].flatMap((type) => (type.kind === "service" ? type.me
 const needsAdministrator = /^(User|Role|Hash|Snapshot)/;
 const worksWithKeys = /\.(KV|Watch)$/;
 
+const attemptsMax = 10;
+/** Invalid requests are refused sooner. */
+const probeMs = 200;
+
 export const greedy: Scenario = {
   name: "greedy",
   about:
@@ -122,7 +126,7 @@ async function overload(member: RunningMember, options: GreedyOptions): Promise<
         await repeated(isOverload, () => refill(root, options));
       }
       const { token } = needsAdministrator.test(method.name) ? root : greedyUser;
-      const burst = drawBurst(random, method, token, options.burstBytes);
+      const burst = await legalBurst(member, () => drawBurst(random, method, token, options.burstBytes));
       const crowd = new Crowd(member.url(""), burst);
       // The burst before this one still holds its memory.
       if (crowds.push(crowd) > 2) crowds.shift()!.close();
@@ -139,6 +143,18 @@ async function overload(member: RunningMember, options: GreedyOptions): Promise<
     for (const each of [...crowds, root, greedyUser, modest]) each.close();
   }
   return { methods: methods.length, bursts: order.length, served, ...(await freed(member)), modestMsMax };
+}
+
+/** A drawn request may contradict itself, as a put with a value and `ignore_value`. So one is tried first, a few times. */
+async function legalBurst(member: RunningMember, draw: () => Burst): Promise<Burst> {
+  for (let attempt = 1; ; attempt++) {
+    const burst = draw();
+    if (attempt === attemptsMax || !worksWithKeys.test(burst.method.parent.typeName)) return burst;
+    const probe = new Crowd(member.url(""), { ...burst, connections: 1, calls: 1, requests: 1, reads: true });
+    await Promise.race([probe.ended, sleep(probeMs)]);
+    probe.close();
+    if (probe.statuses.size === 0 || probe.statuses.has("0")) return burst;
+  }
 }
 
 function drawBurst(random: Random, method: DescMethod, token: string, burstBytes: number): Burst {
