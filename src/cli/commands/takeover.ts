@@ -58,11 +58,11 @@ A new member can have the peer URL of an old one, whose machine then stays. The 
     const obstacles = obstaclesTo(survey, plan, { waitsForComers: !isCheck });
     if (obstacles.length > 0)
       throw new CliFailure(ExitCode.Error, ["the cluster can not move now:", ...obstacles].join("\n  "));
-    if (!plan.isBack) host.out(dataDirWarning);
-    if (!isCheck) return new Takeover(plan, { host, session }).run();
     const { isBack, etcdRelease } = plan;
-    if (isBack && etcdRelease === undefined) host.out(releaseAdvice(survey));
-    host.out("Nothing forbids a move.\n");
+    if (isCheck && isBack && etcdRelease === undefined) host.out(releaseAdvice(survey));
+    if (isCheck) host.out("Nothing forbids a move.\n");
+    if (!isBack) host.out(dataDirWarning);
+    if (!isCheck) await new Takeover(plan, { host, session }).run();
   },
 };
 
