@@ -62,7 +62,8 @@ export function openRouting(
     },
   );
   const times = { electionMs: config.electionMs, requestTimeoutMs: config.member.requestTimeoutMs };
-  const degraded = new DegradedDetour(times, { health, clock, target });
+  const refusesCalls = (): boolean => member.cluster.isLearner || member.parts.keeper.apart !== undefined;
+  const degraded = new DegradedDetour(times, { health, refusesCalls, clock, target });
   const stopReports = reportDegradation(health, deps);
   const stopping = new StoppingDetour();
   return {
@@ -88,14 +89,14 @@ export function admitFromPeer(deps: AdmissionDeps): AdmitForwarded {
 
 /** At the client port, where a standby forwards. Only the certificate of an administrator may speak for other users. */
 export function admitFromClient(config: ServerConfig, member: Pick<Member, "access">): AdmitForwarded {
-  return (call) => {
+  return (call, { needs }) => {
     const { auth } = member.access;
     const name = config.clientTls.clientCertAuth ? call.certificateCommonName : undefined;
     const isTrusted =
       name !== undefined &&
       auth.enabled &&
       isAdmin(auth, { kind: "user", name, authRevision: auth.revision });
-    if (auth.enabled && !isTrusted && namesClient(call))
+    if (auth.enabled && !isTrusted && needs.caller !== "nothing" && namesClient(call))
       throw new RpcStatus(
         StatusCode.PermissionDenied,
         "etcdserver: a standby cannot forward the call of a user who is known by a certificate, unless the primary has --client-cert-auth and --standby-cert-file names a user with the role root",

@@ -1,6 +1,9 @@
 /** The errors of a cluster that is not the primary. */
 import { StoreError } from "../../base/etcd/errors.js";
 
+/** A request with this error has had no effect, so it may be sent to the other cluster. */
+export class WritesElsewhereError extends StoreError {}
+
 /** The error for what another cluster does. It names that one, so that people and scripts find it. */
 export function writesElsewhere({
   others,
@@ -13,7 +16,7 @@ export function writesElsewhere({
     ? "this cluster is a standby and takes no writes and linearizable reads; the first cluster is"
     : "this cluster has handed over, and takes no writes and linearizable reads; the clients find the next one at";
   const text = `etcdserver: ${what} ${others.join(",") || "another one"}`;
-  return new StoreError({ code: "Other", status: "FailedPrecondition", text });
+  return new WritesElsewhereError({ code: "Other", status: "FailedPrecondition", text });
 }
 
 export function otherHandOver(isFinal: boolean): StoreError {

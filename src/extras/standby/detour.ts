@@ -4,7 +4,8 @@
  *
  * In a switchover, calls that last end, and writes that were on their way are refused when they are applied (core/apply/standby.ts).
  */
-import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
+import { StoreError, storeError } from "../../base/etcd/errors.js";
+import { WritesElsewhereError } from "../../core/apply/elsewhere.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { decodeRangeRequest } from "../../core/mvcc/codec.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -33,8 +34,6 @@ export interface Forwarding {
 
 const notForwardedText =
   "the call is not forwarded, because a client without a certificate would get the rights of --standby-cert-file";
-/** The text of `writesElsewhere`, also after the lock service has changed the code of the error. */
-const closedText = /^etcdserver: this cluster (?:is a standby|has handed over)\b.* takes no writes/;
 
 export class StandbyDetour implements Detour {
   readonly reason = "standby";
@@ -125,7 +124,7 @@ export class StandbyDetour implements Detour {
   }
 
   isLateRefusal(error: unknown): boolean {
-    return isStoreError(error, "Other") && closedText.test(error.shown[1]);
+    return error instanceof WritesElsewhereError;
   }
 
   onChange(listener: () => void): void {

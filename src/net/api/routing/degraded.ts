@@ -34,6 +34,8 @@ const reviewElections = 2;
 
 export interface DegradedDeps {
   readonly health: Health;
+  /** True if this member refuses calls for a reason of its own, which its clients must read. */
+  readonly refusesCalls: () => boolean;
   readonly clock: Clock;
   /** Its endpoints are member ids in decimal. */
   readonly target: ForwardTarget;
@@ -65,7 +67,8 @@ export class DegradedDetour implements Detour {
   }
 
   obstacle(): Obstacle | undefined {
-    return this.isActive ? degradedObstacle(this.target.isReachable()) : undefined;
+    if (!this.isActive || this.deps.refusesCalls()) return undefined;
+    return degradedObstacle(this.target.isReachable());
   }
 
   followsRedirects({ call }: RoutedCall): boolean {

@@ -26,7 +26,7 @@ import { StreamJourney } from "./stream-journey.js";
 import { accepted } from "./streams.js";
 
 /** Returns a forwarded call as its client has made it. Throws the error for a member that may not forward it. */
-export type AdmitForwarded = (call: CallContext) => CallContext | Promise<CallContext>;
+export type AdmitForwarded = (call: CallContext, row: ServiceMethod) => CallContext | Promise<CallContext>;
 
 /** A response of another member. */
 class Relayed {
@@ -77,20 +77,21 @@ export class Router {
         return {
           ...front,
           borrowsRequest: false,
-          handle: async (request: Uint8Array, call: CallContext) => front.handle(request, await admit(call)),
+          handle: async (request: Uint8Array, call: CallContext) =>
+            front.handle(request, await admit(call, entry.row)),
         };
       case "serverStream":
         return {
           ...front,
           handle: async (request: Uint8Array, call: CallContext, sink: Sink) =>
-            front.handle(request, await admit(call), sink),
+            front.handle(request, await admit(call, entry.row), sink),
         };
       case "bidi":
         return {
           ...front,
           memory: newMemory,
           handle: async (requests: RequestStream<unknown>, call: CallContext, sink: Sink) =>
-            front.handle(requests, await admit(call), sink),
+            front.handle(requests, await admit(call, entry.row), sink),
         };
     }
   }

@@ -33,7 +33,7 @@ function cutOff() {
   const target = { setEndpoints: () => {}, isReachable: () => false } as unknown as ForwardTarget;
   const detour = new DegradedDetour(
     { electionMs: 1_000, requestTimeoutMs: 7_000 },
-    { health, clock, target },
+    { health, refusesCalls: () => false, clock, target },
   );
   /** One attempt of clientv3. Resolves with its error. */
   const attempt = (timeoutMs: number | undefined): Promise<unknown> =>
