@@ -7,7 +7,7 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { compareBytes, copyBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
+import { copyBytes, emptyBytes } from "../../base/bytes.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { isPermissionRange, type KeySpan } from "../../base/key-interval.js";
 import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
@@ -25,7 +25,7 @@ import {
   type User,
 } from "./records.js";
 import type { Sessions } from "./sessions.js";
-import { StoredTable } from "./stored-table.js";
+import { StoredTable, sortedNames } from "./stored-table.js";
 
 /** The user that authentication needs, and the role that may do everything. */
 export const rootName = "root";
@@ -245,11 +245,11 @@ export class AuthStore {
   }
 
   userNames(): readonly string[] {
-    return sortedNames([...this.users.all()].map(({ name }) => name));
+    return this.users.names();
   }
 
   roleNames(): readonly string[] {
-    return sortedNames([...this.roles.all()].map(({ name }) => name));
+    return this.roles.names();
   }
 
   private setUser(user: User): void {
@@ -303,9 +303,4 @@ export function decodeRevision(bytes: Uint8Array | undefined): Revision {
   const reader = new ProtoReader(bytes);
   reader.tag();
   return reader.int64();
-}
-
-/** In the order of their UTF-8 bytes, as in etcd. */
-function sortedNames(names: readonly string[]): readonly string[] {
-  return names.toSorted((a, b) => compareBytes(utf8Bytes(a), utf8Bytes(b)));
 }

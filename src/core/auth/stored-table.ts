@@ -1,6 +1,7 @@
 /** Users or roles by name, each with its record in the store. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { compareBytes, utf8Bytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { StateRecords } from "../../base/state-records.js";
 
@@ -24,6 +25,7 @@ export function authMemoryBytes(items: number, encodedBytes: number): number {
 
 export class StoredTable<Item extends { readonly name: string }> {
   private readonly rows = new Map<string, Row<Item>>();
+  private sorted: readonly string[] | undefined;
   /** Of all items, for the memory budget. */
   memoryBytes = 0;
 
@@ -38,6 +40,12 @@ export class StoredTable<Item extends { readonly name: string }> {
 
   get(name: string): Item | undefined {
     return this.rows.get(name)?.item;
+  }
+
+  /** Sorted. Each listing is a log entry that all members apply, so the list is kept until a name is added or removed. */
+  names(): readonly string[] {
+    this.sorted ??= sortedNames([...this.rows.keys()]);
+    return this.sorted;
   }
 
   *all(): Iterable<Item> {
@@ -59,6 +67,7 @@ export class StoredTable<Item extends { readonly name: string }> {
     const row = this.rows.get(name);
     if (row === undefined) return;
     this.rows.delete(name);
+    this.sorted = undefined;
     this.memoryBytes -= row.memoryBytes;
     assert(this.rows.size > 0 || this.memoryBytes === 0, "the memory of a table is that of its rows");
     this.records.setState(row.recordKey, undefined);
@@ -67,6 +76,13 @@ export class StoredTable<Item extends { readonly name: string }> {
   private keep(item: Item, recordKey: string, encoded: Uint8Array): void {
     const memoryBytes = authMemoryBytes(1 + this.codec.listed(item), encoded.length);
     this.memoryBytes += memoryBytes - (this.rows.get(item.name)?.memoryBytes ?? 0);
+    if (!this.rows.has(item.name)) this.sorted = undefined;
     this.rows.set(item.name, { item, recordKey, memoryBytes });
   }
+}
+
+/** In the order of their UTF-8 bytes, as in etcd. */
+export function sortedNames(names: readonly string[]): readonly string[] {
+  const encoded = names.map((name) => ({ name, bytes: utf8Bytes(name) }));
+  return encoded.sort((a, b) => compareBytes(a.bytes, b.bytes)).map(({ name }) => name);
 }
