@@ -47,6 +47,10 @@ export class StandbyDetour implements Detour {
   private seen = "";
   /** Since when this cluster has accepted no writes; undefined while it does. */
   private closedMs: number | undefined;
+  /** The last primary other than this cluster. */
+  private former: readonly string[] = [];
+  /** Set when this cluster has become the primary: until when, and with which users, the tokens of `former` are good here. */
+  private grace: { readonly untilMs: number; readonly authRevision: number } | undefined;
 
   constructor(
     private readonly clock: Clock,
@@ -75,6 +79,20 @@ export class StandbyDetour implements Detour {
     const { standby } = this.site.member.access;
     const { awaited } = this.site.roles;
     return awaited === undefined && !standby.isClosed ? undefined : standby.elsewhere(awaited);
+  }
+
+  /**
+   * The cluster whose tokens are good here: the primary, and for a moment the former one. A client may log in there just before a
+   * switchover, and clientv3 ends a watch whose token is refused.
+   */
+  tokenIssuer(): ForwardTarget | undefined {
+    const { grace } = this;
+    const hasSameUsers = grace?.authRevision === this.site?.member.access.auth.revision;
+    if (grace !== undefined && (!hasSameUsers || this.clock.monotonicMs() > grace.untilMs)) {
+      this.grace = undefined;
+      this.forwarding?.target.setEndpoints([]);
+    }
+    return this.forwarding?.target;
   }
 
   obstacle(routed: RoutedCall): Obstacle | undefined {
@@ -147,6 +165,13 @@ export class StandbyDetour implements Detour {
     this.forwarding?.target.setEndpoints(primary);
     this.listener?.();
     if (this.refusal === undefined) this.waits.release();
+    this.grace = undefined;
+    if (!isClosed && this.former.length > 0) {
+      const untilMs = this.clock.monotonicMs() + standbyLimits.formerTokensMs;
+      this.grace = { untilMs, authRevision: member.access.auth.revision };
+      this.forwarding?.target.setEndpoints(this.former);
+    }
+    this.former = primary;
   }
 
   /** Its client URLs; empty if none is known or heard. */

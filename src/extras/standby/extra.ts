@@ -73,7 +73,7 @@ export function standbyGuest(
       return new PrimaryTokens(primarySide, {
         own,
         member,
-        primary: primarySide.forwarding.target,
+        issuer: () => detour.tokenIssuer(),
         clock: ports.clock,
       });
     },

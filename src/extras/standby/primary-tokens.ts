@@ -25,7 +25,7 @@ interface Session {
 export interface PrimaryTokensDeps {
   readonly own: Tokens;
   readonly member: Pick<Member, "access">;
-  readonly primary: Pick<ForwardTarget, "isReachable" | "connected">;
+  readonly issuer: () => ForwardTarget | undefined;
   readonly clock: Pick<Clock, "monotonicMs">;
 }
 
@@ -58,10 +58,12 @@ export class PrimaryTokens implements Tokens {
   }
 
   lookUp(token: string): Promise<void> | undefined {
-    const { member, primary } = this.deps;
-    if (!primary.isReachable() || !member.access.auth.enabled || this.identify(token) !== undefined)
-      return undefined;
-    const running = this.lookUps.get(token) ?? this.ask(token).finally(() => this.lookUps.delete(token));
+    const { member, issuer } = this.deps;
+    if (!member.access.auth.enabled) return undefined;
+    const primary = issuer();
+    if (primary?.isReachable() !== true || this.identify(token) !== undefined) return undefined;
+    const running =
+      this.lookUps.get(token) ?? this.ask(token, primary).finally(() => this.lookUps.delete(token));
     this.lookUps.set(token, running);
     return running;
   }
@@ -82,8 +84,8 @@ export class PrimaryTokens implements Tokens {
   }
 
   /** Without an answer the token stays unknown, and its client logs in again. */
-  private async ask(token: string): Promise<void> {
-    const { member, primary, clock } = this.deps;
+  private async ask(token: string, primary: ForwardTarget): Promise<void> {
+    const { member, clock } = this.deps;
     const { auth } = member.access;
     const { revision } = auth;
     let answer: Uint8Array;

@@ -98,6 +98,16 @@ describe("with --standby-forward", () => {
     expect(invalid.body).toMatchObject({ message: "etcdserver: invalid auth token" });
   });
 
+  test("a login just before a switchover is good at the new primary, until users change there", async () => {
+    const { primary, standby } = await startSites(forwarding, { withUsers: true });
+    const tokens = [await logIn(primary, "root"), await logIn(primary, "root")];
+    await standby.client(root).standby.promote({ afterLastWrite: true });
+    expect((await post(standby, "kv/put", { key: "YQ==" }, tokens[0])).status).toBe(200);
+    await standby.client(root).auth.userChangePassword("root", "other");
+    for (const token of tokens)
+      expect((await post(standby, "kv/put", { key: "YQ==" }, token)).status).toBe(401);
+  });
+
   test("a new password ends the primary's token at the standby too", async () => {
     const { primary, standby } = await startSites(forwarding, { withUsers: true });
     const token = await logIn(primary, "nobody");

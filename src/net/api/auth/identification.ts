@@ -50,10 +50,9 @@ export class Identification {
     const token = tokenOf(call);
     if (token === undefined) return undefined;
     const bare = withoutScheme(token);
-    const asked = this.deps.tokens.lookUp?.(bare);
-    return asked === undefined
-      ? this.catchUpWithLog(bare, untilMs)
-      : asked.then(() => this.catchUpWithLog(bare, untilMs));
+    const { tokens } = this.deps;
+    const caughtUp = this.catchUpWithLog(bare, untilMs);
+    return caughtUp === undefined ? tokens.lookUp?.(bare) : caughtUp.then(() => tokens.lookUp?.(bare));
   }
 
   private catchUpWithLog(bare: string, untilMs: number): Promise<void> | undefined {
