@@ -22,6 +22,17 @@ export interface Target {
   readonly elections?: number;
 }
 
+/** The shares in the targets are those of a fault that lasts so long. */
+export const targetSeconds = 15;
+
+/** Clients feel the start of a fault, which is a larger share of a shorter run. */
+export function scaled(target: Target, seconds: number): Target {
+  const { felt, failed } = target;
+  if (felt === undefined || failed === undefined || seconds >= targetSeconds) return target;
+  const share = (percent: number): number => Math.round((10 * percent * targetSeconds) / seconds) / 10;
+  return { ...target, felt: share(felt), failed: share(failed) };
+}
+
 interface Fault {
   /** `relays`: the links between members go through relays. Other rows have none, because a relay never refuses a connection. */
   readonly needs?: "strace" | "relays";

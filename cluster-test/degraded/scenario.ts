@@ -9,7 +9,7 @@ import type { Scenario, ScenarioContext } from "../scenario.js";
 import { type ClientKind, clientKinds, goLibrary, jsonLibrary, ownLibrary } from "./clients.js";
 import { describeFigures, feltMs, missesOf } from "./figures.js";
 import { measure, type Variant } from "./measure.js";
-import { type Row, rowsNamed, type Target } from "./rows.js";
+import { type Row, rowsNamed, scaled, type Target, targetSeconds } from "./rows.js";
 
 /** The program under test. Only its figures are judged. */
 const ours = "quorate";
@@ -23,7 +23,7 @@ export const degraded: Scenario = {
   run: async (context) => {
     const {
       members = 3,
-      seconds = 15,
+      seconds = targetSeconds,
       secure,
       oneEndpoint,
       faults = [""],
@@ -94,7 +94,10 @@ async function measureAll(
 }
 
 /** A client cannot be redirected if it knows one endpoint, or speaks plain HTTP. Only forwarding helps it, or a refused connection. */
-function targetOf({ target, canForward, client }: ClientRow, { oneEndpoint }: Variant): Target | undefined {
-  if (canForward) return target;
-  return oneEndpoint || (client === "json" && target?.writeGapMs === undefined) ? undefined : target;
+function targetOf(
+  { target, canForward, client }: ClientRow,
+  { oneEndpoint, seconds }: Variant,
+): Target | undefined {
+  const needsRedirect = oneEndpoint || (client === "json" && target?.writeGapMs === undefined);
+  return target === undefined || (needsRedirect && !canForward) ? undefined : scaled(target, seconds);
 }
