@@ -3,6 +3,15 @@
  * Uses nothing of Node.js, because the dashboard prints commands too.
  */
 
+/** Browsers and Node.js have both. They are declared here, because the pure code compiles without the types of either. */
+const { TextDecoder, TextEncoder } = globalThis as unknown as {
+  TextDecoder: new (
+    encoding: "utf-8",
+    options: { fatal: true; ignoreBOM: true },
+  ) => { decode(bytes: Uint8Array): string };
+  TextEncoder: new () => { encode(text: string): Uint8Array };
+};
+
 /** Characters that move the cursor, start an escape sequence, break a line or reverse the text around them. */
 const controls = /[\p{Cc}\u2028-\u202e\u2066-\u2069]/gu;
 
