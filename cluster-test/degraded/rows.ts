@@ -34,7 +34,7 @@ export function scaled(target: Target, seconds: number): Target {
 }
 
 interface Fault {
-  /** `relays`: the links between members go through relays. Other rows have none, because a relay never refuses a connection. */
+  /** `relays`: the links between members go through relays. Other rows have none, because relays add latency. */
   readonly needs?: "strace" | "relays";
   /** True if the degraded member can still forward calls in time, which helps clients that cannot be redirected. */
   readonly canForward?: true;

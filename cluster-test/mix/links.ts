@@ -5,10 +5,14 @@
  *
  * What is sent over a cut direction is not lost: it arrives after the cut, as TCP would send it again. A lost packet arrives
  * late, and so does all that follows it.
+ *
+ * The relay to a member that is down refuses connections, as its port would: members take that as evidence of a crash.
  */
-import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+
+import { connect, createServer, type Server, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import type { MemberPlan } from "../../test/support/cluster.js";
+import { freePorts } from "../../test/support/ports.js";
 import { SocketOwners } from "./socket-owner.js";
 
 /** The option of Node.js that makes a member use the relays in QUORATE_RELAYS. */
@@ -29,6 +33,7 @@ export interface LinkRule {
 }
 
 const lookAgainMs = 500;
+const reopenMs = 50;
 /** Linux waits at least this long before it sends a packet again. */
 const resendMs = 200;
 
@@ -38,6 +43,8 @@ export class Links {
   private readonly servers: Server[] = [];
   private readonly relays: (readonly string[])[] = [];
 
+  private isClosed = false;
+
   private constructor() {}
 
   static async open(members: readonly MemberPlan[]): Promise<Links> {
@@ -46,7 +53,9 @@ export class Links {
       const others = [...members.entries()].filter(([at]) => at !== caller);
       const relays = others.map(async ([called, { advertisedPeerPort, peerPort }]) => {
         const route = [caller, called] as const;
-        return `${advertisedPeerPort}:${await links.listen(() => () => route, peerPort)}`;
+        const [port] = (await freePorts(1)) as [number];
+        await links.listen(() => () => route, peerPort, port);
+        return `${advertisedPeerPort}:${port}`;
       });
       links.relays.push(await Promise.all(relays));
     }
@@ -93,6 +102,7 @@ export class Links {
   }
 
   close(): void {
+    this.isClosed = true;
     for (const server of this.servers) server.close();
     this.resetConnections();
   }
@@ -128,8 +138,8 @@ export class Links {
     );
   }
 
-  /** Returns the port of a relay to `peerPort`. Default: any free one. */
-  private async listen(routeOf: (near: Socket) => FindRoute, peerPort: number, port = 0): Promise<number> {
+  /** Opens a relay from `port` to `peerPort`. */
+  private async listen(routeOf: (near: Socket) => FindRoute, peerPort: number, port: number): Promise<void> {
     const server = createServer((near) => {
       const find = routeOf(near);
       const findBack = (): Route | undefined => {
@@ -137,6 +147,11 @@ export class Links {
         return caller === undefined ? undefined : [called!, caller];
       };
       const far = connect(peerPort, "127.0.0.1");
+      far.once("error", ({ code }: NodeJS.ErrnoException) => {
+        if (code !== "ECONNREFUSED" || !server.listening) return;
+        server.close();
+        this.whenOpen(peerPort, () => server.listen(port, "127.0.0.1"));
+      });
       const there = new Flow(near, far, this, find);
       const back = new Flow(far, near, this, findBack);
       near.on("data", (chunk: Buffer) => there.send(chunk));
@@ -147,7 +162,15 @@ export class Links {
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject).listen(port, "127.0.0.1", resolve);
     });
-    return (server.address() as AddressInfo).port;
+  }
+
+  private whenOpen(peerPort: number, then: () => void): void {
+    if (this.isClosed) return;
+    const probe = connect(peerPort, "127.0.0.1", () => {
+      probe.destroy();
+      if (!this.isClosed) then();
+    });
+    probe.once("error", () => setTimeout(() => this.whenOpen(peerPort, then), reopenMs));
   }
 }
 
