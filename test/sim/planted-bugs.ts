@@ -333,8 +333,8 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   "compacted-watch-goes-on": {
     hub: (hub) => {
       const { behind } = inside<{ behind: CatchUpInside }>(hub);
-      behind.endCompacted = (compactRevision) => {
-        for (const watch of behind.watches) watch.next = Math.max(watch.next, compactRevision);
+      behind.endCompacted = (store) => {
+        for (const watch of behind.watches) watch.next = store.watchableFrom(watch.next);
       };
     },
   },
@@ -419,7 +419,7 @@ interface CatchUpInside {
   readonly watches: ReadonlySet<Watch>;
   readonly host: { promote(watch: Watch): void };
   step(source: { readonly store: { readonly revision: number } }): void;
-  endCompacted(compactRevision: number): void;
+  endCompacted(store: MvccStore): void;
 }
 
 interface ContentInside {
