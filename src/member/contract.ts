@@ -142,6 +142,9 @@ export interface Keys {
 
 /** Questions about leases that only the leader can answer. Any member takes them and passes them on. */
 export interface Leases {
+  /** The number of leases, and of the keys of one, in the local state: for estimates of memory. */
+  readonly count: number;
+  keyCount(lease: LeaseId): number;
   /**
    * Keeps a lease alive. Errors: Timeout, TimeoutDueToLeaderFail, RequestTooManyRequests, Stopped; after three
    * election timeouts, so that a client has time to ask another member.

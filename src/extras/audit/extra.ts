@@ -1,4 +1,5 @@
 /** The audit log: a line for each change and each refused call, and a search in them. */
+
 import { RecordsDefinition } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { generatedHeader } from "../../net/api/header.js";
@@ -9,6 +10,7 @@ import { auditedMethod, logEndedLeases } from "./audit.js";
 import { searchAuditLog } from "./audit-reader.js";
 import { auditMetrics, openAudit } from "./audit-writer.js";
 import { AuditedRequests } from "./audited-requests.js";
+import { auditLimits } from "./limits.js";
 
 export const audit: Extra = {
   flags: {
@@ -65,7 +67,9 @@ function auditSearch(member: Member, path: string): ServiceMethod {
     json: ["audit/search"],
     needs: { voter: false, caller: "admin" },
     logged: "refusals",
-    handle: async (request) => {
+    handle: async (request, _caller, call) => {
+      // The bytes that are read at once, their text, and the lines that were found.
+      call.reserve(4 * auditLimits.readBytes);
       const header = generatedHeader(member);
       if (path !== "") return { header, hasLog: true, ...(await searchAuditLog(path, request)) };
       return { header, hasLog: false, lines: [], next: "", missing: 0n, unclear: 0n };

@@ -38,7 +38,9 @@ function keyListMethod(member: Member): ServiceMethod {
       if (orders[order] === undefined) throw new RpcStatus(StatusCode.InvalidArgument, "unknown order");
     },
     handle: async (request, caller, call) => {
-      const steps = listing.listKeys(member.keys.names(caller), listingOf(request));
+      const wanted = listingOf(request);
+      call.reserve(wanted.limit * keyListLimits.entryBytes);
+      const steps = listing.listKeys(member.keys.names(caller), wanted);
       const { entries, entryCount, total } = await resultFor(call, steps);
       return {
         header: generatedHeader(member),

@@ -10,6 +10,7 @@ import type { LeaseId } from "../../base/brand.js";
 import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import type { LaterListener } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
+import { type MemoryAccount, MemoryUse } from "../../base/memory-budget.js";
 import { ProtoWriter } from "../../base/protowire.js";
 import { decodeLeaseId, encodeLeaseId } from "../../core/apply/lease-requests.js";
 import type { KeptSeconds } from "../../core/lease/renewal.js";
@@ -21,6 +22,9 @@ import type { Handover, MovableTaker } from "./routing/streams.js";
 import type { Admit, BidiService } from "./service.js";
 
 type Renewing = Pick<Member, "header" | "leases">;
+
+/** What a renewal is charged to the memory budget while it waits for the leader: mostly promises. */
+const renewalBytes = 2_048;
 
 export function keepAliveMethod(
   member: Renewing,
@@ -37,7 +41,8 @@ export function keepAliveMethod(
     decodeInPlace: decodeLeaseId,
     encode: encodeKeptAlive,
     encodeRequest: encodeLeaseId,
-    handle: (requests, admit, _call, sink) => new KeepAlives(member, admit, sink).answer(requests),
+    handle: (requests, admit, call, sink) =>
+      new KeepAlives(member, admit, sink, call.account).answer(requests),
   };
 }
 
@@ -48,6 +53,8 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
   /** Undefined until it is known, and after a failure. */
   outcome: KeptSeconds | "gone" | undefined;
   failure: { readonly error: unknown } | undefined;
+  /** Set while the renewal waits for the leader, and is charged. */
+  account: MemoryAccount | undefined;
 
   constructor(
     private readonly stream: KeepAlives,
@@ -57,11 +64,13 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
 
   resolve(outcome: KeptSeconds | "gone"): void {
     this.outcome = outcome;
+    this.account?.release(MemoryUse.Requests, renewalBytes);
     this.stream.send();
   }
 
   reject(error: unknown): void {
     this.failure = { error };
+    this.account?.release(MemoryUse.Requests, renewalBytes);
     this.stream.send();
   }
 }
@@ -80,6 +89,7 @@ class KeepAlives implements MovableTaker<LeaseId> {
     private readonly member: Renewing,
     private readonly admit: Admit<LeaseId>,
     private readonly sink: ResponseSink<KeptAlive>,
+    private readonly account: MemoryAccount,
   ) {}
 
   /** Resolves when all requests are answered. Rejects with the first failure in their order, or with an error of the request stream. */
@@ -103,6 +113,12 @@ class KeepAlives implements MovableTaker<LeaseId> {
     this.last = answer;
     this.count++;
     this.member.leases.renew(id, caller).settle(answer);
+    if (answer.outcome === undefined && answer.failure === undefined) {
+      answer.account = this.account;
+      this.account.charge(MemoryUse.Requests, renewalBytes);
+      // A refusal would end the lease. So the stream goes on, one request at a time.
+      if (!this.account.admits(renewalBytes)) return this.fewerThan(1);
+    }
     const { keepAlivesPerStreamMax } = limits;
     return this.count < keepAlivesPerStreamMax ? undefined : this.fewerThan(keepAlivesPerStreamMax);
   }

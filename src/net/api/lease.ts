@@ -117,13 +117,14 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     decode: generatedCodec(LeaseTimeToLiveRequest, LeaseTimeToLiveResponse).decode,
     encode: (parts) => parts,
     handle: async ({ ID, keys }, caller, call) => {
+      if (keys) call.reserve(member.leases.keyCount(ID) * listedKeyBytes);
       const times = await member.leases.times(ID, { keys }, caller);
       const header = generatedHeader(member);
       const [TTL, grantedTTL] =
         times === "gone" ? [-1n, 0n] : [BigInt(times.remainingSeconds), BigInt(times.grantedSeconds)];
       const head = LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] }).finish();
       const attached = times === "gone" ? [] : times.keys;
-      call.reserve(attached.reduce((sum, key) => sum + listedKeyBytes + 2 * key.length, 0));
+      call.reserve(attached.reduce((sum, key) => sum + 2 * key.length, 0));
       const list = await encodeList(attached, (writer, keys) => {
         // Only the leader surely knows all keys of a lease, so their names are checked here and not before.
         member.access.keys.checkKeysRead(
@@ -137,9 +138,9 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
   };
 }
 
-/** Memory of a key and of a lease id while their list is encoded, beside the bytes of the key. */
-const listedKeyBytes = 120;
-const listedLeaseBytes = 32;
+/** Memory of a key and of a lease id while their list is sorted and encoded, beside the bytes of the key. */
+const listedKeyBytes = 140;
+const listedLeaseBytes = 64;
 
 /** Encodes a list of an answer in steps: it may have a million items. */
 async function encodeList<Item>(
@@ -172,8 +173,8 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
     encode: (parts) => parts,
     handle: async (_request, _caller, call) => {
       const header = headerBytes(member.header());
+      call.reserve(member.leases.count * listedLeaseBytes);
       const leases = await member.leases.list();
-      call.reserve(leases.length * listedLeaseBytes);
       const list = await encodeList(leases, (writer, ids) => {
         for (const id of ids) writer.bytesFieldAlways(2, encodeLeaseId(id));
       });

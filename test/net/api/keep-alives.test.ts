@@ -1,8 +1,10 @@
 /** The order of the answers to keep-alives. If it breaks, a client takes the time of one lease for that of another. */
+
 import { expect, test } from "vitest";
 import type { LeaseId } from "../../../src/base/brand.js";
 import { Later } from "../../../src/base/later.js";
 import { limits } from "../../../src/base/limits.js";
+import { MemoryBudget } from "../../../src/base/memory-budget.js";
 import type { HeaderFields, Member } from "../../../src/member/contract.js";
 import { keepAliveMethod } from "../../../src/net/api/keep-alives.js";
 import { patientCall, patientClient } from "../../support/callers.js";
@@ -21,6 +23,7 @@ function answer(
   requests: AsyncIterable<LeaseId>,
   renew: (id: number) => Promise<number>,
   take: (id: number) => Promise<void> | undefined,
+  call = patientCall,
 ): Promise<void> {
   const member = {
     header: () => ({}) as HeaderFields,
@@ -37,7 +40,7 @@ function answer(
   };
   let drained: Promise<void> | undefined;
   const { handle } = keepAliveMethod(member, { voter: true, caller: "nothing" });
-  return handle(requestStream(requests), () => patientClient, patientCall, {
+  return handle(requestStream(requests), () => patientClient, call, {
     write: ({ id }) => {
       drained = take(Number(id));
       return drained === undefined;
@@ -155,4 +158,19 @@ test("an error of the request stream ends the answers too", async () => {
     throw new Error("connection lost");
   }
   await expect(answered(breaking(), async () => 60)).rejects.toThrow("connection lost");
+});
+
+test("keep-alives that wait for the leader stay within the memory budget, and are all answered", async () => {
+  const budget = new MemoryBudget(100_000);
+  const call = { ...patientCall, account: budget.open(() => {}) };
+  let [waiting, waitingMax, answers] = [0, 0, 0];
+  const renew = async (): Promise<number> => {
+    waitingMax = Math.max(waitingMax, ++waiting);
+    await after(0, undefined);
+    waiting--;
+    return 5;
+  };
+  await answer(leases(300), renew, () => void answers++, call);
+  expect(waitingMax).toBeLessThan(50);
+  expect([answers, budget.usedBytes, budget.evictions]).toEqual([300, 0, 0]);
 });
