@@ -88,7 +88,7 @@ export class SingleRequestCall<Request, Response>
   private get receiveBytesMax(): number {
     const { method, session } = this;
     const { receiveBytesMax } = session.service.options;
-    return method.kind === "unary" ? (method.requestBytesMax ?? receiveBytesMax) : receiveBytesMax;
+    return method.requestBytesMax ?? receiveBytesMax;
   }
 
   private openReader(): MessageReader {

@@ -101,6 +101,8 @@ export type Answered<Response> = Response | LongMessage;
 
 export interface ServerStreamMethod<Request, Response> extends MethodBase<Request, Response> {
   readonly kind: "serverStream";
+  /** As of `UnaryMethod`. */
+  readonly requestBytesMax?: number;
   handle(request: Request, call: CallContext, sink: ResponseSink<Response>): Promise<void>;
 }
 

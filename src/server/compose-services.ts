@@ -58,7 +58,7 @@ interface ClientDeps extends Pick<Ground, "clock" | "logger" | "registry" | "map
 /** What a member serves to clients. The first port is that of --listen-client-urls. `member`: as the extras have wrapped it. */
 export function clientPorts(config: ServerConfig, member: Member, deps: ClientDeps): readonly Port[] {
   const { calls, logger, registry, mapError, offers, guests } = deps;
-  const receiveBytesMax = config.member.requestBytesMax + limits.requestOverheadBytesMax;
+  const receiveBytesMax = clientRequestBytesMax(config);
   const { corsOrigins, hostWhitelist } = config.http;
   const { methods, jsonPaths } = clientMethods(config, member, { ...deps, receiveBytesMax });
   const refreshMetrics = (): void => {
@@ -66,7 +66,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
   };
   const refusal = refusalOf(guests);
   const admit = admitFromClient(config, member);
-  const otherMethod = (path: string) => deps.router.forwarded(path, admit);
+  const otherMethod = (path: string) => deps.router.forwarded(path, admit, receiveBytesMax);
   const service = new GrpcService({ methods, otherMethod, mapError, receiveBytesMax }, calls);
   const handler = createHttpHandler(member, registry, {
     log: logger,
@@ -158,6 +158,10 @@ function clientMethods(
   };
 }
 
+function clientRequestBytesMax(config: ServerConfig): number {
+  return config.member.requestBytesMax + limits.requestOverheadBytesMax;
+}
+
 const noHttp: ListenOptions["http"] = (_request, response) => respondNotFound(response);
 
 interface PeerServicesDeps extends ImageReceiverDeps {
@@ -229,7 +233,8 @@ export function peerServices(
     service: new GrpcService(
       {
         methods: peerMethods({ ...common, links: peers }),
-        otherMethod: (path) => deps.router.forwarded(path, admitFromPeer(common)),
+        otherMethod: (path) =>
+          deps.router.forwarded(path, admitFromPeer(common), clientRequestBytesMax(config)),
         mapError: withRefusals(deps.mapError),
         receiveBytesMax: limits.peerFrameBytesMax,
       },

@@ -155,6 +155,7 @@ const rows: Readonly<Record<string, readonly [needs: string, request?: Uint8Arra
   "/quorate.v1.Standby/StandbyPromote": ["admin"],
   "/quorate.v1.Standby/StandbyBegin": ["admin"],
   "/quorate.v1.Standby/StandbyConfirm": ["admin"],
+  "/quorate.v1.Standby/StandbyTokenUser": ["nothing"],
   "/quorate.v1.Standby/StandbyWait": ["name"],
   "/grpc.health.v1.Health/Check": ["nothing"],
   "/grpc.health.v1.Health/List": ["nothing"],

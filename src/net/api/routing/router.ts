@@ -67,11 +67,11 @@ export class Router {
     });
   }
 
-  /** The method for a forwarded call with this path; undefined if there is none. */
-  forwarded(path: string, admit: AdmitForwarded): RpcMethod | undefined {
+  /** The method for a forwarded call with this path; undefined if there is none. `requestBytesMax`: as for clients. */
+  forwarded(path: string, admit: AdmitForwarded, requestBytesMax: number): RpcMethod | undefined {
     const entry = this.entries.get(originalPath(path) ?? "");
     if (entry === undefined) return undefined;
-    const front = { ...this.front(entry), path };
+    const front = { ...this.front(entry), path, requestBytesMax };
     switch (front.kind) {
       case "unary":
         return {
