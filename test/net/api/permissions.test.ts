@@ -406,6 +406,7 @@ test("the keys of a lease are named only to callers who may read them", async ()
     cluster: { isLearner: false, isWithoutLeader: false },
     access,
     leases: {
+      keyCount: () => times.keys.length,
       times: async (_id: bigint, { keys }: { keys: boolean }) => (keys ? times : { ...times, keys: [] }),
     },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
