@@ -14,8 +14,8 @@ test("a standby takes over when all members of the first cluster are killed, and
 });
 
 test("a standby that is killed while it takes the store, follows, is promoted or comes back ends with the same store", async () => {
-  const report = await runStandbyCrashes(requireOurBinary(), { saves: [9, 41], log });
-  expect(report).toEqual({ inImage: 1, later: 1, inPromotion: 4, onTheWayBack: 4 });
+  const report = await runStandbyCrashes(requireOurBinary(), { saves: [3, 9, 41], log });
+  expect(report).toEqual({ inImage: 1, later: 2, inPromotion: 6, onTheWayBack: 6 });
 });
 
 test("a standby goes on by itself after its line was broken, also when the first cluster has dropped its log meanwhile", async () => {

@@ -140,9 +140,14 @@ export class Replicator {
       ? lacking
       : await headOf(source.take({ history: "", revision: 0, endpoints }, signal));
     if (shared === undefined && own.timelines.length > 0) throw strangers(false);
-    if (Number(head.fromRevision) === own.revision)
-      await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
-    else await this.switchTo(head, rest, signal);
+    if (Number(head.fromRevision) !== own.revision) return this.switchTo(head, rest, signal);
+    await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
+    this.noteStore();
+  }
+
+  /** Errors: if the log has not accepted the store. */
+  private noteStore(): void {
+    const { member, logger } = this.deps;
     if (this.standby.logPosition.index === 0) throw new Error("the store has changed meanwhile");
     logger.info(caller, "took over the store", { revision: member.header().revision });
   }
@@ -181,6 +186,7 @@ export class Replicator {
       await conditions.until(() => this.standby.switchedTo === id, { signal });
       this.nextId = randomId(random);
       resync.endProgress();
+      this.noteStore();
       for await (const { entries } of resync.later()) {
         if (signal.aborted) return;
         await this.write(entries.map((value) => ({ $case: "followed", value })));
