@@ -1,12 +1,14 @@
 /** A member that was removed: its clients must go on at the others at once, not only when its process has ended. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { limits } from "../../src/base/limits.js";
 import { connect } from "../../src/client/index.js";
 import { startCluster } from "../../src/embedded/testing.js";
+import { RunningMember } from "../../src/member/member.js";
 
-/** It only ends what hangs. Time stands still for the members, so a member that waited for a timer would never answer. */
+/** It only ends what hangs. Time stands still for the members, so a member that waited for a timeout would never answer. */
 const timeoutMs = 120_000;
 
-test("clients of a removed follower go on at the other members before any timer fires", async () => {
+test("clients of a removed follower go on at the other members before any timeout", async () => {
   await using cluster = await startCluster({ clock: "virtual", flags: { strictReconfigCheck: false } });
   const removed = cluster.members.find(({ isLeader }) => !isLeader)!;
   const { endpoint, name } = removed;
@@ -17,7 +19,13 @@ test("clients of a removed follower go on at the other members before any timer 
   await client.kv.put("a", "before");
   const { members } = await client.cluster.memberList();
   const { ID } = members.find((member) => member.name === name)!;
+  const refusing = vi.spyOn(RunningMember.prototype, "refuseNewRequests");
   const done = others[0]!.client().cluster.memberRemove(ID, { timeoutMs });
+  // A put may reach the leader just after the removal. Its member never hears of it again, and gives it up after the farewell.
+  const farewell = expect
+    .poll(() => refusing.mock.calls.length)
+    .toBe(1)
+    .then(() => cluster.advance({ milliseconds: limits.peerFarewellMs }));
   for (let round = 0; round < 50; round++) {
     await client.kv.get("a");
     await client.kv.put("a", `${round}`).catch((error: Error) => {
@@ -25,7 +33,7 @@ test("clients of a removed follower go on at the other members before any timer 
       expect(error.message).toContain("server stopped");
     });
   }
-  await done;
+  await Promise.all([done, farewell]);
   await client.kv.put("a", "after");
   expect((await client.kv.get("a")).kvs[0]!.value.toString()).toBe("after");
 });
