@@ -378,6 +378,8 @@ export const limits = {
   peerSilentMsMax: 5_000,
   /** Time after which the writer of a stream says that it is alive, ms: three chances. */
   peerAliveMs: 1_650,
+  /** A gRPC connection between members is pinged after this silence, ms. It is checked four times as often, on the shared timer. */
+  peerPingMs: 2_000,
   /**
    * The same as `peerSilentMsMax` for an image of the store, ms: the receiver answers only when the whole store is on its disk, which
    * takes minutes for gigabytes on a slow one.

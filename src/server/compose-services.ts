@@ -227,8 +227,8 @@ export function peerServices(
     endpoint: "peer",
     // 0 means no limit: only clients are limited in how often they may ping.
     keepaliveMinTimeMs: 0,
-    keepaliveIntervalMs: limits.peerAliveMs,
-    keepaliveTimeoutMs: limits.peerSilentMsMax - limits.peerAliveMs,
+    keepaliveIntervalMs: limits.peerPingMs,
+    keepaliveTimeoutMs: limits.peerSilentMsMax - limits.peerPingMs,
     // Without a registry: members do not count as clients in the metrics.
     service: new GrpcService(
       {

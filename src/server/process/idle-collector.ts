@@ -21,9 +21,10 @@ const quietIntervals = 15;
 export function cpuMeter(): () => number {
   let before = process.cpuUsage();
   return () => {
-    const { user, system } = process.cpuUsage(before);
-    before = process.cpuUsage();
-    return (user + system) / 1_000;
+    const now = process.cpuUsage();
+    const usedUs = now.user + now.system - before.user - before.system;
+    before = now;
+    return usedUs / 1_000;
   };
 }
 

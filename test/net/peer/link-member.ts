@@ -364,8 +364,8 @@ export function asEtcd(open: OpenRequest): OpenRequest {
 
 function keepaliveAfter(factor = 1) {
   return {
-    keepaliveIntervalMs: limits.peerAliveMs * factor,
-    keepaliveTimeoutMs: (limits.peerSilentMsMax - limits.peerAliveMs) * factor,
+    keepaliveIntervalMs: limits.peerPingMs * factor,
+    keepaliveTimeoutMs: (limits.peerSilentMsMax - limits.peerPingMs) * factor,
   };
 }
 
