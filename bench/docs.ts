@@ -1,4 +1,4 @@
-/** Writes the main figures of bench/results/table.json into docs/performance.md, between the marks that stand there. */
+/** Writes the main figures of bench/results/table.json into docs/reference/performance.md, between the marks that stand there. */
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { repositoryRoot } from "../test/support/server-binary.js";
@@ -16,7 +16,7 @@ import {
   targetValue,
 } from "./table.js";
 
-const documentPath = join(repositoryRoot, "docs/performance.md");
+const documentPath = join(repositoryRoot, "docs/reference/performance.md");
 const missingText = "No figures are kept yet.";
 
 /** What keeps a figure from being better. The document explains each word. */

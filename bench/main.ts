@@ -1,4 +1,4 @@
-/** `npm run bench`. options.ts has the command line, docs/performance.md the results. */
+/** `npm run bench`. options.ts has the command line, docs/reference/performance.md the results. */
 import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { buildRelease, findCommit, type OldRelease } from "../cluster-test/old-release.js";

@@ -44,7 +44,7 @@ The table of rows beside an etcd: the one in PATH, or that of the variable QUORA
   --server FILE      our server, where it is not bin/etcd of this tree
   --against [COMMIT] beside an older commit of this repository in place of etcd; the last release if none is named
   --out FILE         where the figures go as JSON (bench/results/<kind>.tmp.json)
-  --write-docs       put the figures of bench/results/table.json into docs/performance.md; alone: measure nothing
+  --write-docs       put the figures of bench/results/table.json into docs/reference/performance.md; alone: measure nothing
 Instead of the table:
   --gate             ten rows beside the last release or --against COMMIT, in five minutes; status 1 if one is slower than 0.95
   --growth           how cost grows with clients, value size, keys and members

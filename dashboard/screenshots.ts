@@ -1,5 +1,5 @@
 /**
- * `npm run screenshots`: makes the pictures of the README and docs/dashboard.md, from an embedded cluster with some data. Prints
+ * `npm run screenshots`: makes the pictures of the README and docs/operate/dashboard.md, from an embedded cluster with some data. Prints
  * how long the first view takes.
  */
 import { type BrowserContextOptions, chromium, type Page } from "playwright-core";

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 /**
  * The newest release with long-term support whose program runs on small systems. Node.js 26 needs libatomic, which Debian's and Red Hat's
- * smallest images lack. With the next one, change both, and `docs/dependencies.md`.
+ * smallest images lack. With the next one, change both, and `docs/internals/dependencies.md`.
  */
 export const packagedNode = { major: 24, supportEnds: "2028-04-30" };
 

@@ -1,4 +1,4 @@
-/** Writes docs/limits.md from the constants of the code. After a change of a limit, run this file with -u. */
+/** Writes docs/reference/limits.md from the constants of the code. After a change of a limit, run this file with -u. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -165,11 +165,15 @@ const extensions: readonly Row[] = [
   ["lines of one audit search", count(auditLimits.answerLinesMax), "the next search continues there"],
   ["keys in one audit line", count(auditLimits.keysMax), "the others are left out"],
   ["a DNS answer over UDP", `${count(dnsLimits.udpBytesMax)} bytes`, "truncated; the client asks over TCP"],
-  ["a DNS answer over TCP", `${count(dnsLimits.tcpBytesMax)} bytes`, "see [service discovery](discovery.md)"],
+  [
+    "a DNS answer over TCP",
+    `${count(dnsLimits.tcpBytesMax)} bytes`,
+    "see [service discovery](../develop/service-discovery.md)",
+  ],
   [
     "records examined for one DNS query",
     count(dnsLimits.recordsExaminedMax),
-    "see [service discovery](discovery.md)",
+    "see [service discovery](../develop/service-discovery.md)",
   ],
   ["body of a FleetLock request", size(rebootLimits.fleetLockBodyBytesMax), "the request is refused"],
   ["FleetLock id or group", `${rebootLimits.nameCharactersMax} characters`, "the request is refused"],
@@ -195,7 +199,7 @@ ${table(requests)}
 
 ${table(data)}
 
-[Space](space.md) says how to make room.
+[Space](../operate/space.md) says how to make room.
 
 ## The memory budget
 
@@ -245,8 +249,8 @@ ${table(connections)}
 ${table(extensions)}
 `;
 
-test("docs/limits.md has the values of the code", async () => {
-  await expect(page).toMatchFileSnapshot("../docs/limits.md");
+test("docs/reference/limits.md has the values of the code", async () => {
+  await expect(page).toMatchFileSnapshot("../docs/reference/limits.md");
 });
 
 test("the page has every limit for which the path of a request throws an error", () => {

@@ -389,15 +389,15 @@ describe("files", () => {
       "CHANGELOG.md",
       ".ci/run",
       "package-lock.json",
-      "docs/dependencies.md",
-      "docs/known-bugs.md",
+      "docs/internals/dependencies.md",
+      "docs/internals/known-bugs.md",
     ]) {
       expect(files).toContain(needed);
     }
   });
 });
 
-describe("docs/known-bugs.md", () => {
+describe("docs/internals/known-bugs.md", () => {
   const introduction = `# Known bugs
 
 Each of these bugs once lost data, gave a wrong answer or let an attacker in, in etcd or a similar system. A test here would
@@ -422,7 +422,7 @@ This page is made from the tests: above each of them stands a comment with the w
       const title = topic[0]!.toUpperCase() + topic.slice(1);
       return ["", `## ${title}`, "", "| bug | test here |", "|---|---|", ...rows, ""].join("\n");
     });
-    await expect(introduction + tables.join("")).toMatchFileSnapshot("../docs/known-bugs.md");
+    await expect(introduction + tables.join("")).toMatchFileSnapshot("../docs/internals/known-bugs.md");
   });
 
   test("has lost no bug: a test may move or change, but not disappear", () => {

@@ -102,7 +102,7 @@ groups:
         annotations:
           summary: "A machine of the group {{ $labels.group }} has waited {{ $value | humanizeDuration }} to reboot."
 
-      # The next three are for two sites (docs/standby.md). Scrape the members of both.
+      # The next three are for two sites (docs/recover/standby.md). Scrape the members of both.
       - alert: StandbyLagging
         expr: quorate_standby_age_seconds{job="quorate"} > 30
         for: 2m

@@ -1,5 +1,5 @@
 /**
- * Runs all commands of docs/lost-majority.md, in order, on a cluster that has lost its majority. If this fails, an operator who
+ * Runs all commands of docs/recover/lost-quorum.md, in order, on a cluster that has lost its majority. If this fails, an operator who
  * follows that page in an emergency is stuck, or loses data.
  */
 import { existsSync } from "node:fs";
@@ -70,7 +70,7 @@ test("the page brings a cluster back that has lost two of three members", async 
   await runToEnd("mv", [members[1]!.dataDir, returning]);
 
   let output = "";
-  for (const command of commandsOf("lost-majority.md")) output += await run(command);
+  for (const command of commandsOf("recover/lost-quorum.md")) output += await run(command);
   expect(output).toContain("key/10");
   expect(output.match(/is healthy/g)).toHaveLength(3);
   expect(existsSync(`${members[0]!.dataDir}.copy`)).toBe(true);

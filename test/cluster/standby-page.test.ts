@@ -1,5 +1,5 @@
 /**
- * Types the commands of docs/standby.md at two sites, as an operator does on the worst day. If this fails, a page is wrong that is read when
+ * Types the commands of docs/recover/standby.md at two sites, as an operator does on the worst day. If this fails, a page is wrong that is read when
  * nobody has time.
  */
 import { rm } from "node:fs/promises";
@@ -56,7 +56,7 @@ function adapted({ text }: PageCommand): string {
 /** Types all commands of a section, each until it works: the page says when that is. */
 async function type(heading: string): Promise<string> {
   let output = "";
-  for (const command of commandsOf("standby.md", heading)) {
+  for (const command of commandsOf("recover/standby.md", heading)) {
     const text = adapted(command);
     if (command.text.startsWith("bin/etcd ")) {
       running.set(

@@ -50,7 +50,7 @@ async function run(page: string, start: string, known: Names, ...replaced: Repla
 
 test("client.md: reads, writes, transactions", async () => {
   const own: Replacement = [/\["http:.*\]/, `["${server.endpoint}"]`];
-  const { succeeded, kvs } = await run("client.md", "compare(", {}, own);
+  const { succeeded, kvs } = await run("develop/client.md", "compare(", {}, own);
   expect([succeeded, kvs]).toMatchObject([true, [{ version: 1n }]]);
 });
 
@@ -58,7 +58,7 @@ test("client.md: a live copy", async () => {
   const client = server.client();
   await client.kv.put("app/config/limits", "5");
   const logged = vi.spyOn(console, "log").mockReturnValue();
-  const copying = run("client.md", "client.live(", { client });
+  const copying = run("develop/client.md", "client.live(", { client });
   await expect.poll(() => logged.mock.calls).toEqual([["limits", 5]]);
   await client.kv.put("app/config/limits", "6");
   await expect.poll(() => logged.mock.calls.at(-1)).toEqual(["limits", 5, 6]);
@@ -70,13 +70,13 @@ test("client.md: a live copy", async () => {
 test("client.md: users, watches, leases, locks", async () => {
   const { connect } = await import("../../src/client/index.js");
   const known = { connect, endpoints: [server.endpoint] };
-  const client = (await run("client.md", "roleAdd", known)).client as QuorateClient;
+  const client = (await run("develop/client.md", "roleAdd", known)).client as QuorateClient;
   expect((await client.auth.userList()).users).toEqual(["alice"]);
-  await run("client.md", "leases.keep(10)", { client });
+  await run("develop/client.md", "leases.keep(10)", { client });
   expect((await client.leases.list()).leases).toEqual([]);
-  await run("client.md", "new Mutex", { client });
+  await run("develop/client.md", "new Mutex", { client });
   const logged = vi.spyOn(console, "log").mockReturnValue();
-  const watching = run("client.md", "client.watch(", { client });
+  const watching = run("develop/client.md", "client.watch(", { client });
   const put = async (): Promise<number> => {
     await client.kv.put("config/a", "1");
     return logged.mock.calls.length;
@@ -91,12 +91,12 @@ test("client.md: users, watches, leases, locks", async () => {
 test("testing.md: a server in a test, and a cluster that fails", async () => {
   const tests: Promise<void>[] = [];
   const known = { expect, test: (_name: string, body: () => Promise<void>) => tests.push(body()) };
-  await run("testing.md", "remembers the greeting", known, [/.*"vitest".*\n/, ""]);
+  await run("develop/testing.md", "remembers the greeting", known, [/.*"vitest".*\n/, ""]);
   expect(tests).toHaveLength(1);
   await Promise.all(tests);
-  await run("testing.md", "cluster.partition", {});
+  await run("develop/testing.md", "cluster.partition", {});
   await using cluster = await startCluster({ clock: "virtual" });
-  await run("testing.md", "cluster.advance", { cluster });
+  await run("develop/testing.md", "cluster.advance", { cluster });
 });
 
 test("testing.md: a member in a program", async () => {
@@ -104,7 +104,7 @@ test("testing.md: a member in a program", async () => {
   // Others may use the usual ports.
   const peer = `${dataDir}, listenPeerUrls: "http://127.0.0.1:0"`;
   const log = vi.spyOn(console, "log");
-  await run("testing.md", "quorate/server", {}, [/"\/var.*?"/, peer], [":2379", ":0"]);
+  await run("develop/testing.md", "quorate/server", {}, [/"\/var.*?"/, peer], [":2379", ":0"]);
   expect(log).toHaveBeenCalledWith("leader", expect.any(BigInt));
   log.mockRestore();
 });
@@ -114,7 +114,7 @@ test("discovery.md: a service that is registered and found", async () => {
     const database = { ping: async () => {} };
     const own: Replacement = ["127.0.0.1:2379", server.endpoint];
     // The example watches for ever.
-    void run("discovery.md", "services.register", { database, resolve }, own, [
+    void run("develop/service-discovery.md", "services.register", { database, resolve }, own, [
       /console.log\((.*)\);/,
       "return resolve($1);",
     ]);

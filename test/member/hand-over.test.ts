@@ -66,7 +66,7 @@ test("if no member takes over, the leader leads on and accepts writes again", as
   expect(asked).toEqual([2n, 1n]);
 });
 
-/** `docs/members.md` begins with it: a new member gets a vote, and then the leader is removed. */
+/** `docs/operate/members.md` begins with it: a new member gets a vote, and then the leader is removed. */
 test("a change that only some members can decide goes to none of the others, even if they do not answer at once", async () => {
   const { control, asked } = leaderOf({ match: { 1: 9, 2: 7, 3: 7, 4: 9 }, answering: [4n] });
   await control.handOver((id) => id !== 4n);

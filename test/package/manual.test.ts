@@ -14,7 +14,7 @@ test("the npm package has each file that its manual links to", () => {
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" }).map((name) => join(folder, name)),
   );
   const pages = [...packed, ...inFolders].filter((path) => path.endsWith(".md") && isPacked(path));
-  expect(pages).toContain("docs/operating.md");
+  expect(pages).toContain("docs/operate/running.md");
   const missing = pages.flatMap((page) => {
     const links = readFileSync(join(root, page), "utf8").matchAll(/\]\(([^)#:\s]+)(?:#[^)]*)?\)/g);
     return [...links]

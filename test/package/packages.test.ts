@@ -146,7 +146,7 @@ else {
       // Hashes of passwords come from the second native module.
       expect(await etcdctl("user", "add", "root:secret")).toBe("User root created");
       expect(await member.stop()).toEqual({ code: null, signal: "SIGTERM" });
-      for (const file of ["quorate.service", "docs/operating.md", "examples/kubernetes/quorate.yaml"])
+      for (const file of ["quorate.service", "docs/operate/running.md", "examples/kubernetes/quorate.yaml"])
         expect(existsSync(join(root, dirname(bin), file)), file).toBe(true);
     });
 

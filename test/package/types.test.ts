@@ -59,7 +59,7 @@ test.each<[Compiler, file: string, module: string, resolution: string]>([
 });
 
 describe("the first example of the client's page works as pasted into a new project", () => {
-  const page = readFileSync(join(repositoryRoot, "docs/client.md"), "utf8");
+  const page = readFileSync(join(repositoryRoot, "docs/develop/client.md"), "utf8");
   const [, example] = /```ts\n(.*?)```/s.exec(page)!;
 
   test.each<[string, Compiler | undefined, file: string]>([

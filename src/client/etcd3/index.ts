@@ -1,6 +1,6 @@
 /**
  * The most used calls of npm's `etcd3`, for programs that move from it: with its names, types and defaults. They run on the client of
- * this package, which is there as `client`, so that a program can move call by call. docs/from-etcd3.md has a table of both.
+ * this package, which is there as `client`, so that a program can move call by call. docs/develop/from-etcd3.md has a table of both.
  */
 // The declarations use types of Node.js. TypeScript 7 loads them only where a project or a declaration asks for them.
 /// <reference types="node" preserve="true" />

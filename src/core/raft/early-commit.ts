@@ -1,5 +1,5 @@
 /**
- * Commit in one round trip at a follower. docs/raft.md has the safety argument, test/sim/tla/EarlyCommit.tla its model.
+ * Commit in one round trip at a follower. docs/internals/raft.md has the safety argument, test/sim/tla/EarlyCommit.tla its model.
  *
  * Among three voters, the leader and one follower are a quorum. So the leader announces how far its own log is durable, and a follower
  * commits what is durable at both. It does not wait for its acknowledgement to reach the leader and the commit index to come back.

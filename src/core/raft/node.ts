@@ -6,7 +6,7 @@
  * as long as `hasReady` is true, and send or carry out its messages. When a committed membership change is applied, call
  * `applyConfChange` before the entries after it are applied.
  *
- * docs/raft.md explains our choices, and each departure from the thesis.
+ * docs/internals/raft.md explains our choices, and each departure from the thesis.
  *
  * Caveat: time is counted in ticks, so the owner's clock decides how long `electionTicks` last.
  */

@@ -3,7 +3,7 @@ import { Dice } from "../dice.js";
 import type { World } from "../places/world.js";
 import type { LibraryOptions } from "./options.js";
 
-/** What docs/client.md permits. It is not taken from the limits of the library, so that a smaller margin there is found. */
+/** What docs/develop/client.md permits. It is not taken from the limits of the library, so that a smaller margin there is found. */
 const driftMax = 0.03;
 
 /** Gives each member a rate, in local seconds per true second. Returns the one of the programs, which never compare their clocks. */

@@ -1,5 +1,5 @@
 /**
- * The operator of both places, who does what the manual says (docs/standby.md), and makes the usual mistakes: a promotion while the
+ * The operator of both places, who does what the manual says (docs/recover/standby.md), and makes the usual mistakes: a promotion while the
  * first place lives, a command typed twice or at all members, a forgotten flag. Whoever knows less than the members needs the commands
  * to say in which state they end.
  */
