@@ -2,6 +2,7 @@
  * The one loop of a member. It carries events into the core, and its effects to the parts that listen. Each turn of Node's event loop is
  * one turn of the core: whatever arrived in it is proposed, written and sent together.
  */
+import { assert } from "../base/assert.js";
 import type { MemberId } from "../base/brand.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { CoreEvent, Effects } from "../core/member/events.js";
@@ -46,6 +47,7 @@ export class Driver {
   private readonly heartbeatListeners: ((from: MemberId) => void)[] = [];
   private readonly goneListeners: ((peer: MemberId) => void)[] = [];
   private turnScheduled = false;
+  private isInTurn = false;
   /** Events came since the last turn. */
   private turnDue = false;
   private state: "running" | "paused" | "stopped" = "running";
@@ -136,9 +138,12 @@ export class Driver {
   turnNow(): void {
     const { core } = this.deps;
     if (this.state !== "running" || !(this.turnDue || core.hasWork)) return;
+    assert(!this.isInTurn, "a turn does not begin within another one");
     this.turnDue = false;
+    this.isInTurn = true;
     const effects = core.turn();
     for (const step of this.listeners) for (const listener of step) listener(effects);
+    this.isInTurn = false;
     if (effects.leaderChanged) this.ticks.wake();
     if (effects.more) this.schedule();
   }

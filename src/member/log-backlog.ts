@@ -2,6 +2,7 @@
  * The appends to the Raft log that are not durable yet. RaftOutput writes them. A member applies committed entries without waiting for
  * them, so the store asks here before it writes their effects.
  */
+import { assert } from "../base/assert.js";
 import type { Index } from "../base/brand.js";
 import { storeError } from "../base/etcd/errors.js";
 import { limits } from "../base/limits.js";
@@ -47,7 +48,12 @@ export class LogBacklog {
 
   /** Begins a batch of the `count` oldest waiting appends. */
   begin(count: number, nowMs: number): Batch {
+    assert(this.writing.length < 2, "at most one batch is written beside a sync");
     const appends = this.waiting.splice(0, count);
+    assert(
+      count === 1 || appends.every(({ snapshot }) => snapshot === undefined),
+      "a snapshot is written alone",
+    );
     const entryCount = appends.reduce((sum, { append }) => sum + append.entries.length, 0);
     this.waitingEntries -= entryCount;
     const isTimed = appends[0]!.snapshot === undefined && appends.some(({ mustSync }) => mustSync);
@@ -58,7 +64,9 @@ export class LogBacklog {
 
   /** The oldest batch is durable. */
   end(): void {
-    this.writing.shift();
+    if (this.hasFailed) return;
+    const batch = this.writing.shift();
+    assert(batch?.isDurable === true, "batches become durable in the order of the log");
     if (this.waiters.length === 0) return;
     const { waiters } = this;
     this.waiters = [];

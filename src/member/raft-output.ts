@@ -4,6 +4,7 @@
  * Durability, in order: an append is written and synced, then its responses go out. Entries that a quorum has committed are applied
  * meanwhile; the store writes their effects only after this log has them (log-backlog.ts).
  */
+import { assert } from "../base/assert.js";
 import type { Index } from "../base/brand.js";
 import type { PendingAppend } from "../core/member/events.js";
 import type { DurableLog, LogMark } from "../core/ports/durable-log.js";
@@ -181,6 +182,7 @@ export class RaftOutput {
    */
   private endWrite({ appends, isTimed, startedMs }: Batch): void {
     const { backlog, clock } = this.deps;
+    assert(backlog.writing[0]?.appends === appends, "responses leave in the order of their writes");
     if (isTimed) {
       const nowMs = clock.monotonicMs();
       for (const listener of this.syncListeners) listener(nowMs - startedMs, nowMs);

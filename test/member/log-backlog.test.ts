@@ -12,7 +12,7 @@ function append(term: number, ...indexes: number[]): PendingAppend {
 }
 
 function writeOne(backlog: LogBacklog): void {
-  backlog.begin(1, 0);
+  backlog.begin(1, 0).isDurable = true;
   backlog.end();
 }
 

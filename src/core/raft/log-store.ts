@@ -154,6 +154,8 @@ export class MemoryLog {
 
   /** Marks all entries and the snapshot as handed out. */
   noteHandedOut(): void {
+    assert(this.packedIndex <= this.durableIndex, "only durable entries are packed");
+    assert(this.durableIndex <= this.handedOutIndex, "an entry is handed out before it is durable");
     this.handedOutIndex = this.lastIndex();
     this.isInstallHandedOut = this.installing !== undefined;
   }

@@ -111,6 +111,7 @@ export class Progress {
   /** Notes that one message with `count` entries from `next` on and `bytes` of data was sent. */
   sentEntries(count: number, bytes: number): void {
     assert(this.state !== "snapshot", "no entries are sent while a snapshot is pending");
+    assert(this.match < this.next, "only entries that the member has not acknowledged are in flight");
     if (this.state === "probe") {
       if (count > 0) this.appendPaused = true;
       return;
