@@ -112,7 +112,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const health = new MemberHealth(own, { requests });
   const probes = new PeerProbes({ timeoutMs: electionMs }, ground);
   const monitor = new HealthMonitor(own, { ...ground, health, probes, backlog, output, requests, cluster });
-  const election = new EarlyElection(own, { ...ground, probes });
+  const election = new EarlyElection(own, ground);
 
   // Upkeep.
   const warnings = new RaftWarnings(own, ground);

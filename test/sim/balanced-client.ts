@@ -175,7 +175,9 @@ export class BalancedClient {
     }
     const id = this.dice.pick(process.running!.health.healthyPeers);
     const target = this.deps.processes().find(({ machine }) => machine.id === id);
-    if (target?.running !== undefined && network.reaches(process.machine.id, id))
+    // The connection to a dead member is refused, so the call has had no effect.
+    if (target?.running === undefined) this.passOn(call, process, hops, "redirect");
+    else if (network.reaches(process.machine.id, id))
       scheduler.after(network.conditions.delayUs, target, () => this.arrive(call, target, hops + 1));
   }
 

@@ -13,7 +13,10 @@ export const degradations = ["cutOff", "lagging", "starved", "stalledDisk", "slo
  */
 export type Degradation = (typeof degradations)[number];
 
-/** True if a member with this degradation still answers in time. Nobody waits for the disk of a minority. */
+/**
+ * True if a member with this degradation should answer calls itself. Nobody waits for the disk of a minority, and a forwarded
+ * call would wait for the CPU of a starved member just as long.
+ */
 export function servesDespite(degradation: Degradation | undefined): boolean {
-  return degradation === undefined || degradation === "slowDisk" || degradation === "stalledDisk";
+  return degradation !== "cutOff" && degradation !== "lagging";
 }

@@ -157,7 +157,7 @@ export class HealthDetector {
     // An election needs durable votes. With a stalled disk, the others must form a quorum without this member.
     const mayElect = own.writeAgeMs < healthFigures.stalledSyncMs || 2 * serving.length > voterCount;
     const isDue =
-      starved.score >= enterSteps || lagging.score >= enterSteps || slowDisk.score >= diskTransferSteps;
+      starved.hasLasted(enterSteps) || lagging.hasLasted(enterSteps) || slowDisk.hasLasted(diskTransferSteps);
     return isDue && mayElect ? fit.map(({ id }) => id) : [];
   }
 }

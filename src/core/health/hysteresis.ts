@@ -7,7 +7,7 @@
  */
 export class Hysteresis {
   isActive = false;
-  score = 0;
+  private score = 0;
   private calmSteps = 0;
 
   constructor(
@@ -16,6 +16,11 @@ export class Hysteresis {
     /** Steps in a row without the condition after which it ends. */
     private readonly exitSteps: number,
   ) {}
+
+  /** True if the condition holds now, and the score has reached `score`. */
+  hasLasted(score: number): boolean {
+    return this.calmSteps === 0 && this.score >= score;
+  }
 
   step(holds: boolean): void {
     this.score = Math.max(0, this.score + (holds ? 1 : -1));

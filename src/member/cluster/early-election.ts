@@ -12,10 +12,11 @@ import { forgetLeaderMs } from "../../core/member/leader-leases.js";
 import { noMember } from "../../core/raft/message.js";
 import { jointVoterIds } from "../../core/raft/quorum.js";
 import type { Ground } from "../ground.js";
-import type { PeerProbes } from "../health/peer-probes.js";
 import type { Settings } from "../settings.js";
 
-/** As `forgetLeaderMs`, for a leader that reports no vitals: such releases rely on a heartbeat response for 200 ms. */
+/** Releases below this feature level rely on a heartbeat response for 200 ms. */
+const shortRenewalLevel = 4;
+/** As `forgetLeaderMs`, for a leader of such a release. */
 const forgetOlderLeaderMs = 275;
 /** The first campaign waits this long, because the other voters forget the leader at about the same time. */
 const firstCampaignMs = 5;
@@ -24,22 +25,20 @@ const campaignsMax = 3;
 
 export class EarlyElection {
   private heartbeatAtMs = 0;
-  /** The term whose leader has reported vitals. */
-  private reportedTerm: Term = 0;
+  /** The last term whose leader is known to have `shortRenewalLevel`. The link forgets that when it closes. */
+  private currentReleaseTerm: Term = 0;
   private cancel: (() => void) | undefined;
 
   constructor(
     private readonly options: Settings<"memberId" | "heartbeatMs" | "preVote" | "degradedMitigation">,
-    private readonly deps: Ground<"core" | "driver" | "clock" | "logger"> & { readonly probes: PeerProbes },
+    private readonly deps: Ground<"core" | "driver" | "clock" | "logger" | "peers">,
   ) {
-    const { core, driver, clock } = deps;
+    const { core, driver } = deps;
     driver.onHeartbeat((from) => {
-      if (from !== core.raft.state.leader) return;
-      this.heartbeatAtMs = clock.monotonicMs();
-      this.stop();
+      if (from === core.raft.state.leader) this.hearLeader();
     });
     driver.on("behind", ({ leaderChanged }) => {
-      if (leaderChanged) this.meetLeader();
+      if (leaderChanged) this.hearLeader();
     });
     // Without pre-vote, wrong evidence would depose a live leader.
     if (options.preVote && options.degradedMitigation) driver.onPeerGone((peer) => this.gone(peer));
@@ -50,26 +49,21 @@ export class EarlyElection {
     this.cancel = undefined;
   }
 
-  private meetLeader(): void {
-    const { core, clock, probes } = this.deps;
+  private hearLeader(): void {
+    const { core, clock, peers } = this.deps;
     const { leader, term } = core.raft.state;
     if (leader === noMember || leader === this.options.memberId) return;
     this.heartbeatAtMs = clock.monotonicMs();
     this.stop();
-    probes.ask(leader).then(
-      (vitals) => {
-        if (vitals !== undefined) this.reportedTerm = term;
-      },
-      // The longer wait applies.
-      () => {},
-    );
+    if (this.currentReleaseTerm !== term && (peers.about(leader).level ?? 0) >= shortRenewalLevel)
+      this.currentReleaseTerm = term;
   }
 
   private gone(peer: MemberId): void {
     const { core, driver, clock, logger } = this.deps;
     const { leader, term, tracker } = core.raft.state;
     if (peer !== leader || this.cancel !== undefined) return;
-    const waitMs = this.reportedTerm === term ? forgetLeaderMs : forgetOlderLeaderMs;
+    const waitMs = this.currentReleaseTerm === term ? forgetLeaderMs : forgetOlderLeaderMs;
     this.cancel = clock.after(Math.max(0, this.heartbeatAtMs + waitMs - clock.monotonicMs()), () => {
       this.cancel = undefined;
       if (core.raft.state.term !== term) return;

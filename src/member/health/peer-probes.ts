@@ -22,7 +22,8 @@ export class PeerProbes {
     return voters.map((id) => {
       const { isActive, isUncallable } = this.deps.peers.about(id);
       const { silentSteps = 0, vitals } = before.get(id) ?? {};
-      const peer = { id, silentSteps, vitals, isCallable: !isUncallable };
+      // A peer whose link has closed is no target for calls or leadership.
+      const peer = { id, silentSteps, vitals: isActive ? vitals : undefined, isCallable: !isUncallable };
       this.probes.set(id, { ...peer, silentSteps: silentSteps + 1 });
       // Without a link, each RPC would open a connection of its own.
       if (isActive && !isUncallable && !this.inFlight.has(id)) void this.probe(id);
@@ -36,7 +37,7 @@ export class PeerProbes {
   }
 
   /** Resolves with undefined for etcd and older releases. Rejects if the peer does not answer. */
-  ask(id: MemberId): Promise<Vitals | undefined> {
+  private ask(id: MemberId): Promise<Vitals | undefined> {
     const { peers } = this.deps;
     const { timeoutMs } = this.options;
     return peers.ask(id, "vitals", undefined, timeoutMs).catch(async (error: unknown) => {

@@ -1,5 +1,6 @@
 /** If these fail, clients keep going to a member that cannot serve, or a cluster elects leaders and redirects clients for nothing. */
 import { describe, expect, test } from "vitest";
+import { servesDespite } from "../../../src/core/health/degradation.js";
 import { HealthDetector, healthFigures, type Symptoms } from "../../../src/core/health/detector.js";
 import type { ProbedPeer, Vitals } from "../../../src/core/health/vitals.js";
 
@@ -59,6 +60,15 @@ describe.each([
       wasDegraded: true,
     });
     expect(after(probationSteps, follower, [], detector).wasDegraded).toBe(false);
+  });
+
+  test("that is over moves nothing", () => {
+    const detector = after(100, { ...follower, ...symptom }, healthy);
+    expect(after(1, leader, healthy, detector)).toMatchObject({ degradation, successors: [] });
+  });
+
+  test("leaves the calls where they are", () => {
+    expect(servesDespite(degradation)).toBe(true);
   });
 
   test("at all members degrades nobody and moves nothing", () => {
