@@ -5,6 +5,7 @@ import { Later } from "../../src/base/later.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { decodeCompactionRequest } from "../../src/core/mvcc/codec.js";
+import { Gaps } from "../../src/core/mvcc/gaps.js";
 import type { AutoCompaction } from "../../src/member/settings.js";
 import { autoCompact } from "../../src/member/upkeep/auto-compaction.js";
 import type { Parts } from "./fakes.js";
@@ -60,7 +61,7 @@ function start(config: AutoCompaction): () => void {
   return autoCompact(config, {
     core: {
       get state() {
-        return { mvcc: { revision }, standby: { isClosed: false } };
+        return { mvcc: { revision, gaps: new Gaps() }, standby: { isClosed: false } };
       },
       raft: {
         get state() {
