@@ -1,6 +1,7 @@
 /** Two clusters, A and B, the line between them, and their clients. All of it runs on one thread, in the order that a seed gives. */
 import { QuorateClient } from "../../../src/client/client.js";
 import { Coverage } from "../coverage.js";
+import { Dice } from "../dice.js";
 import { MemberProcess } from "../member-process.js";
 import type { SimOptions } from "../options.js";
 import { type Owner, Scheduler } from "../scheduler.js";
@@ -67,7 +68,13 @@ export class World {
   replace(name: PlaceName): SimulatedCluster {
     this.clusters[name].calm();
     this.clusters[name].lose();
-    const next = new SimulatedCluster(name, this.options[name], this.deps);
+    // With the same seed, it would draw the same id for its timeline.
+    const { seed } = this.options[name];
+    const options = {
+      ...this.options[name],
+      seed: Dice.of(seed, `replaced at ${this.nowMs}`).below(2 ** 31),
+    };
+    const next = new SimulatedCluster(name, options, this.deps);
     this.clusters[name] = next;
     next.start();
     return next;
