@@ -122,6 +122,11 @@ export class Network {
         const process = this.deps.processOf(message.to);
         if (arrives && process?.running !== undefined) {
           scheduler.as(process, () => this.takeImage(process, encoded, chunks, report));
+          // A receiver that ends while it is paused never takes the image. Its connection breaks.
+          if (process.pausedUntilUs > scheduler.nowUs)
+            scheduler.after(process.pausedUntilUs - scheduler.nowUs, undefined, () => {
+              if (!process.alive) this.cutImage(report);
+            });
           return;
         }
         this.cutImage(report);
