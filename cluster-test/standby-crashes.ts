@@ -90,7 +90,7 @@ class CrashRun {
       await standby.running?.process.kill();
       await rm(standby.plan.dataDir, { recursive: true, force: true });
       await this.dieAt(save, standby, active);
-      const hadStore = standby.running!.process.stderr.text.includes("took over the store");
+      const hadStore = standby.running!.process.stderr.text.includes("completed the resync of the store");
       this.died[hadStore ? "later" : "inImage"]++;
       await this.followAgain(standby, active);
       log(`killed at write ${save}, ${hadStore ? "while it followed" : "before it had the store"}`);

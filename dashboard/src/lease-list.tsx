@@ -114,7 +114,7 @@ function Revoke({ lease, onDone }: { readonly lease: LeaseView; readonly onDone:
       <p>
         {isRenewed(lease)
           ? `A program still renews it, the last time ${secondsText(grantedSeconds - leftSeconds)} ago. It believes that it holds these keys.`
-          : `Nobody has renewed it for ${secondsText(grantedSeconds - leftSeconds)}. Without you, it ends in ${secondsText(leftSeconds)}.`}
+          : `Nobody has renewed it for ${secondsText(grantedSeconds - leftSeconds)}. Otherwise it expires in ${secondsText(leftSeconds)}.`}
       </p>
     </AskFirst>
   );

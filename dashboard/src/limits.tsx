@@ -142,7 +142,7 @@ function Remove({ limit, onChanged }: { readonly limit: Limit; readonly onChange
       action="Remove it"
       run={() => setLimit(limit.subject, {}).then(onChanged)}
     >
-      <p>Then it may fill the whole store, and the others can no longer write.</p>
+      <p>Then it may fill the store, and the others can no longer write.</p>
     </AskFirst>
   );
 }

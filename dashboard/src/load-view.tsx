@@ -50,7 +50,7 @@ const charts: readonly Chart[] = [
   latency("Read latency", "reads"),
   latency("Disk sync", "syncs"),
   {
-    title: "Processor",
+    title: "CPU",
     of: ({ processorPercent }) => processorPercent,
     text: (percent) => `${countText(percent)} %`,
     unit: 1_000,

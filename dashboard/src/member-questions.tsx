@@ -40,7 +40,7 @@ export function Remove({ member, view, changed }: ChangeProps & { readonly chang
           Its process ends. Programs that know only {member.urls.join(" ") || "its address"} lose the cluster.
         </li>
       </ul>
-      <p>To exchange a machine, choose Replace: the new member comes first.</p>
+      <p>To replace a host, choose Replace: the new member comes first.</p>
     </AskFirst>
   );
 }
@@ -64,7 +64,7 @@ export function Repair({ member, view, changed }: ChangeProps & { readonly chang
         <li>
           Until it has them, it has no vote: {tolerated(voters - 1)} of the {voters - 1} others may fail.
         </li>
-        <li>Its process comes back by itself. If it has ended, start it with the flags that it had.</li>
+        <li>Its process comes back by itself. If it has exited, start it with the same flags.</li>
       </ul>
     </AskFirst>
   );

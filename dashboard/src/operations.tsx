@@ -17,15 +17,15 @@ export function Operations({ readOnly }: PanelProps) {
     <Page title="Operations">
       <div class="cards">
         <Operation title="Back up" label="Download a backup" run={backUp}>
-          Saves the whole store as a file that etcdutl and quorate restore. It also has the users, with the
-          hashes of their passwords.
+          Saves a snapshot, a file that etcdutl and quorate restore. It also has the users, with the hashes of
+          their passwords.
         </Operation>
         <Card title="Compact">
           <Compact readOnly={readOnly} />
         </Card>
         {!readOnly && (
           <Operation title="Defragment" label="Defragment" run={defragment}>
-            Gives free space back to the file system, on one member after the other. Requests go on, and
+            Gives free space back to the file system, on one member after the other. Requests continue, and
             nothing is lost.
           </Operation>
         )}

@@ -151,7 +151,7 @@ function Revoke({ role, permission, holders, onChanged }: LossProps & { readonly
     <AskFirst
       label="Forbid…"
       title={`Forbid ${role.name} this?`}
-      safe="Go on allowing it"
+      safe="Keep the permission"
       action="Forbid it"
       run={() => {
         const { key, range_end } = permissionJson(permission);

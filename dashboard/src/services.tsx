@@ -73,7 +73,7 @@ export function Services() {
   return (
     <Page
       title="Services"
-      about="Addresses that programs have registered. One disappears when its program ends or its check fails."
+      about="Addresses that programs have registered. One disappears when its program exits or its check fails."
     >
       <input
         type="search"

@@ -52,7 +52,7 @@ function Authentication({ data: { isEnabled, users }, readOnly, onChanged }: Use
         <span class="rest">
           {isEnabled
             ? "Users must log in."
-            : "Users do not count yet: whoever reaches a member may read and change everything."}
+            : "Authentication is off: whoever reaches a member may read and change everything."}
           {!isEnabled && !hasRoot && " To change that, first add the user root with the role root."}
         </span>
         {!readOnly && isEnabled && (

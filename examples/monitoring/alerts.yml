@@ -7,7 +7,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "Fewer than half of the members are up: the cluster takes no writes."
+          summary: "The cluster has lost its quorum and accepts no writes."
 
       - alert: MemberDown
         expr: up{job="quorate"} == 0
@@ -21,7 +21,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} knows of no leader."
+          summary: "{{ $labels.instance }} has no leader."
 
       - alert: ManyLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total{job="quorate"}[15m]) > 4
@@ -35,14 +35,14 @@ groups:
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.Local }} does not reach {{ $labels.Remote }}."
+          summary: "{{ $labels.Local }} cannot reach {{ $labels.Remote }}."
 
       - alert: SlowDisk
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job="quorate"}[5m])) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for a sync."
+          summary: "The disk of {{ $labels.instance }} takes {{ $value | humanizeDuration }} for an fsync of the write-ahead log."
 
       - alert: FailedProposals
         expr: increase(etcd_server_proposals_failed_total{job="quorate"}[15m]) > 5

@@ -20,7 +20,7 @@ export const outputFormats = ["simple", "fields", "json", "protobuf", "table"] a
 
 export const globalFlags: readonly FlagSpec[] = [
   textFlag("auth-jwt-token", "authentication token, instead of --user and --password"),
-  textFlag("cacert", "file with the certificate authorities (PEM) of the servers"),
+  textFlag("cacert", "CA bundle (PEM) that verifies the servers"),
   textFlag("cert", "file with the client certificate (PEM)"),
   durationFlag("command-timeout", 5, "timeout for commands that do not stream"),
   switchFlag("debug", "print the settings in use on standard error"),

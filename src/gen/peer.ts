@@ -16,7 +16,7 @@ export const protobufPackage = "quorate.peer.v1";
 export const protobufFileName = "peer.proto";
 
 /**
- * What members of quorate say to each other (src/net/peer/). Members of two neighbouring releases work in one cluster, so a number
+ * The peer protocol between members of quorate (src/net/peer/). Members of two neighbouring releases work in one cluster, so a number
  * is never used again.
  */
 
@@ -34,7 +34,7 @@ export interface Reply {
 export interface Accepted {
   /** Where the data of the called member come from (src/core/membership/lineage.ts). */
   lineage: string;
-  /** What its release knows of the log (src/core/apply/own-requests.ts). */
+  /** Its feature version (src/core/apply/own-requests.ts). */
   level: number;
 }
 
@@ -44,12 +44,12 @@ export interface Chunk {
     /** First: the snapshot message. */
     { $case: "message"; value: Message }
     | //
-    /** Then the image of the store, in pieces. */
+    /** Then the snapshot, in chunks. */
     { $case: "image"; value: Uint8Array }
     | undefined;
 }
 
-/** The blocks that the next image need not contain (src/storage/snapshot/). */
+/** The blocks that the next snapshot need not contain (src/storage/snapshot/). */
 export interface HeldBlocks {
   list: Uint8Array;
 }
@@ -1544,7 +1544,7 @@ export const PeersDefinition = {
   methods: {
     /**
      * Each member makes this call twice to each other one, on a connection each: long messages on one, so that the short ones on the other
-     * never wait behind them.
+     * never queue up after them.
      */
     raft: {
       name: "Raft",

@@ -137,7 +137,7 @@ export interface AuditSearchResponse {
   hasLog: boolean;
   /** The lines of the log: JSON objects, the newest first. */
   lines: string[];
-  /** Where to go on; empty: the whole log was searched. */
+  /** Where to resume; empty: the whole log was searched. */
   next: string;
   /** Lines that the log has lost because of a slow or full disk. */
   missing: bigint;
@@ -172,7 +172,7 @@ export interface SlowRequest {
 export interface MemberLoadRequest {
 }
 
-/** Times, counts and the processor's time only grow. A reader subtracts those of an earlier answer. */
+/** Times, counts and CPU time only grow. A reader subtracts those of an earlier answer. */
 export interface MemberLoadResponse {
   header:
     | ResponseHeader
@@ -183,7 +183,7 @@ export interface MemberLoadResponse {
   commit: string;
   /** Time since the start of the member. */
   uptimeMs: bigint;
-  /** Time that it has used of all processors. */
+  /** CPU time used, on all cores. */
   processorMs: bigint;
   memoryBytes: bigint;
   /** Of the file system with its data; 0 if it is unknown. */
@@ -197,9 +197,9 @@ export interface MemberLoadResponse {
   /** Since the answer before, or empty if nobody has asked for half a minute. Only for the role root. */
   busyPrefixes: BusyName[];
   busyUsers: BusyName[];
-  /** Time that it was ready to work, and other programs had the processors. 0 if the system does not say it. */
+  /** Time spent runnable, waiting for a CPU. 0 if the system does not report it. */
   processorWaitMs: bigint;
-  /** How long it has waited for the sync of its Raft log that goes on now; 0 for none. */
+  /** How long it has waited for the sync of its Raft log that is in progress; 0 for none. */
   syncingMs: bigint;
   /** Of its clients, as for `busy_users`. */
   busyAddresses: BusyName[];
@@ -377,10 +377,10 @@ export interface StandbyStatusResponse {
   readers: StandbyReader[];
   /** Age of the state of a standby in ms. Before it has any: how long it has waited for it. */
   ageMs: bigint;
-  /** Bytes of a whole store that have arrived, and those that it has in all. 0: none is on its way. */
+  /** Progress of a full resync: bytes received, and in total. 0: none is running. */
   takenBytes: bigint;
   wholeBytes: bigint;
-  /** The writes that this cluster gave up for those of another one. */
+  /** The diverged writes of this cluster. */
   givenUp:
     | GivenUpWrites
     | undefined;
@@ -409,13 +409,13 @@ export interface StandbyReader {
   index: bigint;
   /** Entries that it lacks. */
   behind: bigint;
-  /** While it takes the store: what it has got, and all that it will get. */
+  /** During a full resync: bytes sent, and in total. */
   takenBytes: bigint;
   wholeBytes: bigint;
 }
 
 export interface StandbyPromoteRequest {
-  /** First end the writes of the primary, and take all that it has. */
+  /** Switchover: first stop the primary's writes, and replicate all of them. */
   afterLastWrite: boolean;
   /** For a drill: afterwards it is a stranger to all clusters, which neither miss it nor report a split brain. */
   isPractice: boolean;
@@ -560,14 +560,14 @@ export interface FollowedCluster {
   endpoints: string[];
 }
 
-/** Like StandbyEntry, for steps of feature level 3. */
+/** Like StandbyEntry, for steps of feature version 3. */
 export interface PlaceEntry {
   step: { $case: "followBegun"; value: FollowBegun } | { $case: "storeSwitched"; value: StoreSwitched } | //
   /** One that leaves out revisions. */
   { $case: "promotion"; value: Promotion } | undefined;
 }
 
-/** Like PlaceEntry, for steps of feature level 4. */
+/** Like PlaceEntry, for steps of feature version 4. */
 export interface SiteEntry {
   step: { $case: "timelineStarted"; value: TimelineStarted } | //
   /** The cluster forgets each other site that has one of these client URLs. */
@@ -609,11 +609,11 @@ export interface StandbyState {
   timeMs: bigint;
   /** Clients find there the cluster that accepts the writes. */
   others: string[];
-  /** The next part of the store that is being taken over; 0: none. */
+  /** The next part of the running resync; 0: none. */
   nextPart: bigint;
   follows: boolean;
   isHandedOver: boolean;
-  /** True while the store has only the older part of what is being taken over. Nothing can be read from it. */
+  /** True while the store has only the older part of a resync. Nothing can be read from it. */
   isPartial: boolean;
   /** True: the primary has refused the writes that come next in its log, because it has handed over. */
   isFirstClosed: boolean;
@@ -627,7 +627,7 @@ export interface StandbyState {
   /** Of the switchover for which the cluster has handed over. While it is provisional, it ends by itself. */
   handOverId: string;
   isProvisional: boolean;
-  /** Other clusters with a part of the history: standbys that this one has had, and those that it has followed. Each with all its URLs. */
+  /** Other clusters that share a timeline: standbys that this one has had, and those that it has followed. Each with all its URLs. */
   relatives: FollowedCluster[];
 }
 

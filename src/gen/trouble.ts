@@ -11,7 +11,7 @@ export const protobufPackage = "quorate.v1";
 
 export const protobufFileName = "trouble.proto";
 
-/** What members say of themselves beyond etcd's alarms. A part of their status, so that file imports this one. */
+/** Problems that members report beyond etcd's alarms. A part of their status, so that file imports this one. */
 
 /** Programs know a trouble by its kind. What a field says in words is for people. */
 export interface Trouble {
@@ -23,7 +23,7 @@ export interface Trouble {
     /** The member cannot save backups, for this reason. */
     { $case: "backup"; value: string }
     | //
-    /** Takes writes too, and has a part of the same history. */
+    /** Split brain: another primary that shares a timeline with this cluster. */
     { $case: "rival"; value: OtherPlace }
     | //
     /** Follows this cluster, and is away or late. */
@@ -35,7 +35,7 @@ export interface Trouble {
     /** This cluster has handed over to it. */
     { $case: "successor"; value: OtherPlace }
     | //
-    /** This cluster gave up writes for those of another one. */
+    /** This cluster has saved its diverged writes. */
     { $case: "saved"; value: SavedWrites }
     | //
     /** A flag has no effect, for this reason. */

@@ -42,7 +42,7 @@ export class ArrivedImages {
 
   async install(index: Index): Promise<void> {
     const arrived = this.images.get(index);
-    if (arrived === undefined) throw new Error(`the image of the snapshot at index ${index} is gone`);
+    if (arrived === undefined) throw new Error(`the received snapshot at index ${index} is gone`);
     this.images.delete(index);
     const { image, settled } = arrived;
     const { core, driver, keeper } = this.deps;

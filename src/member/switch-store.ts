@@ -161,7 +161,7 @@ export class StoreSwitch implements Stores {
     }
     await keeper.installed();
     if (core.state !== state) return image.discard();
-    logger.info(caller, "another store takes the place of this one", { id });
+    logger.info(caller, "switching to the resynced store", { id });
     await keeper.install(image, (replaced) => core.replace(replaced));
     state.standby.replacement = undefined;
   }

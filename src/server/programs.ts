@@ -10,12 +10,12 @@ interface Program {
 export const programs: readonly Program[] = [
   {
     name: "gateway",
-    help: "Pass TCP connections on to the members.",
+    help: "Run a TCP proxy in front of the members.",
     run: async (args) => (await import("../extras/proxy/gateway.js")).runGateway(args),
   },
   {
     name: "grpc-proxy",
-    help: "Pass calls on to the members, and share watches.",
+    help: "Run a gRPC proxy that forwards calls and coalesces watches.",
     run: async (args) => (await import("../extras/proxy/run-proxy.js")).runProxy(args),
   },
 ];

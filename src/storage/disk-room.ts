@@ -153,7 +153,7 @@ export class ReservedRoom implements DiskRoom {
     if (isShort === wasShort) return measured;
     const fields = { "free-bytes": freeBytes, "reserve-bytes": disk.reservedBytes, "disk-bytes": totalBytes };
     if (isShort) this.logger.warn(caller, "the disk is nearly full; refusing requests that add data", fields);
-    else this.logger.info(caller, "the disk has room again; accepting requests that add data", fields);
+    else this.logger.info(caller, "the disk has free space again; accepting requests that add data", fields);
     return measured;
   }
 
@@ -170,7 +170,7 @@ export class ReservedRoom implements DiskRoom {
     try {
       disk.reserve(bytes);
     } catch (error) {
-      this.logger.warn(caller, "failed to reserve room on the disk", { error });
+      this.logger.warn(caller, "failed to reserve disk space", { error });
     }
     return true;
   }

@@ -48,7 +48,8 @@ export async function* readParts(path: string): AsyncGenerator<Uint8Array> {
       if (content === undefined) end = next;
       else yield content;
     }
-    if (end?.at !== size) throw new DamagedParts(`${path} is damaged or cut: it has no end at byte ${size}`);
+    if (end?.at !== size)
+      throw new DamagedParts(`${path} is damaged or truncated: it has no end at byte ${size}`);
   } finally {
     await file.close();
   }
@@ -157,7 +158,8 @@ interface FoundPart {
 /** Errors: those of the system, and DamagedParts. */
 async function* partsOf(file: FileHandle, { from, to, path }: Range): AsyncGenerator<FoundPart> {
   let place = from;
-  const damage = (): Error => new DamagedParts(`${path} is damaged or cut at byte ${place.at} of ${to}`);
+  const damage = (): Error =>
+    new DamagedParts(`${path} is damaged or truncated at byte ${place.at} of ${to}`);
   const source = new ByteSource(chunksOf(file, from.at, to), damage);
   while (place.at < to) {
     const head = await source.take(headBytes);

@@ -88,7 +88,7 @@ test("a member that never had an address here is known as a stranger from the ot
 
 test("through one forwarded port, members that the cluster reaches are not called down", () => {
   const reached = (name: string) =>
-    `${name} does not answer here, but the cluster reaches it. It is connected to m1. Look at the way from here to its client port`;
+    `${name} does not answer here, but the cluster reaches it. It is connected to m1. Check the network path from here to its client port`;
   for (const asked of [leader, { brokenLinks: {} }])
     expect(problems(asked, { isSilent: true }, { isSilent: true })).toEqual([reached("m2"), reached("m3")]);
   expect(

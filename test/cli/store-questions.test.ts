@@ -107,13 +107,13 @@ test("why says that nothing is wrong, or what is", async () => {
   const problems = (changes: Partial<MemberPace>): readonly string[] =>
     found(changes).map(({ text }) => text);
   expect(problems({})).toEqual([]);
-  expect(problems({ processorWaitShare: 0.6 })).toEqual(["m1 waits for a processor 60 % of the time"]);
+  expect(problems({ processorWaitShare: 0.6 })).toEqual(["m1 waits for a CPU 60 % of the time"]);
   expect(problems({ writeP50Ms: 310 })).toEqual([
-    "Half of the writes take more than 310 ms, although disks and processors are free",
+    "Half of the writes take more than 310 ms, although disks and CPUs are idle",
   ]);
   expect(problems({ processorShare: 0.97, syncP99Ms: 240, writeP50Ms: 310 })).toEqual([
     "m1 waits for its disk: one write in a hundred takes more than 240 ms",
-    "m1 uses its whole processor (97 %)",
+    "m1 saturates its CPU core (97 %)",
     "The user batch makes 80 % of all requests: 8000 a second",
   ]);
   const profile = "go tool pprof http://10.0.0.1:2379/debug/pprof/profile";

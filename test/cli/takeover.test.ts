@@ -184,7 +184,7 @@ describe("a running etcd", () => {
       const check = ["takeover", `--endpoints=${clientEndpoint(first)}`, "--check"];
       const found = await run(check, { program: "quorate" });
       expect(found.out.toString()).toMatch(
-        /m1: etcd 3\.7\.\d+, .*, leader\n1 key, without users, no alarm\nNothing forbids a move.\nWarning: .*etcdbrctl/,
+        /m1: etcd 3\.7\.\d+, .*, leader\n1 key, without users, no alarm\nNothing blocks a migration.\nWarning: .*etcdbrctl/,
       );
       const there = await replace(cluster, [first, second], ["quorate server", requireOurBinary()]);
       expect(there).toMatch(

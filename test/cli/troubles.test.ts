@@ -21,7 +21,11 @@ const known: readonly (readonly [kind: TroubleKind, sentence: string, advice: st
     "m1 is degraded: its disk has stalled",
   ],
   [{ $case: "backup", value: "no space" }, "backup failed: no space", "--backup-dir"],
-  [{ $case: "rival", value: place }, `rival at ${urls}: takes writes too`, `quorate standby follow ${urls}`],
+  [
+    { $case: "rival", value: place },
+    `split brain: ${urls} accepts writes too`,
+    `quorate standby follow ${urls}`,
+  ],
   [{ $case: "standby", value: place }, `standby at ${urls}: ${state}`, "quorate standby status"],
   [{ $case: "following", value: place }, `standby of ${urls}: ${state}`, "quorate standby promote"],
   [{ $case: "successor", value: place }, `handed over to ${urls}`, "quorate standby resume"],

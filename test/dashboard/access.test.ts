@@ -191,6 +191,6 @@ test("a session that has ended asks for the password alone, and without users th
     .getByText("Whoever reaches a member may then read and change everything")
     .waitFor();
   await page.getByRole("dialog").getByRole("button", { name: "Let everybody in" }).click();
-  await page.getByText("Users do not count yet").waitFor();
+  await page.getByText("Authentication is off: whoever").waitFor();
   expect(await page.getByRole("button", { name: /Log (in|out)/ }).count()).toBe(0);
 });

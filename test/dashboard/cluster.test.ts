@@ -27,7 +27,7 @@ test("the first page says why the cluster is slow, as quorate why does", async (
     const json = { uptime_ms: `${ms}`, processor_ms: `${ms}`, reads: ["0", `${ms}`], busy_prefixes: [busy] };
     return route.fulfill({ json });
   });
-  await page.getByText("uses its whole processor (100 %)").waitFor();
+  await page.getByText("saturates its CPU core (100 %)").waitFor();
   await page.getByText("The prefix /registry/pods/ makes 90 % of all requests").waitFor();
 });
 
@@ -106,12 +106,12 @@ test("all charts show the values of all members at the time under the pointer, a
   await page.context().route(/dashboard\/load/, (route) => route.fulfill({ json: samples }));
   await page.reload();
   const chart = (name: string) => page.getByRole("region", { name });
-  await chart("Processor").getByText("20 %", { exact: true }).last().waitFor();
+  await chart("CPU").getByText("20 %", { exact: true }).last().waitFor();
   await chart("Write latency, p99").locator("figcaption").getByText("–").waitFor();
   await chart("Writes a second")
     .locator("svg")
     .hover({ position: { x: 120, y: 50 } });
-  await chart("Processor").locator("figcaption").getByText("10 %").waitFor();
+  await chart("CPU").locator("figcaption").getByText("10 %").waitFor();
   await chart("Write latency, p99").locator("figcaption").getByText("7 ms").waitFor();
   await page.getByText("p50").click();
   await chart("Writes a second")

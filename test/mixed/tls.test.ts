@@ -32,7 +32,9 @@ else
       await addUsers(cluster.clientOf(old!), "app/");
       const admins = [old!, ours!].map((member) => cluster.clientOf(member, root));
       expect((await checkAs(old!)).error).toContain("log in as an administrator with --user");
-      expect((await checkAs(old!, "--user=root:secret")).out.toString()).toContain("Nothing forbids a move");
+      expect((await checkAs(old!, "--user=root:secret")).out.toString()).toContain(
+        "Nothing blocks a migration",
+      );
       const joined = await cluster.join(requireOurBinary(), ours!, old!, flags, root);
       await cluster.promoteLearner(admins[0]!);
       await joined.healthy();

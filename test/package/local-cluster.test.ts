@@ -77,7 +77,7 @@ test("after nohup, the cluster survives the terminal, and says how to stop it", 
   // The shell sends the signal to both when its terminal closes.
   process.kill(started[0]!, "SIGHUP");
   npm.signal("SIGHUP");
-  const line = await npm.stdout.waitFor("how to stop", (text) => text.startsWith("npm has ended."));
+  const line = await npm.stdout.waitFor("how to stop", (text) => text.startsWith("npm has exited."));
   expect(line).toContain(`kill ${started[0]}`);
   expect(started.every(isRunning)).toBe(true);
   process.kill(started[0]!, "SIGTERM");

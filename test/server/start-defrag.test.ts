@@ -23,5 +23,5 @@ test("a start defragments only if that frees enough space", async () => {
 
   const stopping = { ...upkeep, defragment: () => Promise.reject(storeError("Stopped")) };
   await defragAtStart(400, { upkeep: stopping, logger });
-  expect(lines.at(-1)).toContain("given up");
+  expect(lines.at(-1)).toContain("aborted the defragmentation");
 });

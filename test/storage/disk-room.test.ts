@@ -58,7 +58,7 @@ describe("requests that add data", () => {
     expect(room.shortage(100)).toBeUndefined();
     expect(messages).toEqual([
       "the disk is nearly full; refusing requests that add data",
-      "the disk has room again; accepting requests that add data",
+      "the disk has free space again; accepting requests that add data",
     ]);
   });
 
@@ -180,7 +180,7 @@ describe("the reserve", () => {
     disk.refuses = true;
     checks(3);
     expect(room.shortage(1)).toBeUndefined();
-    expect(messages).toContain("failed to reserve room on the disk");
+    expect(messages).toContain("failed to reserve disk space");
   });
 });
 

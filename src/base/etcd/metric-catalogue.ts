@@ -42,7 +42,7 @@ const watchLoopPart = histogram(
   fromMilliseconds,
 );
 const snapshotPart = histogram(
-  "Always empty: a snapshot is a mark in the Raft log, whose syncs are counted there",
+  "Always empty: a snapshot is a record in the write-ahead log, whose syncs are counted there",
   fromMilliseconds,
 );
 
@@ -55,7 +55,7 @@ export const metricCatalogue = {
   etcd_debugging_lease_granted_total: counter("Leases granted"),
   etcd_debugging_lease_renewed_total: counter("Lease renewals processed by this member as leader"),
   etcd_debugging_lease_revoked_total: counter("Leases revoked"),
-  etcd_debugging_lease_ttl_total: histogram("Granted times to live in seconds", doubling(1, 24)),
+  etcd_debugging_lease_ttl_total: histogram("Granted lease TTLs in seconds", doubling(1, 24)),
   etcd_debugging_mvcc_compact_revision: gauge("Revision of the newest compaction"),
   etcd_debugging_mvcc_current_revision: gauge("Revision of the store"),
   etcd_debugging_mvcc_db_compaction_keys_total: counter("Revisions removed by compactions"),
@@ -95,14 +95,17 @@ export const metricCatalogue = {
     fromMilliseconds,
   ),
   etcd_disk_backend_defrag_duration_seconds: histogram("Duration of a defragmentation", doubling(0.1, 13)),
-  etcd_disk_backend_snapshot_duration_seconds: histogram(
-    "Time to send an image of the store",
-    doubling(0.01, 17),
-  ),
+  etcd_disk_backend_snapshot_duration_seconds: histogram("Time to send a snapshot", doubling(0.01, 17)),
   etcd_disk_defrag_inflight: gauge("1 during a defragmentation"),
-  etcd_disk_wal_fsync_duration_seconds: histogram("Duration of fdatasync of the Raft log", fromMilliseconds),
-  etcd_disk_wal_write_bytes_total: gauge("Bytes written to the Raft log"),
-  etcd_disk_wal_write_duration_seconds: histogram("Duration of a write to the Raft log", fromMilliseconds),
+  etcd_disk_wal_fsync_duration_seconds: histogram(
+    "Duration of fdatasync of the write-ahead log",
+    fromMilliseconds,
+  ),
+  etcd_disk_wal_write_bytes_total: gauge("Bytes written to the write-ahead log"),
+  etcd_disk_wal_write_duration_seconds: histogram(
+    "Duration of a write to the write-ahead log",
+    fromMilliseconds,
+  ),
   etcd_grpc_proxy_cache_hits_total: gauge("Always zero: there is no cache"),
   etcd_grpc_proxy_cache_keys_total: gauge("Always zero: there is no cache"),
   etcd_grpc_proxy_cache_misses_total: gauge("Always zero: there is no cache"),
@@ -130,7 +133,7 @@ export const metricCatalogue = {
   etcd_network_disconnected_peers_total: counter("Lost connections to each member", ["Local", "Remote"]),
   etcd_network_known_peers: gauge("1 for each known member", ["Local", "Remote"]),
   etcd_network_peer_received_bytes_total: counter("Bytes from each member", ["From"]),
-  etcd_network_peer_received_failures_total: counter("Messages and images that could not be received", [
+  etcd_network_peer_received_failures_total: counter("Messages and snapshots that could not be received", [
     "From",
   ]),
   etcd_network_peer_round_trip_time_seconds: histogram(
@@ -139,27 +142,25 @@ export const metricCatalogue = {
     ["To"],
   ),
   etcd_network_peer_sent_bytes_total: counter("Bytes to each member", ["To"]),
-  etcd_network_peer_sent_failures_total: counter("Messages and images that could not be sent", ["To"]),
+  etcd_network_peer_sent_failures_total: counter("Messages and snapshots that could not be sent", ["To"]),
   etcd_network_server_stream_failures_total: counter(
     "Always zero: broken streams of clients are in grpc_server_handled_total",
     ["API", "Type"],
   ),
-  etcd_network_snapshot_receive_failures: counter("Images of the store that did not arrive whole", ["From"]),
-  etcd_network_snapshot_receive_inflights_total: gauge("Images of the store that arrive now", ["From"]),
-  etcd_network_snapshot_receive_success: counter("Images of the store that arrived", ["From"]),
+  etcd_network_snapshot_receive_failures: counter("Snapshots that failed to arrive", ["From"]),
+  etcd_network_snapshot_receive_inflights_total: gauge("Snapshots being received", ["From"]),
+  etcd_network_snapshot_receive_success: counter("Snapshots received", ["From"]),
   etcd_network_snapshot_receive_total_duration_seconds: histogram(
-    "Time to receive an image of the store",
+    "Time to receive a snapshot",
     doubling(0.1, 10),
     ["From"],
   ),
-  etcd_network_snapshot_send_failures: counter("Images of the store that could not be sent", ["To"]),
-  etcd_network_snapshot_send_inflights_total: gauge("Images of the store that are sent now", ["To"]),
-  etcd_network_snapshot_send_success: counter("Images of the store that were sent", ["To"]),
-  etcd_network_snapshot_send_total_duration_seconds: histogram(
-    "Time to send an image of the store",
-    doubling(0.1, 10),
-    ["To"],
-  ),
+  etcd_network_snapshot_send_failures: counter("Snapshots that could not be sent", ["To"]),
+  etcd_network_snapshot_send_inflights_total: gauge("Snapshots being sent", ["To"]),
+  etcd_network_snapshot_send_success: counter("Snapshots sent", ["To"]),
+  etcd_network_snapshot_send_total_duration_seconds: histogram("Time to send a snapshot", doubling(0.1, 10), [
+    "To",
+  ]),
   etcd_server_apply_duration_seconds: histogram("Time to apply a log entry", doubling(0.0001, 20), [
     "version",
     "op",
@@ -201,15 +202,15 @@ export const metricCatalogue = {
   ),
   etcd_server_slow_apply_total: counter("Entries that took longer to apply than --warning-apply-duration"),
   etcd_server_slow_read_indexes_total: counter(
-    "Questions to the leader that were repeated, because reads waited too long",
+    "ReadIndex requests that were retried because reads waited too long",
   ),
   etcd_server_snapshot_apply_in_progress_total: gauge("1 while a received snapshot is installed"),
   etcd_server_version: gauge("1 for the version of this member", ["server_version"]),
   etcd_snap_db_fsync_duration_seconds: histogram(
-    "Always empty: LevelDB syncs a received image while writing it",
+    "Always empty: LevelDB syncs a received snapshot while writing it",
     fromMilliseconds,
   ),
-  etcd_snap_db_save_total_duration_seconds: histogram("Time to save a received image", doubling(0.1, 10)),
+  etcd_snap_db_save_total_duration_seconds: histogram("Time to save a received snapshot", doubling(0.1, 10)),
   etcd_snap_fsync_duration_seconds: snapshotPart,
   grpc_server_handled_total: counter("Calls finished", [
     "grpc_type",
@@ -227,11 +228,11 @@ export const metricCatalogue = {
   grpc_server_started_total: counter("Calls started", ["grpc_type", "grpc_service", "grpc_method"]),
   os_fd_limit: gauge("Limit of open file descriptors"),
   os_fd_used: gauge("Open file descriptors"),
-  process_cpu_seconds_total: counter("Processor time used"),
+  process_cpu_seconds_total: counter("CPU time used"),
   process_max_fds: gauge("Limit of open file descriptors"),
   process_open_fds: gauge("Open file descriptors"),
   process_resident_memory_bytes: gauge("Memory in use"),
-  process_start_time_seconds: gauge("Unix time of the start"),
+  process_start_time_seconds: gauge("Unix time at which the process started"),
   process_virtual_memory_bytes: gauge("Address space in use"),
   quorate_backup_age_seconds: gauge(
     "Age of the newest backup; only with --backup-dir, and +Inf without a backup",

@@ -48,7 +48,7 @@ const disableCommand: Subcommand = {
 
 const statusCommand: Subcommand = {
   use: "status",
-  summary: "Prints if authentication is enabled, and its revision",
+  summary: "Prints whether authentication is enabled, and its revision",
   async run(context) {
     refuseArguments(context, "status");
     const session = await context.session();
@@ -69,8 +69,8 @@ const otherType: Readonly<Record<KeyAccessKind, PermissionType>> = {
  */
 const authCheckCommand: Subcommand = {
   use: "check [options] <user name> read|write <key> [endkey]",
-  summary: "Prints if a user may read or write a key, and by which role",
-  description: `Prints if a user may read or write a key, or all keys in [key, endkey), and by which roles.
+  summary: "Prints whether a user may read or write a key, and by which role",
+  description: `Prints whether a user may read or write a key, or all keys in [key, endkey), and by which roles.
 
 The exit code is 1 if the user may not. Users can ask about themselves, and the user root about everybody.
 

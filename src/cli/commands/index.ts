@@ -10,9 +10,9 @@ const clients: readonly ProgramName[] = ["quorate", "etcdctl"];
 const fileTools: readonly ProgramName[] = ["quorate", "etcdutl"];
 
 const snapshotSummaries: Readonly<Record<ProgramName, string>> = {
-  quorate: "Saves a member's store to a file, and makes members from it",
-  etcdctl: "Saves a member's store to a file",
-  etcdutl: "Checks a saved store, and makes members from it",
+  quorate: "Saves a snapshot of a member, and restores members from it",
+  etcdctl: "Saves a snapshot of a member",
+  etcdutl: "Checks a snapshot, and restores members from it",
 };
 
 function inEachProgram(entryOf: (program: ProgramName) => CommandEntry): readonly CommandEntry[] {
@@ -26,7 +26,7 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     {
       name: "undelete",
       isLater: true,
-      summary: "Brings a deleted key back while its history lasts",
+      summary: "Restores a deleted key that has not been compacted yet",
       programs: ["quorate"],
       load: async () => (await import("./undelete.js")).undeleteCommand,
     },
@@ -84,14 +84,14 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     {
       name: "top",
       isLater: true,
-      summary: "Shows how the cluster does, and what is wrong",
+      summary: "Shows the cluster's load and problems, live",
       programs: ["quorate"],
       load: async () => (await import("./top.js")).topCommand,
     },
     {
       name: "why",
       isLater: true,
-      summary: "Says why the cluster is slow or refuses writes",
+      summary: "Explains why the cluster is slow or rejects writes",
       programs: ["quorate"],
       load: async () => (await import("./top.js")).whyCommand,
     },
@@ -105,7 +105,7 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     {
       name: "reboot",
       isLater: true,
-      summary: "Lets machines reboot one after the other (FleetLock, locksmith)",
+      summary: "Coordinates rolling reboots of machines (FleetLock, locksmith)",
       programs: ["quorate"],
       load: async () => (await import("./reboot.js")).rebootCommand,
     },
@@ -124,14 +124,14 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     {
       name: "takeover",
       isLater: true,
-      summary: "Moves a running etcd cluster to quorate without a stop",
+      summary: "Migrates a live etcd cluster to quorate without downtime",
       programs: ["quorate"],
       load: async () => (await import("./takeover.js")).takeoverCommand,
     },
     {
       name: "standby",
       isLater: true,
-      summary: "Shows a cluster that follows another one, and lets it take over",
+      summary: "Manages a standby cluster: status, failover, switchover, failback",
       programs: ["quorate"],
       load: async () => (await import("./standby.js")).standbyCommand,
     },
@@ -156,7 +156,7 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     {
       name: "downgrade",
       isLater: true,
-      summary: "Prepares the cluster for members of the version before",
+      summary: "Prepares the cluster for a downgrade to the previous version",
       programs: clients,
       load: async () => (await import("./downgrade.js")).downgradeCommand,
     },
@@ -225,14 +225,14 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
     {
       name: "role",
       isLater: true,
-      summary: "Manages roles and their permissions",
+      summary: "Manages roles and their permissions (RBAC)",
       programs: clients,
       load: async () => (await import("./role.js")).roleCommand,
     },
     {
       name: "limit",
       isLater: true,
-      summary: "Limits what users and prefixes may use",
+      summary: "Sets quotas and rate limits for users and prefixes",
       programs: ["quorate"],
       load: async () => (await import("./limit.js")).limitCommand,
     },

@@ -62,7 +62,7 @@ function readTtl(text: string): bigint {
 
 const revokeCommand: Subcommand = {
   use: "revoke <leaseID>",
-  summary: "Ends a lease and deletes the keys attached to it",
+  summary: "Revokes a lease and deletes the keys attached to it",
   async run(context) {
     const id = readLeaseId(context, "lease revoke command needs 1 argument");
     await printAnswer(

@@ -9,8 +9,8 @@ import { badArguments } from "../failure.js";
 
 const flags: readonly FlagSpec[] = [
   intFlag("keys", "most keys"),
-  textFlag("bytes", "most bytes of keys and values, for example 500MiB"),
-  intFlag("requests", "most requests a second at each member"),
+  textFlag("bytes", "maximum bytes of keys and values, for example 500MiB"),
+  intFlag("requests", "rate limit: requests per second at each member"),
 ];
 
 const multipliers: Readonly<Record<string, bigint>> = {
@@ -49,7 +49,7 @@ const setCommand: Subcommand = {
   summary: "Limits keys, bytes or requests of a user or a prefix",
   description: `Limits what a user, or everybody below a prefix, may use. This replaces earlier limits of the same name.
 
-Writes above a limit of keys or bytes are refused, but not those that make room. A user uses all keys that it may write. Each
+Writes above a key or byte limit are rejected, unless they free space. A user uses all keys that it may write. Each
 member counts requests by itself.
 
 $ quorate limit set prefix app/ --keys 10000 --bytes 500MiB

@@ -90,13 +90,13 @@ const memberRemoveCommand: Subcommand = {
 
 const memberReplaceCommand: Subcommand = {
   use: `replace ${memberArgument} [options]`,
-  summary: "Adds a member that takes the place of another (not in etcd)",
+  summary: "Replaces a member with a new one (not in etcd)",
   isLater: true,
   description: `Adds a learner and prints the settings to start it with. When it has caught up, it gets the vote of the
 old member, which is removed in the same step.`,
   flags: [
     textFlag("peer-urls", "peer URLs of the new member, comma-separated"),
-    textFlag("name", "name of the new member; by default made of the old one"),
+    textFlag("name", "name of the new member; by default derived from the old one"),
   ],
   async run({ flags, host, positional, session: open }) {
     const text = readMember(positional);
@@ -123,7 +123,7 @@ const memberRepairCommand: Subcommand = {
   description: `Rebuilds a member with wrong or damaged data from the others.
 
 The member is removed, and a learner with its peer URLs is added. The process of the member comes back as this learner,
-receives all data, and gets its vote again. If the process has ended, start it with the flags that it had.`,
+receives all data, and gets its vote again. If the process has exited, start it with the same flags.`,
   flags: [switchFlag("wait", "wait until the member is rebuilt, and show the progress", true)],
   async run({ flags, host, positional, session: open }) {
     const text = readMember(positional);
@@ -166,7 +166,7 @@ async function untilRebuilt(id: bigint, { client, session, host }: Watched): Pro
       await showReceived(own, { client, session }, progress);
     } else if (!isWaiting) {
       isWaiting = true;
-      say("waits for its process. If that has ended, start it with the flags that it had.");
+      say("waits for its process. If that has exited, start it with the same flags.");
     }
   }
   progress.end();

@@ -106,7 +106,7 @@ function changedSettings({ settings }: Group, flags: FlagValues): GroupSettings 
 const deleteCommand: Subcommand = {
   use: "delete <name>",
   summary: "Deletes a group",
-  description: "Deletes a group with its history. Its machines must have given back their slots.",
+  description: "Deletes a group with its history. Its machines must have released their slots.",
   async run({ positional, session, host }) {
     const name = oneGroup(positional);
     const client = (await session()).client();

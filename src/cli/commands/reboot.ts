@@ -111,8 +111,8 @@ async function takeFromLocksmith(
 /** `reboot unlock`: frees the slots of a machine, also those that it took through locksmith. */
 const rebootUnlockCommand: Subcommand = {
   use: "unlock [machine]",
-  summary: "Gives a machine's slots back",
-  description: `Gives back all slots that a machine holds, in every group of FleetLock and of Flatcar's locksmith; by default those
+  summary: "Releases a machine's slots",
+  description: `Releases all slots that a machine holds, in every group of FleetLock and of Flatcar's locksmith; by default those
 of this machine. It is no error if it holds none.`,
   async run({ positional, session, host }) {
     if (positional.length > 1) throw badArguments("expected at most one machine");

@@ -37,10 +37,10 @@ const changesMax = 10;
 export const renameCommand: CommandSpec = {
   use: "rename <old prefix> <new prefix>",
   description: `Moves all keys that begin with the old prefix to the new one, with their values and leases. No key is overwritten: if one
-exists under both names, the command names it and ends. Stop the clients that write below the old prefix first, because they can
-end the command too. Then run it again: it goes on where it was.
+exists under both names, the command names it and exits. Stop the clients that write below the old prefix first, because they can
+make it fail too. Then run it again: it resumes where it stopped.
 
-The old values stay in the store until the next compaction, so it needs room for a second copy. The command checks that first,
+The old values stay in the store until the next compaction, so it needs space for a second copy. The command checks that first,
 and that each key fits into a request.`,
   examples: "  quorate rename app/config/ shop/config/",
   drawsScreen: true,

@@ -54,7 +54,7 @@ const permissionKinds: readonly PermissionKind[] = ["read", "write", "readwrite"
 
 const grantPermissionCommand: Subcommand = {
   use: "grant-permission [options] <role name> <permission type> <key> [endkey]",
-  summary: "Gives a role a permission for keys",
+  summary: "Grants a role a permission for keys",
   description: `Permits a role to read or write a key, or the keys in [key, endkey).
 
 The permission type is read, write or readwrite. All keys:
@@ -79,8 +79,8 @@ $ etcdctl role grant-permission <role name> readwrite --prefix ''`,
 
 const revokePermissionCommand: Subcommand = {
   use: "revoke-permission <role name> <key> [endkey]",
-  summary: "Takes a permission for keys from a role",
-  description: "Takes a permission from a role. Name the keys exactly as when it was granted.",
+  summary: "Revokes a permission from a role",
+  description: "Revokes a permission from a role. Name the keys exactly as when it was granted.",
   flags: rangeFlags,
   async run(context) {
     const [role, first, rangeEnd] = context.positional;

@@ -44,15 +44,15 @@ async function withServices(
 
 const serviceRegisterCommand: Subcommand = {
   use: "register [options] <name> <host:port>",
-  summary: "Keeps the address of a service in the store while the service is well",
+  summary: "Registers the address of a service while the service is healthy",
   description: `Writes the address of a service into the store and keeps it there until interrupted. With a check, the address is there
 only while the check succeeds. If this process dies or loses its connection, the address disappears after --ttl; it
 returns with the connection. The store may start later than this command.`,
   examples: `  quorate service register shop 10.0.0.7:8080 --check-http http://10.0.0.7:8080/health
   quorate service register db 10.0.0.7:5432 --check "pg_isready -h 10.0.0.7"`,
   flags: [
-    textFlag("check", "command for the shell; the service is well if it ends with exit code 0"),
-    textFlag("check-http", "URL; the service is well if it answers with a status from 200 to 399"),
+    textFlag("check", "shell command; the service is healthy if it exits with status 0"),
+    textFlag("check-http", "URL; the service is healthy if it answers with a status from 200 to 399"),
     durationFlag("check-interval", 5, "time between two checks"),
     durationFlag("check-timeout", 3, "a check that takes longer has failed"),
     intFlag("ttl", "seconds after which the address disappears if this process dies", 10n),
@@ -131,7 +131,7 @@ const serviceListCommand: Subcommand = {
   use: "list [options] [start of the name]",
   summary: "Lists services and their addresses",
   description: `Lists the services whose name begins with the argument, and their addresses. The entries of Go's resolver have no
-place of their own in the store, so that they are searched only with an argument.`,
+prefix of their own, so they are searched only with an argument.`,
   async run(context) {
     if (context.positional.length > 1) throw badArguments("service list command needs at most 1 argument");
     const session = await context.session();

@@ -10,12 +10,12 @@ import { safe } from "../top/lines.js";
 
 export const sizeCommand: CommandSpec = {
   use: "size [options] [prefix]",
-  description: `Shows what the keys below a prefix take, the largest folder first. A compaction frees the history: old values, and keys that are
+  description: `Shows the space used below a prefix, the largest folder first. A compaction frees the history: old values, and keys that are
 deleted.
 
 $ quorate size
 $ quorate size /registry/`,
-  flags: [intFlag("limit", "most folders and keys to print", 20n)],
+  flags: [intFlag("limit", "maximum number of folders and keys to print", 20n)],
   async run({ positional, flags, session: open }) {
     if (positional.length > 1) throw badArguments("size command accepts one prefix");
     const session = await open();

@@ -34,7 +34,7 @@ export const snapshotRestoreCommand: CommandSpec = {
   etcdutl snapshot restore /mnt/backups --data-dir default.etcd --to-time 2026-12-19T18:04:05Z`,
   flags: [
     textFlag("data-dir", "the new data directory (default: the name and .etcd)"),
-    textFlag("wal-dir", "directory of the Raft log (default: in the data directory)"),
+    textFlag("wal-dir", "directory of the write-ahead log (default: in the data directory)"),
     textFlag("name", "name of the member", "default"),
     textFlag("initial-cluster", "all members, as name=URL,name=URL", "default=http://localhost:2380"),
     textFlag("initial-cluster-token", "token of the new cluster", "etcd-cluster"),
@@ -46,7 +46,10 @@ export const snapshotRestoreCommand: CommandSpec = {
       "count everything before the new revision as compacted (required with --bump-revision)",
     ),
     intFlag("to-revision", "restore the state before the next revision"),
-    textFlag("to-time", "restore the state at this time, such as 2026-12-19T18:04:05Z"),
+    textFlag(
+      "to-time",
+      "point-in-time recovery: restore the state at this time, such as 2026-12-19T18:04:05Z",
+    ),
     intFlag("initial-memory-map-size", "ignored: files are not mapped into memory"),
   ],
   async run({ flags, host, positional }) {

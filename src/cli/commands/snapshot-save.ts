@@ -74,7 +74,7 @@ async function save(
   } catch (error) {
     if (error instanceof CliFailure) throw error;
     isKept = part.canGoOn && isBroken(error);
-    const advice = isKept ? ". To go on, run the command again within ten minutes" : "";
+    const advice = isKept ? ". To resume, run the command again within ten minutes" : "";
     throw interrupted(failureText(error) + advice);
   } finally {
     await part.close({ isKept });

@@ -5,7 +5,7 @@ import { snapshotExamples } from "./snapshot-examples.js";
 
 const save: CommandEntry = {
   name: "save",
-  summary: "Saves the store of one member to a file",
+  summary: "Saves a snapshot of one member to a file",
   load: async () => (await import("./snapshot-save.js")).snapshotSaveCommand,
 };
 
@@ -17,7 +17,7 @@ const status: CommandEntry = {
 
 const restore: CommandEntry = {
   name: "restore",
-  summary: "Makes the data directory of a member from a snapshot",
+  summary: "Restores the data directory of a member from a snapshot",
   load: async () => (await import("./snapshot-restore.js")).snapshotRestoreCommand,
 };
 

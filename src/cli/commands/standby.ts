@@ -7,7 +7,7 @@ import { badArguments, CliFailure, ExitCode, failureText } from "../failure.js";
 
 const statusCommand: Subcommand = {
   use: "status",
-  summary: "Shows how far a standby is behind, in revisions and seconds",
+  summary: "Shows the replication lag of a standby, in revisions and seconds",
   description: `Shows for each of --endpoints what it follows, or which standbys read from it.
 
 $ quorate standby status --endpoints=http://10.1.0.1:2379`,
@@ -35,7 +35,7 @@ $ quorate standby status --endpoints=http://10.1.0.1:2379`,
         "revision",
         "revisions behind",
         "seconds behind",
-        "whole store",
+        "full resync",
         "problem",
       ],
       rows: shown.map((one) => [
@@ -82,7 +82,7 @@ function shownStatus(endpoint: string, status: StandbyStatusResponse): ShownStat
   const { role, others, readers, firstRevision, ageMs, givenUp, rivals } = status;
   const problems = [
     status.problem,
-    rivals.length > 0 ? `${rivals.join(",")} takes writes too` : "",
+    rivals.length > 0 ? `${rivals.join(",")} accepts writes too` : "",
     givenUp === undefined ? "" : `${givenUp.count} writes of its own are in ${givenUp.file}`,
   ];
   const taking = status.wholeBytes > 0n ? status : readers.find(({ wholeBytes }) => wholeBytes > 0n);

@@ -32,19 +32,19 @@ and DELETES it: switch it off first. A restore from member/snap/db (Talos, OpenS
 
 export const takeoverCommand: CommandSpec = {
   use: "takeover [options]",
-  description: `Moves a running etcd cluster of release 3.5, 3.6 or 3.7 to quorate, without a stop.
+  description: `Live migration: moves a running etcd 3.5, 3.6 or 3.7 cluster to quorate without downtime.
 
-Members of quorate join it and take the places of the old ones, one after the other. For each, this command prints how to
+Members of quorate join it and replace the old ones, one at a time. For each, this command prints how to
 start it, and waits. It removes an old member only when the new one has a vote and the same data as the others. Stop the
-command whenever you like: the next run goes on where the cluster is.
+command whenever you like: the next run resumes from the cluster's current state.
 
-A new member can have the peer URL of an old one, whose machine then stays. The old one leaves first.`,
+A new member can reuse the host and peer URL of an old one. The old one then leaves first.`,
   examples: `  quorate takeover --endpoints=10.0.0.1:2379 --check
   quorate takeover --endpoints=10.0.0.1:2379 --members=q1=http://10.0.0.4:2380,q2=http://10.0.0.5:2380,q3=http://10.0.0.6:2380`,
   flags: [
-    switchFlag("check", "only look at the cluster, and say what forbids a move"),
+    switchFlag("check", "only inspect the cluster, and report what blocks a migration"),
     listFlag("members", "the new members with their peer URLs: name=URL,…"),
-    switchFlag("back", "the new members run etcd, and take the places of quorate"),
+    switchFlag("back", "rollback: the new members run etcd, and replace those of quorate"),
     textFlag("etcd-release", "the release of etcd that the new members run, as in 3.5; with --back"),
   ],
   async run({ flags, host, session: open }) {
@@ -57,10 +57,13 @@ A new member can have the peer URL of an old one, whose machine then stays. The 
     host.out(describe(survey));
     const obstacles = obstaclesTo(survey, plan, { waitsForComers: !isCheck });
     if (obstacles.length > 0)
-      throw new CliFailure(ExitCode.Error, ["the cluster can not move now:", ...obstacles].join("\n  "));
+      throw new CliFailure(
+        ExitCode.Error,
+        ["the cluster cannot be migrated now:", ...obstacles].join("\n  "),
+      );
     const { isBack, etcdRelease } = plan;
     if (isCheck && isBack && etcdRelease === undefined) host.out(releaseAdvice(survey));
-    if (isCheck) host.out("Nothing forbids a move.\n");
+    if (isCheck) host.out("Nothing blocks a migration.\n");
     if (!isBack) host.out(dataDirWarning);
     if (!isCheck) await new Takeover(plan, { host, session }).run();
   },
@@ -155,7 +158,7 @@ class Takeover {
         );
       }
     }
-    this.say("All members are new. The move is complete.");
+    this.say("All members are new. The migration is complete.");
   }
 
   private async take(step: Exclude<Step, { kind: "done" }>, survey: Survey): Promise<void> {
@@ -238,8 +241,8 @@ class Takeover {
     }
     this.endpoints = staying.flatMap(({ clientURLs }) => clientURLs);
     await session.client(this.endpoints).cluster.memberRemove(leaver.ID, session.startClock()());
-    const follows = comer === undefined ? "" : ` ${comer.name} takes its place on the same machine.`;
-    this.say(`${titleOf(leaver)} is removed. Its process ends by itself.${follows}`);
+    const follows = comer === undefined ? "" : ` ${comer.name} replaces it on the same host.`;
+    this.say(`${titleOf(leaver)} is removed. Its process exits by itself.${follows}`);
   }
 
   private say(text: string): void {
@@ -273,10 +276,10 @@ function startAdvice(
   const cluster = members.flatMap(({ name, peerURLs }) =>
     peerURLs.map((url) => `${name || comer.name}=${url}`),
   );
-  const place = leaver === undefined ? "joins" : `takes the place of ${titleOf(leaver)}`;
+  const place = leaver === undefined ? "joins" : `replaces ${titleOf(leaver)}`;
   const held = isBack ? undefined : versionToHold(members);
   const lines = [
-    `${comer.name} ${place}. Start it on its machine with an empty data directory. Add its listeners, and the timeouts, tokens, TLS and --max-learners of the others:`,
+    `${comer.name} ${place}. Start it on its host with an empty data directory. Add its listeners, and the timeouts, tokens, TLS and --max-learners of the others:`,
     "",
     `  ${program} ${shell`--name ${comer.name} --initial-advertise-peer-urls ${comer.peerUrls.join()}`} \\`,
     shell`    --initial-cluster-state existing --initial-cluster ${cluster.join()}`,
@@ -285,6 +288,6 @@ function startAdvice(
   if (isBack) return `${lines.join("\n")}${releaseAdvice(survey).trimEnd()}`;
   if (held === undefined) return lines.join("\n");
   lines[3] += ` \\\n    --cluster-version-max ${held}`;
-  const advice = `With --cluster-version-max, members of etcd ${held} can join again. When all members have started without it, that way back is closed.`;
+  const advice = `With --cluster-version-max, members of etcd ${held} can join again. When all members have started without it, a rollback is no longer possible.`;
   return [...lines, advice].join("\n");
 }

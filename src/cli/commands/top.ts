@@ -18,12 +18,12 @@ const measuredMs = 1_000;
 
 export const topCommand: CommandSpec = {
   use: "top [options]",
-  description: `Shows the members with their load, what is wrong now, and what to do about it. '?' lists the keys, 'q' ends it.
+  description: `Shows the members with their load, what is wrong now, and what to do about it. '?' lists the keys, 'q' quits.
 
 Into a file or a pipe, it prints one table.`,
   flags: [
     switchFlag("once", "print one table"),
-    durationFlag("interval", intervalSeconds, "time between two looks; into a pipe, a new table each time"),
+    durationFlag("interval", intervalSeconds, "refresh interval; into a pipe, prints a new table each time"),
   ],
   reportsLogIn: true,
   drawsScreen: true,
@@ -48,8 +48,8 @@ Into a file or a pipe, it prints one table.`,
 /** `why`: the answer of `top` in words. */
 export const whyCommand: CommandSpec = {
   use: "why",
-  description: `Says why the cluster is slow or refuses writes, and what to do about it: the disk, a busy processor, one client or prefix, a
-member that is behind or away, a full store. It measures for a second. Works without a majority.`,
+  description: `Explains why the cluster is slow or rejects writes, and what to do about it: the disk, a busy CPU, one client or prefix, a
+member that lags or is unreachable, a full store. It measures for a second. Works without a majority.`,
   reportsLogIn: true,
   async run({ host, session: open }) {
     const session = await open();

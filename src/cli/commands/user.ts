@@ -96,7 +96,7 @@ const passwdCommand: Subcommand = {
 
 const grantRoleCommand: Subcommand = {
   use: "grant-role <user name> <role name>",
-  summary: "Gives a role to a user",
+  summary: "Grants a role to a user",
   async run(context) {
     const [user, role] = context.positional;
     if (user === undefined || role === undefined || context.positional.length !== 2) {
@@ -110,7 +110,7 @@ const grantRoleCommand: Subcommand = {
 
 const revokeRoleCommand: Subcommand = {
   use: "revoke-role <user name> <role name>",
-  summary: "Takes a role from a user",
+  summary: "Revokes a role from a user",
   async run(context) {
     const [user, role] = context.positional;
     if (user === undefined || role === undefined || context.positional.length !== 2) {

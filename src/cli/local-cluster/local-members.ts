@@ -126,7 +126,7 @@ export function lateText(member: LocalMember, lastLines: readonly string[]): str
 
 /** Printed when the terminal has closed after `nohup npm start &`. */
 export function aloneText(processId: number): string {
-  return `npm has ended. The cluster goes on; to stop it: kill ${processId}\n`;
+  return `npm has exited. The cluster keeps running; to stop it: kill ${processId}\n`;
 }
 
 function endOfLog(member: LocalMember, lastLines: readonly string[]): string {

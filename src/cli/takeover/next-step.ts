@@ -114,7 +114,7 @@ export function obstaclesTo(
   const stays = leaversOf(members, plan).find((member) => comers.some((comer) => isAt(member, comer)));
   if (stays !== undefined && comers.length < votersToStayMin)
     found.push(
-      `${titleOf(stays)} can not make room on its own machine, because the cluster has fewer than ${votersToStayMin} members: give the ` +
+      `${titleOf(stays)} cannot be replaced on its own host, because the cluster has fewer than ${votersToStayMin} members: give the ` +
         "new member another port there",
     );
   return found;

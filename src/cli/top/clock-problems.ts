@@ -4,7 +4,7 @@ import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 
 const differenceMsMax = 1_000;
 const advice =
-  "Let the machine follow a time server (timedatectl, chronyc tracking). Certificates and the times in logs and backups depend on it";
+  "Synchronize the host's clock with NTP (timedatectl, chronyc tracking). Certificates and the times in logs and backups depend on it";
 
 export function clockProblems(members: readonly MemberView[]): readonly Problem[] {
   const clocks = comparedClocks(members);

@@ -118,7 +118,7 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
   if (!isLost(member, members))
     return {
       text: `${shownName(member)} does not answer here, but the cluster reaches it`,
-      advice: `It is connected to ${connectedTo(member, members).map(shownName).join(" and ")}. Look at the way from here to its client port${tried}`,
+      advice: `It is connected to ${connectedTo(member, members).map(shownName).join(" and ")}. Check the network path from here to its client port${tried}`,
       page,
     };
   const reasons = members.flatMap((other) => reasonFrom(other, member) ?? []).join(". ");

@@ -104,7 +104,7 @@ function paceProblems({ members, callers = [] }: ClusterView): readonly Problem[
   const slowest = Math.max(0, ...members.map(({ pace }) => pace?.writeP50Ms ?? 0));
   if (problems.length === 0 && slowest >= slowWriteMs)
     problems.push({
-      text: `Half of the writes take more than ${Math.round(slowest)} ms, although disks and processors are free`,
+      text: `Half of the writes take more than ${Math.round(slowest)} ms, although disks and CPUs are idle`,
       advice:
         "Look at the network between the members: etcd_network_peer_round_trip_time_seconds. Large transactions are slow too",
     });
@@ -122,14 +122,14 @@ function processorProblems(
     hasMuchWork ||= processorShare + processorWaitShare >= busyShare;
     if (processorShare >= busyShare)
       problems.push({
-        text: `${shownName(member)} uses its whole processor (${Math.round(100 * processorShare)} %)`,
+        text: `${shownName(member)} saturates its CPU core (${Math.round(100 * processorShare)} %)`,
         advice: `Requests wait for it. Spread the clients over all members. What it does: ${shell`go tool pprof ${member.urls[0] ?? "URL"}/debug/pprof/profile`} (with --enable-pprof)`,
       });
     // Without requests, nobody notices.
     else if (processorWaitShare >= waitShare && requestsPerSecond >= 1)
       problems.push({
-        text: `${shownName(member)} waits for a processor ${Math.round(100 * processorWaitShare)} % of the time`,
-        advice: "Other programs on its machine have them: look at top, or at the limits of its container",
+        text: `${shownName(member)} waits for a CPU ${Math.round(100 * processorWaitShare)} % of the time`,
+        advice: "Other processes on its host use the CPUs: check top, or the limits of its container",
       });
   }
   const all = members.reduce((sum, { pace }) => sum + (pace?.requestsPerSecond ?? 0), 0);

@@ -65,7 +65,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       const other = kind.value.endpoints.join(",");
       return {
         about: other,
-        text: `This cluster and the one at ${other} come from the same data, and both take writes (split brain)`,
+        text: `This cluster and the one at ${other} come from the same data, and both accept writes (split brain)`,
         advice: shell`Choose one; the writes of the other are saved in a file. To keep this one: quorate standby follow ${own} --endpoints=${other}. To keep that one: quorate standby follow ${other} --endpoints=${own}`,
       };
     }

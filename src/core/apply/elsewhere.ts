@@ -13,7 +13,7 @@ export function writesElsewhere({
   readonly follows: boolean;
 }): StoreError {
   const what = follows
-    ? "this cluster is a standby and takes no writes and linearizable reads; the first cluster is"
+    ? "this cluster is a standby and takes no writes and linearizable reads; the primary is"
     : "this cluster has handed over, and takes no writes and linearizable reads; the clients find the next one at";
   const text = `etcdserver: ${what} ${others.join(",") || "another one"}`;
   return new WritesElsewhereError({ code: "Other", status: "FailedPrecondition", text });

@@ -239,7 +239,7 @@ export class Backups implements MemberBackups {
     if ((isScheduled || !this.archiver.isActive) && mayTry) await this.saveSnapshot();
     if (this.failure === undefined || this.attempt.failed || !this.archiver.isActive) return;
     this.failure = undefined;
-    logger.info(caller, "backups go on", { "backup-dir": directory });
+    logger.info(caller, "backups resumed", { "backup-dir": directory });
   }
 
   /** True if the log in memory has this entry, and all after it. */

@@ -9,7 +9,12 @@ export const archives: Extra = {
   flags: {
     title: "Backups",
     flags: [
-      flag("backup-dir", "string", "", "Directory for snapshots and the log of the cluster. Empty: none."),
+      flag(
+        "backup-dir",
+        "string",
+        "",
+        "Directory for snapshots and the log archive (point-in-time recovery). Empty: no backups.",
+      ),
       flag("backup-interval", "duration", "24h", "Time between two snapshots."),
       flag("backup-keep", "uint", "7", "Number of snapshots to keep, with the log after them."),
     ],

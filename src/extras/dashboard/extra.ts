@@ -11,12 +11,12 @@ export const dashboard: Extra = {
   flags: {
     title: "Dashboard",
     flags: [
-      flag("enable-dashboard", "bool", "false", "Serve a page for people at /dashboard/. Not in etcd."),
+      flag("enable-dashboard", "bool", "false", "Serve the web dashboard at /dashboard/. Not in etcd."),
       choiceFlag(
         "dashboard",
         ["off", "full", "read-only"],
         "off",
-        "The same; read-only: without anything that changes the cluster. Not in etcd.",
+        "Like --enable-dashboard; read-only hides everything that changes the cluster. Not in etcd.",
       ),
     ],
   },

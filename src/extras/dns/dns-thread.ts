@@ -16,7 +16,7 @@ import { RecordFeed } from "./record-feed.js";
 import type { FeedMessage } from "./records.js";
 import type { DnsSettings } from "./settings.js";
 
-export const dnsMetrics = { quorate_dns_answers_total: counter("Answers to DNS questions", ["code"]) };
+export const dnsMetrics = { quorate_dns_answers_total: counter("Responses to DNS queries", ["code"]) };
 
 const caller = "dns";
 /** As `dig` prints them. */

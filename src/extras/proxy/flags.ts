@@ -36,8 +36,8 @@ const proxyFlags: readonly FlagSpec[] = [
     'address that clients get in a member list ("": those of the members)',
     "127.0.0.1:23790",
   ),
-  switchFlag("auto-tls", "serve clients with a certificate that the proxy makes itself"),
-  textFlag("cacert", "authorities (PEM) of the members"),
+  switchFlag("auto-tls", "serve clients with a self-signed certificate"),
+  textFlag("cacert", "CA bundle (PEM) that verifies the members"),
   textFlag("cert", "certificate (PEM) of the proxy as a client of the members; it must have no common name"),
   textFlag("cert-file", "certificate (PEM) for the proxy's own clients"),
   textFlag("client-crl-file", "revocation list for the certificates of clients"),
@@ -48,7 +48,11 @@ const proxyFlags: readonly FlagSpec[] = [
     10,
     "ping a silent member after this time while it has calls (0: never)",
   ),
-  durationFlag("dial-keepalive-timeout", 20, "leave a member that does not answer a ping within this time"),
+  durationFlag(
+    "dial-keepalive-timeout",
+    20,
+    "disconnect from a member that does not answer a ping within this time",
+  ),
   durationFlag(
     "endpoints-auto-sync-interval",
     0,
@@ -94,7 +98,7 @@ const proxyFlags: readonly FlagSpec[] = [
   },
   textFlag("tls-max-version", "TLS1.2 or TLS1.3, for clients"),
   textFlag("tls-min-version", "TLS1.2 or TLS1.3, for clients", "TLS1.2"),
-  textFlag("trusted-ca-file", "authorities (PEM); clients then need a certificate"),
+  textFlag("trusted-ca-file", "CA bundle (PEM) that verifies clients, which then need a certificate"),
 ];
 
 /** etcd's proxy has these flags, and this one does not have the features. */

@@ -18,7 +18,7 @@ export interface RebootSettings {
 }
 
 export const rebootFlags: FlagGroup = {
-  title: "Reboots of machines (not in etcd)",
+  title: "Reboot coordination (not in etcd)",
   flags: [
     flag(
       "fleetlock-groups",
@@ -36,7 +36,7 @@ export const rebootFlags: FlagGroup = {
       "fleetlock-machine-id",
       "string",
       "",
-      "The id that this machine sends in FleetLock requests. Default: as Zincati makes it of /etc/machine-id.",
+      "The id that this machine sends in FleetLock requests. Default: derived from /etc/machine-id, as in Zincati.",
     ),
     flag(
       "listen-fleetlock-urls",

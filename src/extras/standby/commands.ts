@@ -80,7 +80,7 @@ export class StandbyCommands {
     const { member, random, status, replicator, switchover } = this.deps;
     await member.requests.linearize(caller);
     const { follows, isPartial } = member.access.standby;
-    if (isPartial) throw refused("FailedPrecondition", "this standby has no whole store yet");
+    if (isPartial) throw refused("FailedPrecondition", "this standby has not completed its full resync yet");
     // Somebody else has typed it too, or the answer was lost.
     if (!follows) return this.promotedBefore();
     if (this.options.isPractice && afterLastWrite)

@@ -127,7 +127,7 @@ export class Replicator {
     const own = member.timelines.history;
     const shared = commonPosition(own, await source.timelines(signal));
     if (shared === undefined && own.revision > 1) throw strangers(own.timelines.length === 0);
-    logger.info(caller, "taking over what is missing of the store", { of: source.names, ...shared });
+    logger.info(caller, "starting a resync of the store", { of: source.names, ...shared });
     const { timeline: history = "", revision = own.revision } = shared ?? {};
     const { endpoints } = this;
     const lacking = await headOf(
@@ -149,7 +149,7 @@ export class Replicator {
   private noteStore(): void {
     const { member, logger } = this.deps;
     if (this.standby.logPosition.index === 0) throw new Error("the store has changed meanwhile");
-    logger.info(caller, "took over the store", { revision: member.header().revision });
+    logger.info(caller, "completed the resync of the store", { revision: member.header().revision });
   }
 
   /** All members get the new store, and switch to it together. The old one serves until then. */

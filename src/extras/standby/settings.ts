@@ -42,7 +42,7 @@ export const standbyFlags: FlagGroup = {
     ),
     flag("standby-trusted-ca-file", "string", "", "CA bundle that verifies the other site's certificates."),
     flag("standby-cert-file", "string", "", "Client certificate for the other site."),
-    flag("standby-key-file", "string", "", "Key of that certificate."),
+    flag("standby-key-file", "string", "", "Private key of --standby-cert-file."),
     flag(
       "standby-forward",
       "bool",

@@ -125,9 +125,7 @@ export class ClusterSource implements Source {
     )) {
       if (role !== "standby") return histories;
       const there = `the cluster at ${this.names.join(",")} is a standby itself, of ${others.join(",")}`;
-      throw new Error(
-        `${there}; name the one that takes the writes, or start one of both without --standby-of`,
-      );
+      throw new Error(`${there}; name the primary, or start one of both without --standby-of`);
     }
     throw new Error("a call has no answer");
   }

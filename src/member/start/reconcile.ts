@@ -31,7 +31,7 @@ export interface Reconciled {
 export function reconcile(recovered: RecoveredLog, { applied, confState }: StoredPosition): Reconciled {
   if (recovered.mark.index > applied.index) {
     throw new DamageError(
-      `the store holds the log up to index ${applied.index} only, but the log was cut at ${recovered.mark.index}: ` +
+      `the store holds the log up to index ${applied.index} only, but the log was compacted at ${recovered.mark.index}: ` +
         "the store has lost what was durable",
     );
   }

@@ -60,7 +60,7 @@ export function keepQuotaAlarm(
       await requests.propose(RequestField.Alarm, body, ownServer);
       if (change === "raise")
         logger.warn(caller, "raised the alarm, because the store is above the quota", fields);
-      else logger.info(caller, "disarmed the alarm, because there is room again", fields);
+      else logger.info(caller, "disarmed the alarm, because there is free space again", fields);
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       if (!isStopped())

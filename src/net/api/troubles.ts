@@ -22,7 +22,7 @@ function sentenceOf(kind: TroubleKind): string {
     case "backup":
       return `backup failed: ${kind.value}`;
     case "rival":
-      return `rival at ${kind.value.endpoints.join(",")}: takes writes too`;
+      return `split brain: ${kind.value.endpoints.join(",")} accepts writes too`;
     case "standby":
       return `standby at ${kind.value.endpoints.join(",")}: ${kind.value.state}`;
     case "following":

@@ -93,7 +93,7 @@ export async function takeImage(
   const encoded = first.done === true ? undefined : readChunk(first.value).message;
   const message = encoded && decodeMessage(encoded);
   if (message?.type !== "MsgSnap")
-    throw new RpcStatus(StatusCode.InvalidArgument, "an image begins with its snapshot message");
+    throw new RpcStatus(StatusCode.InvalidArgument, "a snapshot must start with its Raft message");
   return { message, image: await matching(message, await images.receive(storeIn(rest, received))) };
 }
 
@@ -102,7 +102,7 @@ async function matching(message: SnapshotMessage, image: ReceivedImage): Promise
   const { index, term } = message.snapshot.metadata;
   if (image.applied.index === index && image.applied.term === term) return image;
   await image.discard();
-  throw new SnapshotError("the snapshot message and its image disagree");
+  throw new SnapshotError("the snapshot and its Raft message disagree");
 }
 
 async function* storeIn(chunks: AsyncIterator<Uint8Array>, received: Counter): AsyncGenerator<Uint8Array> {

@@ -30,6 +30,6 @@ export async function defragAtStart(
   } catch (error) {
     // The member stops, or is receiving another store.
     if (!(error instanceof StoreError)) throw error;
-    logger.warn(caller, "the defragmentation at the start was given up", { error: error.message });
+    logger.warn(caller, "aborted the defragmentation at startup", { error: error.message });
   }
 }

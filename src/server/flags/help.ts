@@ -17,7 +17,7 @@ export const usageText = `Usage:
 
   etcd --config-file <path>
     Start a member with the settings of a YAML file. Other flags and the environment are ignored.
-    Durations in the file are integers in nanoseconds (600000000000) or texts ("10m").
+    Durations in the file are integers in nanoseconds (600000000000) or strings ("10m").
 ${programs.map(({ name, help }) => `\n  etcd ${name}\n    ${help}\n`).join("")}`;
 
 export function flagsText({ groups }: FlagTable): string {

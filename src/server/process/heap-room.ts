@@ -151,7 +151,7 @@ export class HeapRoom {
     };
     if (hasRoom) {
       this.reason = undefined;
-      this.logger.info(caller, "the memory has room again; accepting requests that add data", fields);
+      this.logger.info(caller, "there is free memory again; accepting requests that add data", fields);
     } else {
       this.reason = `the memory for keys is nearly full: ${this.keys()} keys, and a heap of at most ${limitMib} MiB`;
       this.logger.warn(caller, "the memory for keys is nearly full; refusing requests that add data", fields);

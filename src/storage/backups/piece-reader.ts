@@ -48,7 +48,7 @@ export class PieceReader implements AsyncDisposable {
     try {
       const { size } = await file.stat();
       const version = size < fileHeadBytes ? undefined : decodeFileHead(await readAt(file, 0, fileHeadBytes));
-      if (version === undefined) throw new CutPiece(`${path} is not a log of quorate, or is cut`);
+      if (version === undefined) throw new CutPiece(`${path} is not a log of quorate, or is truncated`);
       if (version > formatVersion) {
         const text = `${path} has format ${version}, and this release reads formats up to ${formatVersion}`;
         throw new SnapshotError(`${text}. Use the release that wrote it`);
@@ -99,7 +99,7 @@ async function readRecord(
   path: string,
 ): Promise<{ readonly content: Uint8Array; readonly place: PiecePlace }> {
   const start = at + recordHeadBytes;
-  const text = `${path} is damaged or cut at byte ${at} of ${sizeBytes}`;
+  const text = `${path} is damaged or truncated at byte ${at} of ${sizeBytes}`;
   if (start > sizeBytes) throw new CutPiece(text);
   const { length, checksum } = decodeRecordHead(await readAt(file, at, recordHeadBytes));
   // Some tools give a copy its size first. No record is empty, but zeros would look like one.

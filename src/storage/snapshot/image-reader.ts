@@ -20,7 +20,7 @@ import {
 
 /** The error for an incomplete or altered image. The sender may try again. */
 export function refusedImage(what: string): StoreError {
-  return new StoreError({ code: "Other", status: "DataLoss", text: `store image refused: ${what}` });
+  return new StoreError({ code: "Other", status: "DataLoss", text: `snapshot refused: ${what}` });
 }
 
 export class ImageReader {
@@ -36,7 +36,7 @@ export class ImageReader {
   async readMark(): Promise<StoreMark> {
     assert(this.mark === undefined, "the mark is read once");
     if (!equalBytes(await this.take(imageMagic.length), imageMagic))
-      throw refusedImage("it is not a store image");
+      throw refusedImage("it is not a snapshot of quorate");
     const version = await this.takeUint32();
     if (version !== imageVersions.whole && version !== imageVersions.partial)
       throw refusedImage(`this version does not know format ${version}`);

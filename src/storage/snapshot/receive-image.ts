@@ -49,7 +49,7 @@ export function receiveImage(
     try {
       const mark = await writeDatabase(path, reader);
       const { content } = await markOnDisk(path);
-      if (!content.equals(mark.content)) throw refusedImage("the database on disk differs from the image");
+      if (!content.equals(mark.content)) throw refusedImage("the database on disk differs from the snapshot");
       return mark.applied;
     } catch (error) {
       await reader.stop();

@@ -169,7 +169,7 @@ export class LogReplay {
       case RecordType.State:
         return this.takeHardState(decodeHardState(data));
       case RecordType.Mark:
-        if (data.length === 0) return "a mark has no index";
+        if (data.length === 0) return "a snapshot record has no index";
         return this.takeMark(ref, decodeMark(data));
       default:
         return `a record has the unknown type ${type}`;
@@ -188,7 +188,7 @@ export class LogReplay {
     if (entry.index <= this.base) {
       // Only possible for the first entries of a log whose older segments were deleted.
       if (this.mark !== undefined && this.mark.index >= entry.index)
-        return `entry ${entry.index} is repeated after a mark`;
+        return `entry ${entry.index} is repeated after a snapshot record`;
       this.base = entry.index - 1;
     }
     entries.length = entry.index - 1 - this.base;

@@ -119,7 +119,7 @@ test("a missing or damaged piece is named, with the next state that can be resto
     return whole;
   });
   await expect(revisionAt(6)).rejects.toThrow(
-    /revision 6 cannot be restored, because the log ends with revision 4 .*0003-1\.log is damaged or cut at byte \d+ of \d+\. The next backup is .*\.db with revision 7/,
+    /revision 6 cannot be restored, because the log ends with revision 4 .*0003-1\.log is damaged or truncated at byte \d+ of \d+\. The next backup is .*\.db with revision 7/,
   );
   await rm(second!);
   await expect(revisionAt(6)).rejects.toThrow(`the log from entry 3 to 4 is missing before ${third}`);

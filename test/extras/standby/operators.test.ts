@@ -37,7 +37,7 @@ test("two clusters that both take writes name each other, and the one that is gi
     { type: "put", key: "lost", value: "2" },
   ]);
   expect(await typed(first, "why")).toContain(givenUp!.file);
-  await expect.poll(() => typed(standby, "why")).not.toContain("both take writes");
+  await expect.poll(() => typed(standby, "why")).not.toContain("both accept writes");
 });
 
 test("a promotion that is typed twice ends in one state, and says so", async () => {

@@ -8,7 +8,7 @@ import { noConnection } from "../../../src/net/api/routing/clients.js";
 import type { RoutedCall } from "../../../src/net/api/routing/detour.js";
 import { patientCall } from "../../support/callers.js";
 
-const text = "etcdserver: this cluster is a standby; the first cluster is http://10.1.0.1:2379";
+const text = "etcdserver: this cluster is a standby; the primary is http://10.1.0.1:2379";
 const refusal = new StoreError({ code: "Other", status: "FailedPrecondition", text });
 const unavailable = new RpcStatus(StatusCode.Unavailable, text);
 

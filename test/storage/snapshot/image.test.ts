@@ -159,7 +159,7 @@ describe("an incomplete or altered stream", () => {
     const before = await readdir(directory).catch(() => []);
     const refusal = await receiveImage(directory, stream).catch((error: unknown) => error);
     expect(isStoreError(refusal, "Other")).toBe(true);
-    expect((refusal as Error).message).toContain("store image refused");
+    expect((refusal as Error).message).toContain("snapshot refused");
     expect(await readdir(directory)).toEqual(before);
   }
 

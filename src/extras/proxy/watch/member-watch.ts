@@ -151,7 +151,7 @@ export class MemberWatch implements EventSource {
     for (const watch of [...this.watches]) {
       this.remove(watch);
       if (watch.isCreated) {
-        const text = `the member does not go on with a watch: ${cancelReason}`;
+        const text = `the member canceled a watch: ${cancelReason}`;
         watch.client.fail(new RpcStatus(StatusCode.Unavailable, text));
       } else {
         watch.client.send(encoded);

@@ -7,7 +7,12 @@ export const memberFlags: FlagGroup = {
   flags: [
     flag("name", "string", "default", "Human-readable name of this member."),
     flag("data-dir", "string", "", "Data directory. Default: <name>.etcd."),
-    flag("wal-dir", "string", "", "Directory of the Raft log. Default: inside the data directory."),
+    flag(
+      "wal-dir",
+      "string",
+      "",
+      "Directory of the write-ahead log (WAL). Default: inside the data directory.",
+    ),
     flag(
       "snapshot-count",
       "uint",
@@ -57,7 +62,12 @@ export const memberFlags: FlagGroup = {
       "0",
       "Refuse writes above this many bytes of live data; 0: 2 GiB; negative: no limit.",
     ),
-    flag("quota-auto-disarm", "bool", "true", "End the alarm NOSPACE when there is room again. Not in etcd."),
+    flag(
+      "quota-auto-disarm",
+      "bool",
+      "true",
+      "Disarm the NOSPACE alarm once there is free space again. Not in etcd.",
+    ),
     inertFlag("backend-bbolt-freelist-type", "string", "map", bbolt),
     inertFlag("backend-batch-interval", "duration", "0s", bbolt),
     inertFlag("backend-batch-limit", "int", "0", bbolt),
@@ -84,7 +94,7 @@ export const memberFlags: FlagGroup = {
     ),
     inertFlag("socket-reuse-port", "bool", "false", "Node.js 20 cannot set SO_REUSEPORT"),
     inertFlag("socket-reuse-address", "bool", "false", "Node.js always sets SO_REUSEADDR"),
-    flag("enable-grpc-gateway", "bool", "true", "Serve the JSON form of the API under /v3/."),
+    flag("enable-grpc-gateway", "bool", "true", "Serve the JSON API under /v3/."),
     inertFlag("raft-read-timeout", "duration", "5s", "HTTP/2 pings monitor the connections between members"),
     inertFlag("raft-write-timeout", "duration", "5s", "HTTP/2 pings monitor the connections between members"),
     flag(

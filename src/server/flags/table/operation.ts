@@ -42,9 +42,14 @@ export const tracingFlags: FlagGroup = {
       "enable-distributed-tracing",
       "bool",
       "false",
-      "Send a trace of calls to an OpenTelemetry collector.",
+      "Export traces of calls to an OpenTelemetry collector.",
     ),
-    flag("distributed-tracing-address", "string", "localhost:4317", "The collector, for OTLP over gRPC."),
+    flag(
+      "distributed-tracing-address",
+      "string",
+      "localhost:4317",
+      "Address of the collector (OTLP over gRPC).",
+    ),
     flag(
       "distributed-tracing-service-name",
       "string",
@@ -56,7 +61,7 @@ export const tracingFlags: FlagGroup = {
       "distributed-tracing-sampling-rate",
       "int",
       "0",
-      "Calls in a million that are traced, besides those whose client asks for it.",
+      "Calls to sample per million, in addition to those that the client has sampled.",
     ),
   ],
 };
@@ -99,14 +104,14 @@ export const featureFlags: FlagGroup = {
       "bootstrap-defrag-threshold-megabytes",
       "uint",
       "0",
-      "Defragment at the start if that frees at least this much space; 0: never.",
+      "Defragment at startup if that frees at least this much space; 0: never.",
     ),
     flag("max-learners", "int", "1", "Maximum number of learners in the cluster."),
     flag(
       "compaction-sleep-interval",
       "duration",
       "0s",
-      "Makes compactions slower, so that they take less of the disk. Requests are served between their steps anyway.",
+      "Pause between compaction batches, to reduce disk load. Requests are served between batches anyway.",
     ),
     flag(
       "downgrade-check-time",
@@ -130,9 +135,9 @@ export const unsafeFlags: FlagGroup = {
       "force-new-cluster",
       "bool",
       "false",
-      "Start a new cluster with this member's data. It is then the only member.",
+      "Start a new one-member cluster from this member's data, to recover from a lost quorum.",
     ),
-    flag("unsafe-no-fsync", "bool", "false", "Do not wait for the disk: an acknowledged write can be lost."),
+    flag("unsafe-no-fsync", "bool", "false", "Skip fsync: an acknowledged write can be lost."),
   ],
 };
 
