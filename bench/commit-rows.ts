@@ -18,7 +18,7 @@ export const commitRows: readonly LoadRow[] = distances.flatMap(({ apartMs, rate
       ...{ clients: 1, connections: 1, rate, requests: rate * seconds, targets },
       ...(apartMs === 0 ? {} : { linkDelayMs: apartMs / 2 }),
       id: `commit-${apartMs}ms-${id}`,
-      title: `${title}, 3 members ${apartMs} ms apart`,
+      title: `${title}, 3 members with a round trip of ${apartMs} ms`,
       ...more,
     };
   };

@@ -1,6 +1,7 @@
 /** Command line of the benchmark. */
 import { parseArgs } from "node:util";
 import { lastReleaseCommit } from "../cluster-test/old-release.js";
+import { published } from "./published.js";
 
 export type LoadClient = "grpc-go" | "lean";
 
@@ -39,6 +40,7 @@ The table of rows beside an etcd: the one in PATH, or that of the variable QUORA
   --runs N           interleaved runs of each row (5; 1 with --quick)
   --quick            short runs, nothing with a million keys
   --only PATTERN     rows whose id matches (a regular expression); --list shows the ids
+  --published        the rows of docs/reference/performance.md, in about ten minutes with --runs 3
   --client NAME      grpc-go, or lean (HTTP/2 with nothing around it)
   --dir DIRECTORY    where the servers keep their data while they run (the system's temporary directory)
   --server FILE      our server, where it is not bin/etcd of this tree
@@ -57,6 +59,7 @@ Instead of the table:
 
 const runsDefault = 5;
 const gateRuns = 3;
+const publishedRows = new RegExp(`^(${published.map(({ id }) => id).join("|")})$`);
 
 /** `--against` may stand without a commit. */
 function withRelease(args: readonly string[]): string[] {
@@ -74,6 +77,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
       runs: { type: "string" },
       quick: { type: "boolean", default: false },
       only: { type: "string" },
+      published: { type: "boolean", default: false },
       client: { type: "string", default: "grpc-go" },
       dir: { type: "string", default: temporaryDirectory },
       server: { type: "string" },
@@ -96,6 +100,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
   if (!Number.isInteger(runs) || runs < 1) throw new Error(`--runs ${values.runs} is not a count`);
   if (values.against !== undefined && values["write-docs"])
     throw new Error("the docs have figures beside etcd, not beside a commit");
+  if (values.published && values.only !== undefined) throw new Error("choose one: --published, --only");
   const docsAlone = values["write-docs"] && args.length === 1;
   const modes = (["help", "list", "micro", "gate", "growth", "profile", "pauses", "steps"] as const).filter(
     (mode) => values[mode],
@@ -105,7 +110,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     mode: modes[0] ?? (docsAlone ? "docs" : "table"),
     runs,
     quick: values.quick,
-    only: new RegExp(values.only ?? positionals[0] ?? ""),
+    only: values.published ? publishedRows : new RegExp(values.only ?? positionals[0] ?? ""),
     client: values.client,
     directory: values.dir,
     server: values.server,

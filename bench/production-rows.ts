@@ -6,7 +6,7 @@ import type { Target } from "./statistics.js";
 
 /**
  * Some loads at the same time. The figures are those of the first. The others have a steady rate, equal for both servers. If the first has
- * one too, the processor time is that of an average request of all loads.
+ * one too, the CPU time is that of an average request of all loads.
  */
 export interface MixRow extends RowBase {
   readonly kind: "mix";
@@ -35,7 +35,7 @@ export interface OrdinaryRow extends RowBase {
   readonly kind: "ordinary";
   readonly members: 1 | 3;
   readonly workload: "put" | "get";
-  /** "new": in the first 15 seconds of load. "busy": warm, beside programs that use all processors. */
+  /** "new": in the first 15 seconds of load. "busy": warm, beside programs that use all CPUs. */
   readonly state: "new" | "warm" | "busy";
 }
 

@@ -31,7 +31,7 @@ const warmingMsMax = 60_000;
 const busyLoops = 8;
 /** Background work after the puts has ended then. */
 const peaceMs = 12_000;
-const restMs = { full: 30_000, quick: 5_000 } as const;
+const restMs = { full: 20_000, quick: 5_000 } as const;
 /** A put begins this often. It is the precision of the time without a leader. */
 const putEveryMs = 5;
 const beforeSignalMs = 500;

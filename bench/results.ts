@@ -92,7 +92,7 @@ export interface LoopDelay {
   readonly p999: number;
   readonly max: number;
   readonly count: number;
-  /** Processor time of the longest turn of the event loop, ms. */
+  /** CPU time of the longest turn of the event loop, ms. */
   readonly longestTurn: number;
 }
 

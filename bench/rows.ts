@@ -10,7 +10,7 @@ import { type HoldRow, holdRows, type StreamRow, streamRows } from "./stream-row
 /** A measurement of one member that stores many keys. */
 export interface StoreRow extends RowBase {
   readonly kind: "read" | "restart" | "resident";
-  readonly keys: 200_000 | 1_000_000;
+  readonly keys: 0 | 200_000 | 1_000_000;
   readonly workload: string;
   readonly clients: number;
   readonly limit: number;
@@ -117,7 +117,7 @@ function storeRows(keys: 200_000 | 1_000_000): readonly StoreRow[] {
   const memory = (moment: "filled" | "read" | "restarted", when: string): StoreRow => ({
     ...{ ...common, kind: "resident", workload: "", moment, since: [3, 0] },
     id: `resident-${short}-${moment}`,
-    title: `memory, ${many} keys of ${valueBytes} B, ${when}`,
+    title: `memory, ${many} keys with values of ${valueBytes} B, ${when}`,
     targets: [resident],
   });
   const read = (workload: string, title: string, more: Partial<StoreRow>): StoreRow => ({
@@ -149,6 +149,11 @@ function storeRows(keys: 200_000 | 1_000_000): readonly StoreRow[] {
   ];
 }
 
+const emptyMemberRow: StoreRow = {
+  ...{ kind: "resident", keys: 0, workload: "", clients: 0, limit: 0, backgroundPuts: 0, moment: "none" },
+  ...{ id: "resident-empty", title: "memory, empty member", since: [3, 0], targets: [] },
+};
+
 /** Values as Kubernetes (1 to 20 KB) and configurations (up to a megabyte) have them. A page has a megabyte at most. */
 const valueSizes = [
   { bytes: 1_000, name: "1 KB", keys: 10_000, puts: 20_000, limit: 500, putTarget: 1.5 },
@@ -179,7 +184,7 @@ function valueRows(): readonly LoadRow[] {
         requests: puts,
         limit: 0,
         id: `put-${id}`,
-        title: `put ${name}, 50 clients`,
+        title: `put ${name}, 1 member, 50 clients`,
       },
       // Below 10 KB, what is written for a request as such matters more than its value.
       targets: [
@@ -203,7 +208,7 @@ function valueRows(): readonly LoadRow[] {
         requests: 0,
         limit: 0,
         id: `get-${id}`,
-        title: `get ${name}, 50 clients`,
+        title: `get ${name}, 1 member, 50 clients`,
       },
       targets: [atLeast(1)],
     };
@@ -249,6 +254,7 @@ export const rows: readonly Row[] = [
   ...productionLoadRows,
   ...valueRows(),
   ...streamRows,
+  emptyMemberRow,
   ...storeRows(200_000),
   ...storeRows(1_000_000),
   ...operationRows,

@@ -1,5 +1,5 @@
 /**
- * The processor time of the longest turn of a member's event loop while it serves one heavy request. Small requests wait for one or
+ * The CPU time of the longest turn of a member's event loop while it serves one heavy request. Small requests wait for one or
  * two such turns. Other programs on the machine do not change the figures much.
  */
 import { mkdtemp, rm } from "node:fs/promises";

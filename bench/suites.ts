@@ -97,11 +97,13 @@ async function measureLoads(
   rows: readonly LoadRow[],
   finished: (row: RowResult) => void,
 ): Promise<void> {
-  const { members, keys, valueBytes } = rows[0]!;
+  const { members, keys, valueBytes, linkDelayMs } = rows[0]!;
   await using clusters = await startClusters(bench, launches, members, rows[0]!);
   if (!bench.options.quick) {
     const requests = Math.min(firstRequests, Math.ceil(firstBytes / valueBytes));
-    const first = { keys, valueBytes, requests, clients: 50, connections: 5, durationMs: writeMsMax };
+    // Over a delayed link, few clients would spend the warm-up waiting.
+    const clients = linkDelayMs === undefined ? 50 : 300;
+    const first = { keys, valueBytes, requests, clients, connections: 5, durationMs: writeMsMax };
     await warm(bench, clusters, loadOf(bench.options, first));
   }
   for (const cluster of Object.values(clusters)) await fill(bench, cluster, { keys, valueBytes });
@@ -141,10 +143,11 @@ async function measureStores(
 ): Promise<void> {
   await using clusters = await startClusters(bench, launches, 1);
   let filled = 0;
-  for (const keys of [200_000, 1_000_000] as const) {
+  for (const keys of [0, 200_000, 1_000_000] as const) {
     const chosen = rows.filter((row) => row.keys === keys);
     if (chosen.length === 0) continue;
     for (const cluster of Object.values(clusters)) {
+      if (keys === 0) break;
       bench.say(`putting keys up to ${keys} into ${cluster.side}`);
       await fill(bench, cluster, { keys, from: filled });
     }

@@ -1,6 +1,8 @@
 /** The table is what people read of a benchmark: a miss must be called a miss, and what was not measured left empty. */
 import { describe, expect, test } from "vitest";
-import { published, replaceSection, tableText } from "../../bench/docs.js";
+import { replaceSection, tableText } from "../../bench/docs.js";
+import { parseOptions } from "../../bench/options.js";
+import { published } from "../../bench/published.js";
 import type { RowResult, TableResult } from "../../bench/results.js";
 import { rows } from "../../bench/rows.js";
 import type { Target } from "../../bench/statistics.js";
@@ -191,13 +193,15 @@ describe("the document", () => {
       expect(text).toContain(fact);
     const lines = text.split("\n").filter((line) => line.startsWith("| put"));
     expect(lines).toEqual([
-      "| put 256 B, 1 member, 100 clients | 20,000 /s | 8,000 /s | 2.5 | ≥ 2.5 | thread |",
+      "| put 256 B, 1 member, 100 clients | 20,000 /s | 8,000 /s | 2.5 | thread |",
+      "| put 256 B, 1 member, 100 clients (CPU time per request) | 40 µs | 100 µs | 0.4 | thread |",
     ]);
   });
 
-  test("calls a missed target missed", () => {
-    const slow: RowResult = { ...put, targets: [{ metric: "throughput", bound: 3 }] };
-    expect(tableText({ ...measured, rows: [slow] })).toContain("| 2.5 | ≥ 3, missed | thread |");
+  test("--published selects the rows of the document and no others", () => {
+    const { only } = parseOptions(["--published"], "/tmp");
+    const selected = rows.map(({ id }) => id).filter((id) => only.test(id));
+    expect(new Set(selected)).toEqual(new Set(published.map(({ id }) => id)));
   });
 
   test("a target for our own figure does not look at that of etcd", () => {

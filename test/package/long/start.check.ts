@@ -1,4 +1,4 @@
-/** What the start of a member costs, beside etcd. The figures in docs/reference/performance.md come from here. */
+/** What the start of a member costs, beside etcd. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { cpuSeconds, residentBytes } from "../../../bench/proc.js";
