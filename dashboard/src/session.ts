@@ -20,7 +20,7 @@ export type Session =
   | { readonly kind: "loggedOut"; readonly user: string; readonly hasEnded: boolean }
   | { readonly kind: "loggedIn"; readonly user: string; readonly token: string };
 
-const place = "quorate session";
+const storageKey = "quorate session";
 
 let current: Session = stored();
 const listeners = new Set<(session: Session) => void>();
@@ -38,14 +38,14 @@ export function onSession(listener: (session: Session) => void): () => void {
 export function setSession(next: Session): void {
   if (JSON.stringify(next) === JSON.stringify(current)) return;
   current = next;
-  if (next.kind === "loggedIn") sessionStorage.setItem(place, JSON.stringify(next));
-  else sessionStorage.removeItem(place);
+  if (next.kind === "loggedIn") sessionStorage.setItem(storageKey, JSON.stringify(next));
+  else sessionStorage.removeItem(storageKey);
   for (const listener of listeners) listener(next);
 }
 
 function stored(): Session {
   try {
-    const { kind, user, token } = JSON.parse(sessionStorage.getItem(place) ?? "{}") as Partial<
+    const { kind, user, token } = JSON.parse(sessionStorage.getItem(storageKey) ?? "{}") as Partial<
       Extract<Session, { readonly kind: "loggedIn" }>
     >;
     if (kind === "loggedIn" && typeof user === "string" && typeof token === "string")

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import tls from "node:tls";
 import { type PemFile, readCertificates } from "./pem.js";
 
-interface AuthorityPlaces {
+interface CaLocations {
   /** Only the first file that exists is read. */
   readonly files: readonly string[];
   /** All certificates in these folders are read. */
@@ -17,7 +17,7 @@ interface AuthorityPlaces {
 }
 
 /** The places that Go's crypto/x509 knows. */
-const systemPlaces: AuthorityPlaces = {
+const systemLocations: CaLocations = {
   files: [
     "/etc/ssl/certs/ca-certificates.crt",
     "/etc/pki/tls/certs/ca-bundle.crt",
@@ -33,7 +33,7 @@ let known: readonly X509Certificate[] | undefined;
 
 /** They are read at the first call, and damaged ones are skipped, as in Go. */
 export function trustedAuthorities(): readonly X509Certificate[] {
-  known ??= readAuthorities(process.env, systemPlaces).flatMap((pem) => {
+  known ??= readAuthorities(process.env, systemLocations).flatMap((pem) => {
     try {
       return [new X509Certificate(pem)];
     } catch {
@@ -47,10 +47,10 @@ export function trustedAuthorities(): readonly X509Certificate[] {
  * As in Go, SSL_CERT_FILE replaces the files, and SSL_CERT_DIR the folders. With either of them, the list that comes with
  * Node.js does not count.
  */
-export function readAuthorities(environment: NodeJS.ProcessEnv, places: AuthorityPlaces): readonly string[] {
+export function readAuthorities(environment: NodeJS.ProcessEnv, locations: CaLocations): readonly string[] {
   const { SSL_CERT_FILE = "", SSL_CERT_DIR = "" } = environment;
-  const files = SSL_CERT_FILE === "" ? places.files : [SSL_CERT_FILE];
-  const folders = SSL_CERT_DIR === "" ? places.folders : SSL_CERT_DIR.split(":");
+  const files = SSL_CERT_FILE === "" ? locations.files : [SSL_CERT_FILE];
+  const folders = SSL_CERT_DIR === "" ? locations.folders : SSL_CERT_DIR.split(":");
   const isChosen = SSL_CERT_FILE !== "" || SSL_CERT_DIR !== "";
   const texts = [
     files.map(textOf).find((text) => text !== undefined),

@@ -56,7 +56,7 @@ const downgradeMethod = clientMethod(`${service}/Downgrade`, "write", DowngradeR
 const snapshotMethod = clientMethod(`${service}/Snapshot`, "read", SnapshotRequest, SnapshotResponse);
 
 /** Where a snapshot goes on. */
-export interface SnapshotPlace {
+export interface SnapshotResumePoint {
   /** Chosen by the client, for each file another one. */
   readonly name?: string;
   readonly receivedBytes?: number;
@@ -137,7 +137,7 @@ export class Maintenance {
    * A member of quorate can continue a transfer that broke off: pass the same `name` in each call, and the number of received bytes.
    * `receivedBytes` of a response says where its blob ends in the file; 0: the member can not go on. Another file may begin at 0.
    */
-  snapshot(options: EndpointCallOptions & SnapshotPlace = {}): AsyncIterable<SnapshotResponse> {
+  snapshot(options: EndpointCallOptions & SnapshotResumePoint = {}): AsyncIterable<SnapshotResponse> {
     const { name = "", receivedBytes = 0, ...call } = options;
     return this.connection.serverStream(snapshotMethod, { name, receivedBytes: BigInt(receivedBytes) }, call);
   }

@@ -42,7 +42,7 @@ export async function* readParts(path: string): AsyncGenerator<Uint8Array> {
   const file = await open(path, "r");
   try {
     const { size } = await file.stat();
-    let end: Place | undefined;
+    let end: Position | undefined;
     for await (const { content, next } of partsOf(file, { from: start, to: size, path })) {
       if (end !== undefined) break;
       if (content === undefined) end = next;
@@ -63,7 +63,7 @@ export class PartLog implements AsyncDisposable {
   private constructor(
     private readonly path: string,
     private readonly file: FileHandle,
-    private end: Place,
+    private end: Position,
     /** What the file had after its last good part, such as the rest of a part that a crash has cut. It was removed. */
     readonly removedBytes: number,
   ) {}
@@ -134,16 +134,16 @@ export class PartLog implements AsyncDisposable {
 }
 
 /** Between two parts. */
-interface Place {
+interface Position {
   readonly at: number;
   /** Of all before it. */
   readonly checksum: number;
 }
 
-const start: Place = { at: 0, checksum: 0 };
+const start: Position = { at: 0, checksum: 0 };
 
 interface Range {
-  readonly from: Place;
+  readonly from: Position;
   readonly to: number;
   /** For messages. */
   readonly path: string;
@@ -152,30 +152,30 @@ interface Range {
 interface FoundPart {
   /** Undefined: the end mark. It may share memory with other parts. */
   readonly content: Uint8Array | undefined;
-  readonly next: Place;
+  readonly next: Position;
 }
 
 /** Errors: those of the system, and DamagedParts. */
 async function* partsOf(file: FileHandle, { from, to, path }: Range): AsyncGenerator<FoundPart> {
-  let place = from;
+  let position = from;
   const damage = (): Error =>
-    new DamagedParts(`${path} is damaged or truncated at byte ${place.at} of ${to}`);
+    new DamagedParts(`${path} is damaged or truncated at byte ${position.at} of ${to}`);
   const source = new ByteSource(chunksOf(file, from.at, to), damage);
-  while (place.at < to) {
+  while (position.at < to) {
     const head = await source.take(headBytes);
     const [length, checksum] = [uint32At(head, 0), uint32At(head, 4)];
     const isEnd = length === endMark;
     // Before memory is allocated for a length that is damaged.
-    if (!isEnd && place.at + headBytes + length > to) throw damage();
+    if (!isEnd && position.at + headBytes + length > to) throw damage();
     const content = isEnd ? undefined : await source.take(length);
-    const next = placeAfter(place, head, content);
+    const next = positionAfter(position, head, content);
     if (next.checksum !== checksum) throw damage();
     yield { content, next };
-    place = next;
+    position = next;
   }
 }
 
-async function endOfGood(file: FileHandle, range: Range): Promise<Place> {
+async function endOfGood(file: FileHandle, range: Range): Promise<Position> {
   let end = range.from;
   try {
     for await (const { content, next } of partsOf(file, range)) {
@@ -200,28 +200,31 @@ async function* chunksOf(file: FileHandle, from: number, to: number): AsyncGener
 }
 
 async function* withEnd(parts: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let place = start;
+  let position = start;
   for await (const part of parts) {
-    const [head, next] = headOf(part, place);
+    const [head, next] = headOf(part, position);
     yield head;
     yield part;
-    place = next;
+    position = next;
   }
-  yield headOf(undefined, place)[0];
+  yield headOf(undefined, position)[0];
 }
 
 /** `part`: undefined for the end mark. */
-function headOf(part: Uint8Array | undefined, place: Place): readonly [head: Uint8Array, next: Place] {
+function headOf(
+  part: Uint8Array | undefined,
+  position: Position,
+): readonly [head: Uint8Array, next: Position] {
   assert(part === undefined || part.length < endMark, "a part is shorter than 4 GiB");
   const head = allocateBytes(headBytes);
   const view = new DataView(head.buffer, head.byteOffset);
   view.setUint32(0, part?.length ?? endMark, true);
-  const next = placeAfter(place, head, part);
+  const next = positionAfter(position, head, part);
   view.setUint32(4, next.checksum, true);
   return [head, next];
 }
 
-function placeAfter({ at, checksum }: Place, head: Uint8Array, part: Uint8Array | undefined): Place {
+function positionAfter({ at, checksum }: Position, head: Uint8Array, part: Uint8Array | undefined): Position {
   const withLength = crc32c(head, checksum, 0, 4);
   if (part === undefined) return { at: at + headBytes, checksum: withLength };
   return { at: at + headBytes + part.length, checksum: crc32c(part, withLength) };

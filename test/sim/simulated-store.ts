@@ -56,8 +56,8 @@ export class SimulatedStore {
     if (keys.length === 0) return false;
     const key = dice.pick(keys);
     const stored = kind === recordKinds.block ? decodeStoredKey(latin1ToBytes(key)) : undefined;
-    if (stored?.place !== undefined) {
-      const { file, offset } = stored.place;
+    if (stored?.location !== undefined) {
+      const { file, offset } = stored.location;
       this.blocks.names
         .get(String(file))!
         .damage((bytes) => edit(bytes.subarray(offset, offset + stored.sizeBytes)));

@@ -7,7 +7,7 @@ import type { Coverage } from "./coverage.js";
 interface HubInside {
   readonly live: { readonly size: number };
   readonly behind: { slice(source: SourceInside, from: number): number };
-  move(watch: Watch, to: Watch["place"]): void;
+  move(watch: Watch, to: Watch["state"]): void;
   adopt(store: unknown): void;
 }
 
@@ -20,10 +20,10 @@ export function countWatchPlaces(hub: WatchHub, coverage: Coverage): void {
   const { behind } = inside;
   const move = inside.move.bind(inside);
   inside.move = (watch, to) => {
-    if (watch.place === "live" && to === "catchUp") coverage.hit("watch/moved out of live");
-    if (watch.place === "live" && to === "parked") coverage.hit("watch/parked out of live");
-    if (watch.place === "catchUp" && to === "parked") coverage.hit("watch/parked while it caught up");
-    if (watch.place === "catchUp" && to === "live") coverage.hit("watch/caught up");
+    if (watch.state === "live" && to === "catchUp") coverage.hit("watch/moved out of live");
+    if (watch.state === "live" && to === "parked") coverage.hit("watch/parked out of live");
+    if (watch.state === "catchUp" && to === "parked") coverage.hit("watch/parked while it caught up");
+    if (watch.state === "catchUp" && to === "live") coverage.hit("watch/caught up");
     move(watch, to);
   };
   const adopt = inside.adopt.bind(inside);

@@ -46,15 +46,15 @@ export class MemoryOrderedStore implements OrderedStore {
     for (const [key, value] of this.content) {
       if (key.charCodeAt(0) !== kind) continue;
       const stored = kind === recordKinds.block ? decodeStoredKey(latin1ToBytes(key)) : undefined;
-      const place = stored?.place;
+      const location = stored?.location;
       const edited = edit(
-        place === undefined
+        location === undefined
           ? copyBytes(value)
-          : this.blockDisk.readSync(place.file, place.offset, stored!.sizeBytes),
+          : this.blockDisk.readSync(location.file, location.offset, stored!.sizeBytes),
       );
       if (edited === undefined) changed.delete(key);
-      else if (place === undefined) changed.set(key, edited);
-      else this.blockDisk.overwrite(place.file, place.offset, edited);
+      else if (location === undefined) changed.set(key, edited);
+      else this.blockDisk.overwrite(location.file, location.offset, edited);
     }
     this.content = changed;
     this.durable = changed;

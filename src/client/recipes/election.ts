@@ -15,9 +15,9 @@ import {
   type ResponseHeader,
 } from "../index.js";
 import { follow, type Update } from "./follow.js";
-import { HeldPlace, waitForFront } from "./held-place.js";
+import { HeldEntry, waitForFront } from "./held-entry.js";
 import { readPatiently } from "./patient-reads.js";
-import { frontOptions, ifInPlace, type Place, queuePrefix, type WaitOptions } from "./queue-key.js";
+import { frontOptions, ifStillQueued, type QueueEntry, queuePrefix, type WaitOptions } from "./queue-key.js";
 import { RecipeError } from "./recipe-error.js";
 import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
@@ -36,7 +36,7 @@ export interface Leader {
  * The leadership of a session. `await using leadership = await election.campaign(session, "me")` resigns at
  * the end of the block.
  */
-export class Leadership extends HeldPlace {
+export class Leadership extends HeldEntry {
   /** A transaction condition that is true while the session leads. */
   isLeader(): Compare {
     return this.isHeld();
@@ -44,7 +44,7 @@ export class Leadership extends HeldPlace {
 
   /** Changes the value that observers see. Errors: `RecipeError` not-leader; `QuorateClientError`. */
   async proclaim(value: BytesLike, options: CallOptions = {}): Promise<ResponseHeader> {
-    return proclaim(this.session, this.place, value, options);
+    return proclaim(this.session, this.entry, value, options);
   }
 
   /** Gives up the leadership. No error if it was already lost. Errors: `QuorateClientError`. */
@@ -55,12 +55,12 @@ export class Leadership extends HeldPlace {
 
 async function proclaim(
   session: Session,
-  place: Place,
+  entry: QueueEntry,
   value: BytesLike,
   options: CallOptions,
 ): Promise<ResponseHeader> {
-  const operation = put(place.key, value, { lease: session.lease });
-  const { succeeded, header } = await ifInPlace(session, place, operation, options);
+  const operation = put(entry.key, value, { lease: session.lease });
+  const { succeeded, header } = await ifStillQueued(session, entry, operation, options);
   if (!succeeded) throw new RecipeError("not-leader", "election: not leader");
   return header!;
 }
@@ -84,16 +84,16 @@ export class Election {
   async campaign(session: Session, value: BytesLike, { signal }: WaitOptions = {}): Promise<Leadership> {
     const seats = seatsOf(session);
     // One request at a time, because the campaigns of a session share a seat.
-    const { place, existing } = await seats.inTurn(`campaign ${this.prefix}`, signal, () =>
+    const { entry, existing } = await seats.inTurn(`campaign ${this.prefix}`, signal, () =>
       seats.take(seats.candidate(this.prefix), value, [], signal),
     );
     try {
       const isOther = existing !== undefined && Buffer.compare(existing.value, toBytes(value)) !== 0;
-      if (isOther) await proclaim(session, place, value, { signal });
-      await waitForFront(session, this.prefix, place, signal);
-      return new Leadership(session, place);
+      if (isOther) await proclaim(session, entry, value, { signal });
+      await waitForFront(session, this.prefix, entry, signal);
+      return new Leadership(session, entry);
     } catch (error) {
-      await seats.giveUp(place.seat);
+      await seats.giveUp(entry.seat);
       throw error;
     }
   }

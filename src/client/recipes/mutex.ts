@@ -7,20 +7,20 @@
  * refusing a `fencingRevision` below the highest one seen (etcd issue 11457).
  */
 import { type CallOptions, type Compare, get, type ResponseHeader } from "../index.js";
-import { HeldPlace, waitForFront } from "./held-place.js";
-import { frontOptions, type Place, queuePrefix, rangeOf, type WaitOptions } from "./queue-key.js";
+import { HeldEntry, waitForFront } from "./held-entry.js";
+import { frontOptions, type QueueEntry, queuePrefix, rangeOf, type WaitOptions } from "./queue-key.js";
 import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
 
 /** A lock that the session holds. `await using held = await mutex.lock()` unlocks at the end of the block. */
-export class HeldLock extends HeldPlace {
+export class HeldLock extends HeldEntry {
   constructor(
     session: Session,
-    place: Place,
+    entry: QueueEntry,
     /** The header of the response that confirmed the lock. */
     readonly header: ResponseHeader,
   ) {
-    super(session, place);
+    super(session, entry);
   }
 
   /** A transaction condition that is true while the lock is held. */
@@ -55,14 +55,14 @@ export class Mutex {
    */
   lock({ signal }: WaitOptions = {}): Promise<HeldLock> {
     return seatsOf(this.session).inTurn(this.prefix, signal, async () => {
-      const { place, isFront } = await this.queue(signal);
+      const { entry, isFront } = await this.queue(signal);
       const isAborted = signal?.aborted === true;
-      if (isFront && !isAborted) return new HeldLock(this.session, place, place.header);
+      if (isFront && !isAborted) return new HeldLock(this.session, entry, entry.header);
       try {
-        const header = await waitForFront(this.session, this.prefix, place, signal);
-        return new HeldLock(this.session, place, header);
+        const header = await waitForFront(this.session, this.prefix, entry, signal);
+        return new HeldLock(this.session, entry, header);
       } catch (error) {
-        await seatsOf(this.session).giveUp(place.seat);
+        await seatsOf(this.session).giveUp(entry.seat);
         throw error;
       }
     });
@@ -70,19 +70,19 @@ export class Mutex {
 
   /** Returns the lock, or undefined if somebody else holds it or waits for it. Errors: those of `lock`. */
   async tryLock({ signal }: WaitOptions = {}): Promise<HeldLock | undefined> {
-    const { place, isFront } = await this.queue(signal);
-    if (isFront) return new HeldLock(this.session, place, place.header);
-    await seatsOf(this.session).giveUp(place.seat);
+    const { entry, isFront } = await this.queue(signal);
+    if (isFront) return new HeldLock(this.session, entry, entry.header);
+    await seatsOf(this.session).giveUp(entry.seat);
     return undefined;
   }
 
   private async queue(
     signal: AbortSignal | undefined,
-  ): Promise<{ readonly place: Place; readonly isFront: boolean }> {
+  ): Promise<{ readonly entry: QueueEntry; readonly isFront: boolean }> {
     const seats = seatsOf(this.session);
     const front = get(this.prefix, frontOptions);
-    const { place, answer } = await seats.take(seats.add(this.prefix), "", [front], signal);
+    const { entry, answer } = await seats.take(seats.add(this.prefix), "", [front], signal);
     const [owner] = rangeOf(answer, 1).kvs;
-    return { place, isFront: owner === undefined || owner.createRevision === place.revision };
+    return { entry, isFront: owner === undefined || owner.createRevision === entry.revision };
   }
 }

@@ -38,7 +38,7 @@ export interface Seat {
 }
 
 /** A place in the queue. */
-export interface Place {
+export interface QueueEntry {
   readonly seat: Seat;
   readonly key: Uint8Array;
   /** The create revision of the key, and larger than that of all places before it. */
@@ -64,9 +64,9 @@ export function rangeOf(answer: TxnResponse, position: number): RangeResponse {
  * Executes `operation` if the session still has this place; see `succeeded` in the response. Errors:
  * `QuorateClientError`.
  */
-export function ifInPlace(
+export function ifStillQueued(
   session: Session,
-  { key, revision }: Pick<Place, "key" | "revision">,
+  { key, revision }: Pick<QueueEntry, "key" | "revision">,
   operation: RequestOp,
   options: CallOptions = {},
 ): Promise<TxnResponse> {

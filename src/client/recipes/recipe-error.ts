@@ -22,6 +22,6 @@ export function sessionLost(cause: unknown): RecipeError {
 }
 
 /** To its holder, this is the same as a lost session: others may have the lock. */
-export function placeLost(): RecipeError {
+export function entryLost(): RecipeError {
   return new RecipeError("session-lost", "somebody deleted the key of this session", undefined);
 }

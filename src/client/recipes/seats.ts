@@ -112,7 +112,7 @@ class Seats {
       const revision = existing?.createRevision ?? header.revision;
       Object.assign(seat, { state: "taken", revision });
       this.names.created(seat.name, revision);
-      return { place: { seat, key, revision, header }, existing, answer };
+      return { entry: { seat, key, revision, header }, existing, answer };
     } catch (error) {
       // An earlier campaign can have the seat already.
       if (seat.state !== "taken") await this.giveUp(seat);

@@ -44,7 +44,7 @@ export interface EntryDetails extends ServiceDetails {
 }
 
 /** A key, or all keys with a prefix. */
-export interface KeyPlace {
+export interface KeySelector {
   readonly key: string;
   readonly prefix: boolean;
 }
@@ -54,9 +54,9 @@ export interface ServiceFormat {
   checkName(name: string): void;
   entry(name: string, address: ServiceAddress, details: EntryDetails): readonly [key: string, value: string];
   /** Where the entries of a service are. */
-  places(name: string): readonly KeyPlace[];
+  selectors(name: string): readonly KeySelector[];
   /** Where all services are whose name starts with `start`. Undefined if that could be the whole store. */
-  root(start: string): KeyPlace | undefined;
+  root(start: string): KeySelector | undefined;
   /** The service that a key below the root belongs to. */
   nameOf(key: string): string;
   readonly read: EntryReader;
@@ -80,7 +80,7 @@ const grpc: ServiceFormat = {
     const text = addressText(address);
     return [`${name}/${text}`, JSON.stringify({ Op: 0, Addr: text, Metadata: metadata })];
   },
-  places: (name) => [{ key: `${name}/`, prefix: true }],
+  selectors: (name) => [{ key: `${name}/`, prefix: true }],
   root: (start) => (start === "" ? undefined : { key: start, prefix: true }),
   nameOf: parent,
   read: readGrpcEntry,
@@ -110,7 +110,7 @@ function dns({ domain = "skydns.local", dnsPrefix = "/skydns" }: FormatOptions):
       const record = { ...address, priority, weight, ttl: ttlSeconds };
       return [`${path(name)}/${labelOf(address)}`, JSON.stringify(record)];
     },
-    places: (name) => [
+    selectors: (name) => [
       { key: `${path(name)}/`, prefix: true },
       { key: path(name), prefix: false },
     ],
@@ -133,7 +133,7 @@ function registrator({ registratorPrefix = "/services" }: FormatOptions): Servic
       const text = addressText(address);
       return [`${registratorPrefix}/${name}/${text}`, text];
     },
-    places: (name) => [{ key: `${registratorPrefix}/${name}/`, prefix: true }],
+    selectors: (name) => [{ key: `${registratorPrefix}/${name}/`, prefix: true }],
     root: (start) => ({ key: `${registratorPrefix}/${start}`, prefix: true }),
     nameOf: (key) => parent(key).slice(registratorPrefix.length + 1),
     read: readRegistratorEntry,

@@ -9,7 +9,7 @@ import { parseAddress } from "./service-address.js";
 import { addressText, type FoundEntry } from "./service-entries.js";
 import {
   type FormatOptions,
-  type KeyPlace,
+  type KeySelector,
   type ServiceFormat,
   type ServiceFormatName,
   serviceFormats,
@@ -37,7 +37,7 @@ export interface Service {
 }
 
 /** Keys where entries of one service can be. */
-interface Place extends KeyPlace {
+interface FormatSelector extends KeySelector {
   readonly format: ServiceFormat;
 }
 
@@ -83,7 +83,7 @@ export class Services {
    */
   async resolve(name: string, options: CallOptions = {}): Promise<readonly ServiceInstance[]> {
     const found = await Promise.all(
-      this.placesOf(name).map(async ({ format, key, prefix }) => {
+      this.selectorsOf(name).map(async ({ format, key, prefix }) => {
         const { kvs } = await readPatiently(this.client, key, { ...options, prefix });
         return kvs.map((kv) => readEntry(format, kv, this.options.onUnreadable));
       }),
@@ -100,10 +100,10 @@ export class Services {
     name: string,
     { signal, onConnectionChange }: WaitOptions & ConnectionListener = {},
   ): AsyncGenerator<readonly ServiceInstance[], void, undefined> {
-    const places = this.placesOf(name);
+    const selectors = this.selectorsOf(name);
     // It waits for the end of an election, and a copy does not.
-    await readPatiently(this.client, places[0]!.key, { countOnly: true, signal });
-    const opening = places.map(({ format, key, prefix }, position) => {
+    await readPatiently(this.client, selectors[0]!.key, { countOnly: true, signal });
+    const opening = selectors.map(({ format, key, prefix }, position) => {
       // All copies are cut off together, so one report is enough.
       const listener = position === 0 ? { onConnectionChange } : {};
       const decode = (text: string): LiveEntry => tryRead(format, text);
@@ -112,7 +112,7 @@ export class Services {
     try {
       const copies = await Promise.all(opening);
       const report = (from: number, key: string, entry: LiveEntry): void => {
-        const { prefix, key: start } = places[from]!;
+        const { prefix, key: start } = selectors[from]!;
         if (entry === "unreadable") this.options.onUnreadable?.(prefix ? start + key : key);
       };
       copies.forEach((copy, from) => {
@@ -141,9 +141,9 @@ export class Services {
   async list(start = "", options: CallOptions = {}): Promise<readonly Service[]> {
     const services = new Map<string, FoundEntry[]>();
     for (const format of this.formats) {
-      const place = format.root(start);
-      if (place === undefined) continue;
-      const { kvs } = await this.client.kv.get(place.key, { ...options, prefix: place.prefix });
+      const selector = format.root(start);
+      if (selector === undefined) continue;
+      const { kvs } = await this.client.kv.get(selector.key, { ...options, prefix: selector.prefix });
       for (const kv of kvs) {
         const name = format.nameOf(textOf(kv.key));
         // Other keys may begin with the same text, so one that cannot be read is no mistake here.
@@ -163,9 +163,11 @@ export class Services {
   }
 
   /** Errors: `RecipeError` bad-name. */
-  private placesOf(name: string): readonly Place[] {
+  private selectorsOf(name: string): readonly FormatSelector[] {
     this.checkName(name);
-    return this.formats.flatMap((format) => format.places(name).map((place) => ({ format, ...place })));
+    return this.formats.flatMap((format) =>
+      format.selectors(name).map((selector) => ({ format, ...selector })),
+    );
   }
 }
 

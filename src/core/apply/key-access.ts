@@ -32,11 +32,11 @@ export interface KeyAccessDeps {
  * etcd can also refuse it, if another permission lies between the two: that depends on the shape of its tree. So no such request
  * enters the log here, and one that an etcd member has let in is permitted.
  */
-export type AccessPlace = "door" | "log";
+export type AccessStage = "door" | "log";
 
 export class KeyAccess {
   constructor(
-    private readonly place: AccessPlace,
+    private readonly stage: AccessStage,
     private readonly deps: KeyAccessDeps,
   ) {}
 
@@ -114,9 +114,9 @@ export class KeyAccess {
     checkRead(grants, this.rangeAt(grants, span));
   }
 
-  /** Errors: PermissionDenied for a range that members of etcd may refuse (`AccessPlace`). */
+  /** Errors: PermissionDenied for a range that members of etcd may refuse (`AccessStage`). */
   private rangeAt(grants: Grants, span: KeySpan): KeyInterval {
-    const gap = this.place === "door" ? gapOf(span) : undefined;
+    const gap = this.stage === "door" ? gapOf(span) : undefined;
     if (gap !== undefined && grants.hasPartIn(gap)) throw storeError("PermissionDenied");
     return rangeOf(span);
   }

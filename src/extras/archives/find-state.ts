@@ -8,7 +8,7 @@ import { type BackupDisk, localDisk } from "../../storage/backups/backup-disk.js
 import { type BackupFiles, listBackups, newestFirst } from "../../storage/backups/backup-files.js";
 import type { Batch } from "../../storage/backups/piece-format.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
-import { placeOf, type SnapshotPlace } from "../../storage/etcd/snapshot-place.js";
+import { positionOf, type SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
 import { LogChain } from "./log-chain.js";
 
 export type RestoreTarget =
@@ -36,7 +36,7 @@ interface Reach {
 interface Candidate {
   readonly files: BackupFiles;
   readonly snapshot: string;
-  readonly place: SnapshotPlace;
+  readonly position: SnapshotPosition;
 }
 
 /** Errors: SnapshotError, and those of the system. */
@@ -49,14 +49,14 @@ export async function findState(
   const backups = await listBackups(directory, nowMs, disk);
   const complete = newestFirst(backups).flatMap((files) => {
     const { snapshot } = files;
-    return snapshot === undefined ? [] : [{ files, snapshot, place: readPlace(snapshot, disk) }];
+    return snapshot === undefined ? [] : [{ files, snapshot, position: readPosition(snapshot, disk) }];
   });
   const oldest = complete.at(-1);
   if (oldest === undefined) throw new SnapshotError(`no backup in ${directory}`);
   const candidates = complete.filter((candidate) => !isAfter(candidate, target));
   const [newest] = candidates;
   if (newest === undefined) {
-    throw new SnapshotError(`${describe(target)} is older than the oldest backup, ${place(oldest)}`);
+    throw new SnapshotError(`${describe(target)} is older than the oldest backup, ${describeBackup(oldest)}`);
   }
   let best: Reach | undefined;
   // Usually the newest is right. After a restore, a higher revision may be on the timeline before it.
@@ -70,17 +70,17 @@ export async function findState(
   }
   const next = complete.findLast((candidate) => isAfter(candidate, target));
   const isAcross =
-    next !== undefined && branchPointOf(newest.place.timelines) !== branchPointOf(next.place.timelines);
+    next !== undefined && branchPointOf(newest.position.timelines) !== branchPointOf(next.position.timelines);
   const why = isAcross
     ? ". It is on a new timeline: there was a failover, a switchover or a restore in between"
     : "";
   throw new SnapshotError(unreachable(target, best!, next) + why);
 }
 
-function readPlace(snapshot: string, disk: BackupDisk): SnapshotPlace {
+function readPosition(snapshot: string, disk: BackupDisk): SnapshotPosition {
   const file = disk.openSnapshot(snapshot);
   try {
-    return placeOf(file);
+    return positionOf(file);
   } catch (error) {
     if (!(error instanceof SnapshotError)) throw error;
     throw new SnapshotError(`${snapshot} is damaged: ${error.message}. Move it away to use an older one`);
@@ -89,13 +89,13 @@ function readPlace(snapshot: string, disk: BackupDisk): SnapshotPlace {
   }
 }
 
-function isAfter({ files, place: { revision } }: Candidate, target: RestoreTarget): boolean {
+function isAfter({ files, position: { revision } }: Candidate, target: RestoreTarget): boolean {
   if (target.kind === "revision") return revision > target.revision;
   return target.kind === "time" && files.savedMs > target.timeMs;
 }
 
 function chainOf(
-  { files, place: { applied } }: Candidate,
+  { files, position: { applied } }: Candidate,
   backups: readonly BackupFiles[],
   disk: BackupDisk,
 ): LogChain {
@@ -106,7 +106,7 @@ function chainOf(
 
 /** Reads the log up to the target, with all checksums. */
 async function reachOf(candidate: Candidate, chain: LogChain, target: RestoreTarget): Promise<Reach> {
-  let { revision } = candidate.place;
+  let { revision } = candidate.position;
   let timeMs = candidate.files.savedMs;
   const reaches = (): boolean => {
     if (target.kind === "revision") return revision >= target.revision;
@@ -127,7 +127,7 @@ function unreachable(target: RestoreTarget, { revision, timeMs, problem }: Reach
   if (next === undefined && problem === undefined) {
     return `${describe(target)} is newer than the backups, which end with ${end}`;
   }
-  const later = next === undefined ? "" : `. The next backup is ${place(next)}`;
+  const later = next === undefined ? "" : `. The next backup is ${describeBackup(next)}`;
   return `${describe(target)} cannot be restored, because the log ends with ${end}${reason}${later}`;
 }
 
@@ -136,7 +136,7 @@ function describe(target: RestoreTarget): string {
   return target.kind === "revision" ? `revision ${target.revision}` : textOf(target.timeMs);
 }
 
-function place({ snapshot, files, place: { revision } }: Candidate): string {
+function describeBackup({ snapshot, files, position: { revision } }: Candidate): string {
   return `${snapshot} with revision ${revision} of ${textOf(files.savedMs)}`;
 }
 

@@ -72,7 +72,7 @@ const cutDelayMsMax = 5_000;
 
 export class LogArchiver {
   /** The backup that the log follows, and the newest entry that is written. Undefined while this member does not archive. */
-  private place: { readonly backup: string; readonly branchPoint: string; last: EntryId } | undefined;
+  private position: { readonly backup: string; readonly branchPoint: string; last: EntryId } | undefined;
   private piece: Piece | undefined;
   private work: Promise<void> = Promise.resolve();
   /** Times that are not written yet. A member that does not archive notes them too, because it may have to go on. */
@@ -94,17 +94,17 @@ export class LogArchiver {
   }
 
   get isActive(): boolean {
-    return this.place !== undefined;
+    return this.position !== undefined;
   }
 
   /** The backup that the log goes to. */
   get backup(): string | undefined {
-    return this.place?.backup;
+    return this.position?.backup;
   }
 
   /** The newest entry that is written; 0 while this member does not archive. */
   get archivedIndex(): Index {
-    return this.place?.last.index ?? 0;
+    return this.position?.last.index ?? 0;
   }
 
   /** How long the oldest entries have waited for the disk. */
@@ -134,7 +134,7 @@ export class LogArchiver {
       const repeats = this.isActive;
       await this.writeMarks(now.index);
       await this.closePiece();
-      this.place = { backup, last, branchPoint };
+      this.position = { backup, last, branchPoint };
       // A restarted member finds its place by this file, even if nothing is written until then.
       await this.openPiece();
       if (repeats) this.marks.unshift(now);
@@ -158,7 +158,7 @@ export class LogArchiver {
 
   /** See ports/backups.ts. */
   async beforeCut(index: Index): Promise<void> {
-    if (this.place === undefined || this.place.last.index >= index) return;
+    if (this.position === undefined || this.position.last.index >= index) return;
     if (this.noted.index < index) this.applied();
     const written = this.enqueue(() => this.writeMarks());
     await atMost(cutDelayMsMax, written, this.deps.clock);
@@ -167,7 +167,7 @@ export class LogArchiver {
   private end(): Promise<void> {
     return this.enqueue(async () => {
       await this.writeMarks();
-      this.place = undefined;
+      this.position = undefined;
       await this.closePiece();
     });
   }
@@ -210,7 +210,7 @@ export class LogArchiver {
   /** Tasks run one after the other. A failure ends the archive. */
   private enqueue(task: () => Promise<void>): Promise<void> {
     this.work = this.work.then(task).catch(async (error: unknown) => {
-      this.place = undefined;
+      this.position = undefined;
       await this.closePiece().catch(() => {});
       this.deps.failed(error);
     });
@@ -219,13 +219,13 @@ export class LogArchiver {
 
   /** Writes the marks up to `last` with the entries before them. Later marks wait for the next write: few writes cost less. */
   private async writeMarks(last = this.noted.index): Promise<void> {
-    while (this.place !== undefined && this.marks.length > 0 && this.marks[0]!.index <= last) {
-      const { place } = this;
-      const chunk = this.nextChunk(place.last, last);
+    while (this.position !== undefined && this.marks.length > 0 && this.marks[0]!.index <= last) {
+      const { position } = this;
+      const chunk = this.nextChunk(position.last, last);
       this.marksTaken = chunk.markCount;
       try {
         await this.write(chunk.bytes);
-        place.last = chunk.last;
+        position.last = chunk.last;
         this.marks.splice(0, chunk.markCount);
       } finally {
         this.marksTaken = 0;
@@ -278,7 +278,7 @@ export class LogArchiver {
   }
 
   private async openPiece(): Promise<Piece> {
-    const { backup, last, branchPoint } = this.place!;
+    const { backup, last, branchPoint } = this.position!;
     const { clusterId, memberId } = this.deps.log;
     const path = join(this.directory, pieceName(backup, last.index + 1, memberId));
     const file = await this.deps.disk.create(path);

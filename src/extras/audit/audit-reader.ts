@@ -13,7 +13,7 @@ import { AuditSearch } from "./search.js";
 const newline = 0x0a;
 
 /** A place in the log: everything before `offset` of this file, and the older files, are still to be searched. */
-interface Place {
+interface Position {
   /** A rotated file has another name, but the same inode. */
   readonly inode: number;
   readonly offset: number;
@@ -35,20 +35,20 @@ export async function searchAuditLog(path: string, request: AuditSearchRequest):
   const lines: string[] = [];
   let next = "";
   let leftBytes = auditLimits.searchBytesMax;
-  for await (const { text, place, readBytes } of linesBackwards(path, placeOf(from))) {
+  for await (const { text, position, readBytes } of linesBackwards(path, positionOf(from))) {
     leftBytes -= readBytes;
     const line = search.take(text);
     // The log is in the order of time.
     if (line !== undefined) lines.push(text);
     else if (since !== "" && isBefore(text, since)) break;
     if (lines.length < linesMax && leftBytes > 0) continue;
-    next = `${place.inode}:${place.offset}`;
+    next = `${position.inode}:${position.offset}`;
     break;
   }
   return { lines, next, missing: BigInt(search.missing), unclear: BigInt(search.unclear) };
 }
 
-function placeOf(text: string): Place | undefined {
+function positionOf(text: string): Position | undefined {
   const [, inode, offset] = /^(\d{1,15}):(\d{1,15})$/.exec(text) ?? [];
   return inode === undefined ? undefined : { inode: Number(inode), offset: Number(offset) };
 }
@@ -62,12 +62,12 @@ function isBefore(text: string, since: string): boolean {
 interface ReadLine {
   readonly text: string;
   /** Where it begins. */
-  readonly place: Place;
+  readonly position: Position;
   readonly readBytes: number;
 }
 
 /** Yields the lines from `start` back to the first one of the oldest file; without `start`, from the last one. */
-async function* linesBackwards(path: string, start: Place | undefined): AsyncGenerator<ReadLine> {
+async function* linesBackwards(path: string, start: Position | undefined): AsyncGenerator<ReadLine> {
   let isFound = start === undefined;
   for (const file of await auditFiles(path)) {
     const handle = await open(file).catch(() => undefined);
@@ -84,7 +84,7 @@ async function* linesBackwards(path: string, start: Place | undefined): AsyncGen
   }
 }
 
-async function* linesOf(handle: FileHandle, { inode, offset }: Place): AsyncGenerator<ReadLine> {
+async function* linesOf(handle: FileHandle, { inode, offset }: Position): AsyncGenerator<ReadLine> {
   /** The beginning of these bytes is the end of a line that began before them. */
   let rest: Uint8Array = emptyBytes;
   for (let end = offset; end > 0; ) {
@@ -97,8 +97,8 @@ async function* linesOf(handle: FileHandle, { inode, offset }: Place): AsyncGene
       // The line before ends with a newline.
       const lineBegin = Math.max(first, bytes.lastIndexOf(newline, lineEnd - 2) + 1);
       const text = utf8Text(bytes.subarray(lineBegin, lineEnd)).trimEnd();
-      const place = { inode, offset: begin + lineBegin };
-      if (text !== "") yield { text, place, readBytes: lineEnd - lineBegin };
+      const position = { inode, offset: begin + lineBegin };
+      if (text !== "") yield { text, position, readBytes: lineEnd - lineBegin };
       lineEnd = lineBegin;
     }
     rest = first === 0 && begin > 0 ? bytes : bytes.subarray(0, first);

@@ -10,7 +10,7 @@ const headerBytes = 12;
 export const truncatedBit = 0x0200;
 const pointerBits = 0xc000;
 /** Pointers have 14 bits. */
-const placesMax = 0x4000;
+const offsetsMax = 0x4000;
 /** Of an EDNS record without options. */
 const ednsBytes = 11;
 
@@ -59,7 +59,7 @@ class CompressingWriter {
   private at = 0;
   private isFull = false;
   /** Places of names and of their ends in the target, by their bytes as latin1. */
-  private readonly places = new Map<string, number>();
+  private readonly offsets = new Map<string, number>();
 
   constructor(
     private readonly source: Buffer,
@@ -108,19 +108,19 @@ class CompressingWriter {
   }
 
   private name(options: { readonly compressed: boolean }): void {
-    const { source, places } = this;
+    const { source, offsets } = this;
     let end = this.at;
     while (source[end] !== 0) end += source[end]! + 1;
     assert(end < source.length, "the encoder ends each name");
     const bytes = source.toString("latin1", this.at, end);
     for (let from = 0; from < bytes.length; from += bytes.charCodeAt(from) + 1) {
       const rest = bytes.slice(from);
-      const place = places.get(rest);
-      if (place === undefined) {
-        if (this.length + from < placesMax) places.set(rest, this.length + from);
+      const offset = offsets.get(rest);
+      if (offset === undefined) {
+        if (this.length + from < offsetsMax) offsets.set(rest, this.length + from);
       } else if (options.compressed) {
         this.copy(from);
-        this.length = this.target.writeUInt16BE(pointerBits | place, this.length);
+        this.length = this.target.writeUInt16BE(pointerBits | offset, this.length);
         this.at = end + 1;
         return;
       }

@@ -29,10 +29,10 @@ export interface Profile {
 }
 
 export function encodeProfile({ types, samples, takenMs, durationMs }: Profile): Buffer {
-  const texts = new Places<string>();
+  const texts = new IndexedTable<string>();
   texts.of("", "");
-  const functions = new Places<Frame>();
-  const locations = new Places<Frame>();
+  const functions = new IndexedTable<Frame>();
+  const locations = new IndexedTable<Frame>();
   const writer = new ProtoWriter(64 * 1024);
   const typeField = (field: number, [name, unit]: readonly [string, string]): void =>
     void writer.messageField(field, (inner) =>
@@ -73,14 +73,14 @@ export function encodeProfile({ types, samples, takenMs, durationMs }: Profile):
 const keyOf = ({ functionName, file }: Frame): string => `${file} ${functionName}`;
 
 /** Gives each item a place in a table. */
-class Places<Item> {
+class IndexedTable<Item> {
   readonly items: Item[] = [];
-  private readonly places = new Map<string, number>();
+  private readonly indexes = new Map<string, number>();
 
   of(key: string, item: Item): number {
-    const known = this.places.get(key);
+    const known = this.indexes.get(key);
     if (known !== undefined) return known;
-    this.places.set(key, this.items.length);
+    this.indexes.set(key, this.items.length);
     return this.items.push(item) - 1;
   }
 }

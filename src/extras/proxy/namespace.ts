@@ -11,14 +11,14 @@ import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
 import type { MethodPath } from "../../gen/descriptors.js";
 import type { GeneratedMessage } from "../../http2/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { type KeyPlace, keyPlacesOf } from "../../net/api/json/key-fields.js";
+import { type KeyFieldKind, keyFieldsOf } from "../../net/api/json/key-fields.js";
 import { messagesOf } from "../../net/api/json/messages.js";
 import type { Translation } from "./forward.js";
 
 const firstKey = Uint8Array.of(0);
 
 /** Returns what a field has on the other side of the proxy. Undefined: it is left out. */
-type Change = (place: KeyPlace, value: Uint8Array) => Uint8Array | undefined;
+type Change = (kind: KeyFieldKind, value: Uint8Array) => Uint8Array | undefined;
 
 export class Namespace {
   private readonly end: Uint8Array;
@@ -37,8 +37,8 @@ export class Namespace {
     };
   }
 
-  private readonly inside: Change = (place, value) => {
-    switch (place) {
+  private readonly inside: Change = (kind, value) => {
+    switch (kind) {
       case "key":
       case "other key":
         // An empty key stays empty, so that the member refuses it.
@@ -76,8 +76,8 @@ function rewritten(
   isRequest: boolean,
   depth = 1,
 ): Uint8Array {
-  const places = keyPlacesOf(type);
-  if (places.size === 0) return bytes;
+  const kinds = keyFieldsOf(type);
+  if (kinds.size === 0) return bytes;
   if (depth > messageDepthMax)
     throw new RpcStatus(StatusCode.InvalidArgument, "etcdserver: too many operations in txn request");
   const reader = new ProtoReader(bytes);
@@ -87,8 +87,8 @@ function rewritten(
     const start = reader.position;
     const tag = reader.tag();
     const field = tag >>> 3;
-    const place = places.get(field);
-    if (place === undefined || (tag & 7) !== wireBytes) {
+    const kind = kinds.get(field);
+    if (kind === undefined || (tag & 7) !== wireBytes) {
       reader.skip(tag);
       writer.raw(bytes.subarray(start, reader.position));
       continue;
@@ -96,13 +96,11 @@ function rewritten(
     seen.add(field);
     const value = reader.slice();
     const other =
-      typeof place === "string"
-        ? change(place, value)
-        : rewritten(place, value, change, isRequest, depth + 1);
+      typeof kind === "string" ? change(kind, value) : rewritten(kind, value, change, isRequest, depth + 1);
     if (other !== undefined) writer.bytesFieldAlways(field, other);
   }
-  for (const [field, place] of isRequest ? places : [])
-    if (typeof place === "string" && !seen.has(field)) writer.bytesField(field, change(place, emptyBytes)!);
+  for (const [field, kind] of isRequest ? kinds : [])
+    if (typeof kind === "string" && !seen.has(field)) writer.bytesField(field, change(kind, emptyBytes)!);
   return writer.finish();
 }
 

@@ -18,7 +18,7 @@ import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
 import { decodeMemberJson } from "../../storage/etcd/etcd-schema.js";
 import { type ImportTarget, importSnapshot } from "../../storage/etcd/import-snapshot.js";
 import { importLimits } from "../../storage/etcd/restore-store.js";
-import { placeOf } from "../../storage/etcd/snapshot-place.js";
+import { positionOf } from "../../storage/etcd/snapshot-position.js";
 import { standbyLimits } from "./limits.js";
 import { isUnfinished, LogTail } from "./log-tail.js";
 import { SnapshotFinder, type WholeSnapshot } from "./snapshot-finder.js";
@@ -106,7 +106,7 @@ export class DirectorySource implements Source {
     { file, savedMs, checkUnchanged }: WholeSnapshot,
     first: Timeline,
   ): AsyncGenerator<StandbyTakeResponse> {
-    const { applied, revision, timelines } = placeOf(file);
+    const { applied, revision, timelines } = positionOf(file);
     const histories = [{ ...(timelines[0] ?? first), id: first.id }, ...timelines.slice(1)];
     const head: StandbyTakeHead = {
       histories,

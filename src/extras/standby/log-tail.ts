@@ -9,12 +9,12 @@ import { leavesTimeline, storeEntryKind } from "../../core/apply/store-entries.j
 import type { FollowedEntry } from "../../gen/quorate.js";
 import { type BackupFiles, newestFirst, type PieceFile } from "../../storage/backups/backup-files.js";
 import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/piece-format.js";
-import { CutPiece, type PiecePlace, PieceReader } from "../../storage/backups/piece-reader.js";
+import { CutPiece, type PiecePosition, PieceReader } from "../../storage/backups/piece-reader.js";
 import { type Followed, LogGone } from "./source.js";
 
 /** How far a piece was read. */
 interface Reading {
-  place: PiecePlace;
+  position: PiecePosition;
   /** True once the last known entry was found in it, or just before it. */
   follows: boolean;
 }
@@ -121,7 +121,7 @@ export class LogTail {
       const reading = await this.readingOf(piece, path);
       for await (const batch of piece.batches()) {
         reading.follows ||= batch.entries.some((entry) => this.isLast(idOf(entry)));
-        reading.place = piece.place;
+        reading.position = piece.position;
         const news = reading.follows ? this.newIn(batch) : undefined;
         if (news !== undefined) yield news;
         if (this.hasEnded) throw this.gone();
@@ -134,8 +134,8 @@ export class LogTail {
   /** Errors: LogGone. */
   private async readingOf(piece: PieceReader, path: string): Promise<Reading> {
     const before = this.readings.get(path);
-    if (before !== undefined && (await piece.goOn(before.place))) return before;
-    const reading = { place: piece.place, follows: this.isLast(piece.head.previous) };
+    if (before !== undefined && (await piece.goOn(before.position))) return before;
+    const reading = { position: piece.position, follows: this.isLast(piece.head.previous) };
     this.readings.set(path, reading);
     return reading;
   }

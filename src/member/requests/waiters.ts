@@ -51,9 +51,9 @@ export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
     if (this.waiting >= limits.waitingRequestsMax || this.next - this.first >= limits.waitPlacesMax)
       throw storeError("RequestTooManyRequests");
     if (this.next - this.first === this.ring.length) this.resize(this.ring.length * 2);
-    const place = this.next++ % this.ring.length;
+    const slot = this.next++ % this.ring.length;
     this.waiting++;
-    this.ring[place] = item;
+    this.ring[slot] = item;
     if (item.untilMs < this.earliestMs) this.earliestMs = item.untilMs;
   }
 
@@ -113,11 +113,11 @@ export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
     if (waiter === undefined) return undefined;
     this.ring[ticket % this.ring.length] = undefined;
     this.waiting--;
-    if (ticket === this.first) this.passEmptyPlaces();
+    if (ticket === this.first) this.skipEmptySlots();
     return waiter;
   }
 
-  private passEmptyPlaces(): void {
+  private skipEmptySlots(): void {
     const { ring } = this;
     while (this.first < this.next && ring[this.first % ring.length] === undefined) this.first++;
     if (this.waiting === 0 && ring.length > ringSizeMin * 64) this.resize(ringSizeMin);

@@ -11,27 +11,27 @@ import { ConfigError } from "../flags/config-error.js";
 
 export const newDataId = (): string => randomBytes(8).toString("hex");
 
-interface Place {
+interface MemberLocation {
   /** `<data-dir>/member`, or where a restore prepares it. */
   readonly memberDir: string;
 }
 
-export function writeLineage({ memberDir }: Place, record: LineageRecord): void {
+export function writeLineage({ memberDir }: MemberLocation, record: LineageRecord): void {
   const text = JSON.stringify(record);
   replaceFileNow(join(memberDir, "lineage"), `${checksumOf(text)} ${text}\n`);
 }
 
 /** The lineage of a member without a log, which is about to get one. A start that was interrupted has written it already. */
-export function newLineage(place: Place): Acquaintances {
-  const record = readLineage(place) ?? {
+export function newLineage(location: MemberLocation): Acquaintances {
+  const record = readLineage(location) ?? {
     dataId: newDataId(),
     backupId: undefined,
     inLog: true,
     known: {},
   };
-  makeDirectory(place.memberDir);
-  writeLineage(place, record);
-  return keeping(place, record);
+  makeDirectory(location.memberDir);
+  writeLineage(location, record);
+  return keeping(location, record);
 }
 
 /**
@@ -39,29 +39,29 @@ export function newLineage(place: Place): Acquaintances {
  * it would be replayed over them.
  */
 export function existingLineage(
-  place: Place,
+  location: MemberLocation,
   { walDir, loggedId }: { readonly walDir: string; readonly loggedId: string | undefined },
 ): Acquaintances {
-  let record = readLineage(place);
+  let record = readLineage(location);
   if (record === undefined) {
     const dataId = loggedId ?? newDataId();
     record = { dataId, backupId: "", inLog: loggedId !== undefined, known: {} };
-    writeLineage(place, record);
+    writeLineage(location, record);
   }
   if (loggedId !== (record.inLog ? record.dataId : undefined)) {
     throw new ConfigError(
-      `the Raft log in ${walDir} belongs to other data than the store in ${place.memberDir}: it would be replayed over them; ` +
+      `the Raft log in ${walDir} belongs to other data than the store in ${location.memberDir}: it would be replayed over them; ` +
         "after a restore, move the old --wal-dir away and give the same --wal-dir to the restore",
     );
   }
-  return keeping(place, record);
+  return keeping(location, record);
 }
 
-function keeping(place: Place, record: LineageRecord): Acquaintances {
-  return new Acquaintances(record, (changed) => writeLineage(place, changed));
+function keeping(location: MemberLocation, record: LineageRecord): Acquaintances {
+  return new Acquaintances(record, (changed) => writeLineage(location, changed));
 }
 
-function readLineage({ memberDir }: Place): LineageRecord | undefined {
+function readLineage({ memberDir }: MemberLocation): LineageRecord | undefined {
   const path = join(memberDir, "lineage");
   if (!existsSync(path)) return undefined;
   const [, checksum, text] = /^(\w+) (.*)\n$/.exec(readFileSync(path, "utf8")) ?? [];

@@ -98,7 +98,7 @@ async function openOrCreateLog(
   { bootstrap, wal }: { readonly bootstrap: OpenStorageDeps["bootstrap"]; readonly wal: WalDeps },
 ): Promise<OpenedLog> {
   const segmentBytes = limits.walSegmentBytes;
-  const place = { memberDir: join(config.dataDir, "member") };
+  const location = { memberDir: join(config.dataDir, "member") };
   const exists = await walExists(config.walDir);
   // Do not change the log before the store is open: only the store's lock keeps a second process out.
   const fromMark = storeOpening.then(({ durableApplied }) => durableApplied.index);
@@ -106,7 +106,7 @@ async function openOrCreateLog(
   if (exists) {
     const opened = await openWal(config.walDir, { fromMark, segmentBytes }, wal);
     const { dataId: loggedId, ...identity } = decodeIdentity(opened.recovered.metadata);
-    const acquaintances = existingLineage(place, { walDir: config.walDir, loggedId });
+    const acquaintances = existingLineage(location, { walDir: config.walDir, loggedId });
     return { ...opened, identity, acquaintances };
   }
   if ((await fromMark) > 0) {
@@ -115,7 +115,7 @@ async function openOrCreateLog(
     );
   }
   const identity = await bootstrap.identity();
-  const acquaintances = newLineage(place);
+  const acquaintances = newLineage(location);
   const metadata = encodeIdentity(identity, acquaintances.dataId);
   return { ...(await createWal(config.walDir, { metadata, segmentBytes }, wal)), identity, acquaintances };
 }

@@ -18,11 +18,11 @@ const caller = "server/set-aside";
 const suffix = ".replaced";
 const lookIntervalMs = 5_000;
 
-type Places = Pick<ServerConfig, "dataDir" | "walDir">;
+type DataDirs = Pick<ServerConfig, "dataDir" | "walDir">;
 
 /** The store first: a start that finds a log without its store asks for its successor again. */
-export async function setDataAside(config: Places, logger: Logger): Promise<void> {
-  for (const path of placesOf(config)) {
+export async function setDataAside(config: DataDirs, logger: Logger): Promise<void> {
+  for (const path of pathsOf(config)) {
     if (!existsSync(path)) continue;
     const aside = `${path}${suffix}`;
     const [usedBytes, { freeBytes }] = [await bytesIn(path), await spaceOf(path)];
@@ -41,25 +41,25 @@ export async function setDataAside(config: Places, logger: Logger): Promise<void
 
 /** Deletes what was set aside, once this member has a vote. Call the result to end the wait for that. */
 export function dropDataAside(
-  config: Places,
+  config: DataDirs,
   {
     isVoter,
     clock,
     logger,
   }: { readonly isVoter: () => boolean; readonly clock: Clock; readonly logger: Logger },
 ): () => void {
-  const places = placesOf(config).map((path) => `${path}${suffix}`);
-  if (!places.some((path) => existsSync(path))) return () => {};
+  const paths = pathsOf(config).map((path) => `${path}${suffix}`);
+  if (!paths.some((path) => existsSync(path))) return () => {};
   const stop = clock.every(lookIntervalMs, () => {
     if (!isVoter()) return;
     stop();
-    for (const path of places) rmSync(path, { recursive: true, force: true });
+    for (const path of paths) rmSync(path, { recursive: true, force: true });
     logger.info(caller, "deleted the data of the removed member, because this one has all data and a vote");
   });
   return stop;
 }
 
-function placesOf({ dataDir, walDir }: Places): readonly string[] {
+function pathsOf({ dataDir, walDir }: DataDirs): readonly string[] {
   return [join(dataDir, "member"), walDir];
 }
 

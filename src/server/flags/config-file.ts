@@ -107,14 +107,14 @@ function applyKey(shownKey: string, setting: string, value: unknown, values: Fla
   if (value === null) return;
   if (Array.isArray(value)) {
     if (!value.every((item) => item instanceof ConfigScalar)) throw invalidValue(shownKey);
-    const items = value.map((item) => withPlace(shownKey, item, () => textOf(item)));
+    const items = value.map((item) => withSetting(shownKey, item, () => textOf(item)));
     // An item of a list may contain a comma, for example the common name "Example, Inc.".
     if (spec.kind === "strings") values.setList(setting, items);
     else values.set(setting, items.join(","));
     return;
   }
   if (!(value instanceof ConfigScalar)) throw invalidValue(shownKey);
-  withPlace(shownKey, value, () => {
+  withSetting(shownKey, value, () => {
     const text = commandLineText(spec, value);
     // etcd's sample files have empty choices, which mean the default.
     if (spec.kind !== "choice" || text !== "") values.set(setting, text);
@@ -122,7 +122,7 @@ function applyKey(shownKey: string, setting: string, value: unknown, values: Fla
 }
 
 /** Adds the place to the message of an error. */
-function withPlace<Result>(shownKey: string, { text }: ConfigScalar, run: () => Result): Result {
+function withSetting<Result>(shownKey: string, { text }: ConfigScalar, run: () => Result): Result {
   try {
     return run();
   } catch (error) {

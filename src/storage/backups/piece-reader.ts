@@ -26,7 +26,7 @@ export class CutPiece extends Error {
 }
 
 /** Up to where a piece was read. It names the last record, because the file may be replaced by one with other records. */
-export interface PiecePlace {
+export interface PiecePosition {
   readonly recordAt: number;
   readonly checksum: number;
   /** The end of the record. */
@@ -37,7 +37,7 @@ export class PieceReader implements AsyncDisposable {
   private constructor(
     readonly head: PieceHead,
     private readonly file: ReadableFile,
-    private read: PiecePlace,
+    private read: PiecePosition,
     private readonly sizeBytes: number,
     private readonly path: string,
   ) {}
@@ -53,8 +53,8 @@ export class PieceReader implements AsyncDisposable {
         const text = `${path} has format ${version}, and this release reads formats up to ${formatVersion}`;
         throw new SnapshotError(`${text}. Use the release that wrote it`);
       }
-      const { content, place } = await readRecord(file, fileHeadBytes, size, path);
-      return new PieceReader(decoded(decodeHead, content, path), file, place, size, path);
+      const { content, position } = await readRecord(file, fileHeadBytes, size, path);
+      return new PieceReader(decoded(decodeHead, content, path), file, position, size, path);
     } catch (error) {
       await file.close();
       throw error;
@@ -62,7 +62,7 @@ export class PieceReader implements AsyncDisposable {
   }
 
   /** After the last batch. */
-  get place(): PiecePlace {
+  get position(): PiecePosition {
     return this.read;
   }
 
@@ -70,19 +70,22 @@ export class PieceReader implements AsyncDisposable {
    * Goes on at the place of an earlier reader. False: there are other records now, and this reader begins with the first one. Errors: CutPiece
    * if the file has got shorter, because it is being written again.
    */
-  async goOn(place: PiecePlace): Promise<boolean> {
-    if (place.at > this.sizeBytes) throw new CutPiece(`${this.path} ends before byte ${place.at}`);
-    const { length, checksum } = decodeRecordHead(await readAt(this.file, place.recordAt, recordHeadBytes));
-    if (checksum !== place.checksum || place.recordAt + recordHeadBytes + length !== place.at) return false;
-    this.read = place;
+  async goOn(position: PiecePosition): Promise<boolean> {
+    if (position.at > this.sizeBytes) throw new CutPiece(`${this.path} ends before byte ${position.at}`);
+    const { length, checksum } = decodeRecordHead(
+      await readAt(this.file, position.recordAt, recordHeadBytes),
+    );
+    if (checksum !== position.checksum || position.recordAt + recordHeadBytes + length !== position.at)
+      return false;
+    this.read = position;
     return true;
   }
 
   /** Errors: CutPiece, and those of the system. */
   async *batches(): AsyncGenerator<Batch> {
     while (this.read.at < this.sizeBytes) {
-      const { content, place } = await readRecord(this.file, this.read.at, this.sizeBytes, this.path);
-      this.read = place;
+      const { content, position } = await readRecord(this.file, this.read.at, this.sizeBytes, this.path);
+      this.read = position;
       yield decoded(decodeBatch, content, this.path);
     }
   }
@@ -97,7 +100,7 @@ async function readRecord(
   at: number,
   sizeBytes: number,
   path: string,
-): Promise<{ readonly content: Uint8Array; readonly place: PiecePlace }> {
+): Promise<{ readonly content: Uint8Array; readonly position: PiecePosition }> {
   const start = at + recordHeadBytes;
   const text = `${path} is damaged or truncated at byte ${at} of ${sizeBytes}`;
   if (start > sizeBytes) throw new CutPiece(text);
@@ -106,7 +109,7 @@ async function readRecord(
   if (length === 0 || start + length > sizeBytes) throw new CutPiece(text);
   const content = await readAt(file, start, length);
   if (crc32c(content) !== checksum) throw new CutPiece(text);
-  return { content, place: { recordAt: at, checksum, at: start + length } };
+  return { content, position: { recordAt: at, checksum, at: start + length } };
 }
 
 function decoded<Content>(

@@ -31,7 +31,7 @@ import { fillStore, flushStore } from "./fill-store.js";
 import type { ImportChoices } from "./import-snapshot.js";
 import { SnapshotError } from "./snapshot-error.js";
 import { readSnapshotHead } from "./snapshot-head.js";
-import { placeOf } from "./snapshot-place.js";
+import { positionOf } from "./snapshot-position.js";
 
 export interface EtcdSnapshot {
   /** Without the data that etcd 3.5 needs. */
@@ -72,7 +72,7 @@ async function joinStore(
 ): Promise<void> {
   const { index, term, confState } = snapshot.metadata;
   // An entry without effect on the file may leave its index behind. If it is ahead, entries would be applied twice.
-  const { applied } = placeOf(file);
+  const { applied } = positionOf(file);
   if (applied.index > index) {
     throw new SnapshotError(`the snapshot of index ${index} has a file of index ${applied.index}`);
   }

@@ -24,7 +24,7 @@ import { StandbyState, UsageLimits } from "../../gen/quorate.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { fillStore, flushStore } from "./fill-store.js";
 import type { ImportChoices } from "./import-snapshot.js";
-import { placeOf } from "./snapshot-place.js";
+import { positionOf } from "./snapshot-position.js";
 
 /** Where the log of the restored member begins. */
 export interface RestoredMark extends LogMark {
@@ -50,7 +50,7 @@ export async function restoreStore(
   };
   const choices = { keepsEmptyRecords: false, importOther };
   const { contentHash } = await fillStore(file, store, mark, choices);
-  const { revision } = placeOf(file);
+  const { revision } = positionOf(file);
   store.setState(revisionKey, encodeNumber(revision));
   for (const member of members) store.setState(idKey(memberPrefix, member.id), encodeMember(member));
   store.setState(confStateKey, encodeConfState(mark.confState));

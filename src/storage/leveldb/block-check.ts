@@ -48,7 +48,7 @@ export class BlockCheck {
       const key = index.at(position);
       this.next = { main: key.main, sub: key.sub + 1 };
       // A start has read the others.
-      if (key.place === undefined) continue;
+      if (key.location === undefined) continue;
       bytes += key.sizeBytes;
       const heads = this.missingHeads(await this.read(key), key);
       if (heads === undefined) continue;
@@ -83,7 +83,7 @@ export class BlockCheck {
   private missingHeads(block: Block, key: StoredBlockKey): Uint8Array | undefined {
     const heads = headsOf(block);
     const { ordered } = this.store.content;
-    const stored = ordered.getSync(encodeStoredKey(key, key.place));
+    const stored = ordered.getSync(encodeStoredKey(key, key.location));
     // The block may be gone since it was read.
     if (heads.length === 0 || stored === undefined) return undefined;
     if (stored.length === 0) return heads;
@@ -95,7 +95,7 @@ export class BlockCheck {
     const { ordered } = this.store.content;
     const operations: StoreOperation[] = [];
     for (const [key, heads] of missing) {
-      const storedKey = encodeStoredKey(key, key.place);
+      const storedKey = encodeStoredKey(key, key.location);
       // Never write the key of a block that is gone.
       if (ordered.getSync(storedKey) !== undefined) operations.push({ key: storedKey, value: heads });
     }

@@ -13,7 +13,7 @@
 import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
 import type { BlockAppend, BlockDisk } from "./block-disk.js";
-import type { BlockPlace, StoredBlockKey } from "./keys.js";
+import type { BlockLocation, StoredBlockKey } from "./keys.js";
 
 /** The newest file is emptied early only if its garbage is more than this part of a whole file: 1 MiB. */
 const newestGarbagePart = 64;
@@ -70,7 +70,7 @@ export class BlockFiles {
   }
 
   /** Counts a block that a key names. False if its file is missing or too short. */
-  found({ file, offset }: BlockPlace, sizeBytes: number): boolean {
+  found({ file, offset }: BlockLocation, sizeBytes: number): boolean {
     const use = this.uses.get(file);
     if (use === undefined || use.sizeBytes < offset + sizeBytes) return false;
     use.liveBytes += sizeBytes;
@@ -91,9 +91,9 @@ export class BlockFiles {
   }
 
   /** Writes blocks and returns their places, in order. They are on stable storage when it resolves. */
-  async write(blocks: readonly Uint8Array[]): Promise<readonly BlockPlace[]> {
+  async write(blocks: readonly Uint8Array[]): Promise<readonly BlockLocation[]> {
     const writes = new Map<number, BlockAppend & { readonly parts: Uint8Array[] }>();
-    const places = blocks.map((block): BlockPlace => {
+    const locations = blocks.map((block): BlockLocation => {
       const { length } = block;
       const file = length >= limits.loneBlockBytesMin ? this.addFile() : this.openFile();
       const use = this.uses.get(file)!;
@@ -109,7 +109,7 @@ export class BlockFiles {
       return { file, offset };
     });
     if (writes.size > 0) await this.disk.append([...writes.values()]);
-    return places;
+    return locations;
   }
 
   private addFile(): number {
@@ -127,20 +127,20 @@ export class BlockFiles {
     return this.newest;
   }
 
-  readSync({ file, offset }: BlockPlace, sizeBytes: number): Uint8Array {
+  readSync({ file, offset }: BlockLocation, sizeBytes: number): Uint8Array {
     return this.disk.readSync(file, offset, sizeBytes);
   }
 
-  read({ file, offset }: BlockPlace, sizeBytes: number): Promise<Uint8Array> {
+  read({ file, offset }: BlockLocation, sizeBytes: number): Promise<Uint8Array> {
     return this.disk.read(file, offset, sizeBytes);
   }
 
   /** Call after the batch that deleted the keys of these blocks. Those in LevelDB have no effect here. */
   async release(blocks: readonly StoredBlockKey[]): Promise<void> {
     this.mayRemove = true;
-    for (const { place, sizeBytes } of blocks) {
-      if (place === undefined) continue;
-      const { file } = place;
+    for (const { location, sizeBytes } of blocks) {
+      if (location === undefined) continue;
+      const { file } = location;
       const use = this.uses.get(file)!;
       use.liveBytes -= sizeBytes;
       this.liveBytes -= sizeBytes;

@@ -48,8 +48,8 @@ export class BlockIndex {
 
   /** Replaces the blocks from `from` (included) to `to` (excluded) by those of `keys`. Returns the replaced ones. */
   replace(from: number, to: number, keys: readonly StoredBlockKey[]): readonly IndexedBlock[] {
-    const added = keys.map(({ main, sub, sizeBytes, checksum, place }): IndexedBlock => {
-      return { main, sub, sizeBytes, checksum, place, cached: undefined, wasRead: false };
+    const added = keys.map(({ main, sub, sizeBytes, checksum, location }): IndexedBlock => {
+      return { main, sub, sizeBytes, checksum, location, cached: undefined, wasRead: false };
     });
     const removed = this.blocks.splice(from, to - from, ...added);
     this.mains.splice(from, to - from, ...added.map(({ main }) => main));

@@ -8,7 +8,7 @@ import { type Block, blockHeaderBytes, decodeAt, decodeBlock, directoryEntryByte
 import type { BlockFiles } from "./block-files.js";
 import { BlockIndex, type IndexedBlock } from "./block-index.js";
 import { damagedStore } from "./damage.js";
-import { type BlockKey, type BlockPlace, encodeBlockKey, type StoredBlockKey } from "./keys.js";
+import { type BlockKey, type BlockLocation, encodeBlockKey, type StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
 
 /** Replaces the blocks from `from` (included) to `to` (excluded), positions in the index, by `blocks`. */
@@ -91,18 +91,18 @@ export class BlockTable {
   /** As `blockAt`, but does not block the event loop to read a file, and leaves the cache alone. */
   async load(position: number): Promise<Block> {
     const indexed = this.index.at(position);
-    const isInFile = indexed.place !== undefined && indexed.cached === undefined;
+    const isInFile = indexed.location !== undefined && indexed.cached === undefined;
     return isInFile ? this.loadFile(indexed) : this.blockAt(position);
   }
 
   /** Reads a block in a file, even if it is cached. */
   async loadFile(key: StoredBlockKey): Promise<Block> {
-    return this.verified(await this.files.read(key.place!, key.sizeBytes), key);
+    return this.verified(await this.files.read(key.location!, key.sizeBytes), key);
   }
 
   private fetch(key: StoredBlockKey): Uint8Array | undefined {
-    if (key.place === undefined) return this.ordered.getSync(encodeBlockKey(key));
-    return this.files.readSync(key.place, key.sizeBytes);
+    if (key.location === undefined) return this.ordered.getSync(encodeBlockKey(key));
+    return this.files.readSync(key.location, key.sizeBytes);
   }
 
   /** Decodes the block that `key` describes, or its heads. DamageError if `bytes` is something else. */
@@ -124,23 +124,26 @@ export class BlockTable {
   }
 
   /**
-   * Call it after the batch that makes the splices durable. They are in ascending order and do not overlap. `places` has the new blocks
+   * Call it after the batch that makes the splices durable. They are in ascending order and do not overlap. `locations` has the new blocks
    * that lie in files. Returns the replaced blocks.
    */
-  apply(splices: readonly BlockSplice[], places: ReadonlyMap<Block, BlockPlace>): readonly IndexedBlock[] {
+  apply(
+    splices: readonly BlockSplice[],
+    locations: ReadonlyMap<Block, BlockLocation>,
+  ): readonly IndexedBlock[] {
     const replaced: IndexedBlock[] = [];
     let laterFrom = this.index.length;
     for (const { from, to, blocks } of [...splices].reverse()) {
       assert(from <= to && to <= laterFrom, "splices are in ascending order and do not overlap");
       laterFrom = from;
-      const keys = blocks.map((block) => storedKeyOf(block, places.get(block)));
+      const keys = blocks.map((block) => storedKeyOf(block, locations.get(block)));
       for (const indexed of this.index.replace(from, to, keys)) {
         this.cache.remove(indexed);
         replaced.push(indexed);
       }
       // The next flush may merge the small ones. The others are read less often than what clients already asked for.
       blocks.forEach((block, at) => {
-        if (!places.has(block)) this.cache.add(this.index.at(from + at), block);
+        if (!locations.has(block)) this.cache.add(this.index.at(from + at), block);
       });
     }
     return replaced;
@@ -154,9 +157,9 @@ export class BlockTable {
 
 function storedKeyOf(
   { main, sub, sizeBytes, checksum }: Block,
-  place: BlockPlace | undefined,
+  location: BlockLocation | undefined,
 ): StoredBlockKey {
-  return { main, sub, sizeBytes, checksum, place };
+  return { main, sub, sizeBytes, checksum, location };
 }
 
 export function blockName(key: BlockKey): string {

@@ -57,11 +57,11 @@ function sliceEnd(index: BlockIndex, from: number, upTo: Revision): number {
   let to = from;
   let bytes = 0;
   while (to < index.length && bytes < limits.blockReadBytesMax) {
-    const { main, sizeBytes, place } = index.at(to);
+    const { main, sizeBytes, location } = index.at(to);
     if (main > upTo) break;
     // Larger blocks have one pair.
     const isLone = sizeBytes > limits.blockBytesMax;
-    bytes += place === undefined ? sizeBytes : isLone ? loneHeadBytes : sizeBytes * headsPart;
+    bytes += location === undefined ? sizeBytes : isLone ? loneHeadBytes : sizeBytes * headsPart;
     to++;
   }
   return to;
@@ -82,7 +82,7 @@ async function readHeads(content: DurableContent, from: number, to: number): Pro
       if (key === undefined || key.main !== expected?.main || key.sub !== expected.sub) {
         throw damagedStore(ordered.location, "its blocks are not those that it had when it was opened");
       }
-      read.push(blocks.verified(value, expected, key.place !== undefined));
+      read.push(blocks.verified(value, expected, key.location !== undefined));
       bytes += value.length;
     }
     if (bytes >= limits.blockReadBytesMax) return read;

@@ -44,7 +44,7 @@ export class ContentView implements StoreView {
         const key = decodeStoredKey(encodedKey);
         if (key === undefined) throw damagedStore(ordered.location, "it holds a block under a malformed key");
         seen++;
-        yield blocks.verified(bytes, key, key.place !== undefined);
+        yield blocks.verified(bytes, key, key.location !== undefined);
       }
     }
     // LevelDB may end an iteration early without an error.

@@ -9,7 +9,7 @@ import type { Block } from "./block-codec.js";
 import { BlockFiles } from "./block-files.js";
 import { headsOf } from "./block-heads.js";
 import { type BlockSplice, BlockTable } from "./block-table.js";
-import { type BlockPlace, encodeBlockKey, encodeStateKey, encodeStoredKey, markKey } from "./keys.js";
+import { type BlockLocation, encodeBlockKey, encodeStateKey, encodeStoredKey, markKey } from "./keys.js";
 import { loadContent } from "./load-content.js";
 import { encodeMark, type StoreMark } from "./mark.js";
 import type { KeyRange, OrderedStore, OrderedView, StoreEntry, StoreOperation } from "./ordered-store.js";
@@ -130,12 +130,12 @@ export class DurableContent {
   async commit(change: ContentChange, beforeWrite: () => Promise<void> | undefined): Promise<void> {
     assert(!this.isCommitting, "one batch is written at a time");
     this.isCommitting = true;
-    const places = await this.writeLargeBlocks(change.splices);
+    const locations = await this.writeLargeBlocks(change.splices);
     await beforeWrite();
-    const prepared = this.prepare(change, places);
+    const prepared = this.prepare(change, locations);
     await this.ordered.batch(prepared.operations);
-    const replaced = this.blocks.apply(change.splices, places);
-    for (const { bytes } of places.keys()) reusedMemory.giveBack(bytes);
+    const replaced = this.blocks.apply(change.splices, locations);
+    for (const { bytes } of locations.keys()) reusedMemory.giveBack(bytes);
     await this.files.release(replaced);
     for (const [key, checksum] of prepared.stateChecksums) this.state.makeDurable(key, checksum);
     this.newest = prepared.mark;
@@ -144,15 +144,17 @@ export class DurableContent {
     if (this.bytesSinceMeasured > remeasureBytes) await this.measure();
   }
 
-  private async writeLargeBlocks(splices: readonly BlockSplice[]): Promise<ReadonlyMap<Block, BlockPlace>> {
+  private async writeLargeBlocks(
+    splices: readonly BlockSplice[],
+  ): Promise<ReadonlyMap<Block, BlockLocation>> {
     const large = splices.flatMap(({ blocks }) =>
       blocks.filter(({ sizeBytes }) => sizeBytes >= limits.blockInFileBytesMin),
     );
-    const places = await this.files.write(large.map(({ bytes }) => bytes));
-    return new Map(large.map((block, at) => [block, places[at]!]));
+    const locations = await this.files.write(large.map(({ bytes }) => bytes));
+    return new Map(large.map((block, at) => [block, locations[at]!]));
   }
 
-  private prepare(change: ContentChange, places: ReadonlyMap<Block, BlockPlace>): PreparedChange {
+  private prepare(change: ContentChange, locations: ReadonlyMap<Block, BlockLocation>): PreparedChange {
     assert(change.applied.index >= this.newest.applied.index, "the applied index never decreases");
     const operations: StoreOperation[] = [];
     const content = this.newest.content.copy();
@@ -160,13 +162,13 @@ export class DurableContent {
     for (const splice of change.splices) {
       for (let position = splice.from; position < splice.to; position++) {
         const key = this.blocks.index.at(position);
-        operations.push({ key: encodeStoredKey(key, key.place), value: undefined });
+        operations.push({ key: encodeStoredKey(key, key.location), value: undefined });
         content.removeBlock(encodeBlockKey(key));
       }
       for (const block of splice.blocks) {
-        const place = places.get(block);
-        const value = place === undefined ? block.bytes : headsOf(block);
-        operations.push({ key: encodeStoredKey(block, place), value });
+        const location = locations.get(block);
+        const value = location === undefined ? block.bytes : headsOf(block);
+        operations.push({ key: encodeStoredKey(block, location), value });
         content.addBlock(encodeBlockKey(block));
         bytes += value.length;
       }

@@ -38,14 +38,14 @@ export interface BlockKey {
 }
 
 /** Where a large block lies. */
-export interface BlockPlace {
+export interface BlockLocation {
   readonly file: number;
   readonly offset: number;
 }
 
-/** The key of a block in the store. `place` is undefined if LevelDB holds the block itself. */
+/** The key of a block in the store. `location` is undefined if LevelDB holds the block itself. */
 export interface StoredBlockKey extends BlockKey {
-  readonly place: BlockPlace | undefined;
+  readonly location: BlockLocation | undefined;
 }
 
 export const blockKeyBytes = 21;
@@ -56,17 +56,17 @@ export function encodeBlockKey(key: BlockKey): Uint8Array {
   return encodeFields(key, blockKeyBytes);
 }
 
-export function encodeStoredKey(key: BlockKey, place: BlockPlace | undefined): Uint8Array {
-  if (place === undefined) return encodeBlockKey(key);
+export function encodeStoredKey(key: BlockKey, location: BlockLocation | undefined): Uint8Array {
+  if (location === undefined) return encodeBlockKey(key);
   const bytes = encodeFields(key, placedKeyBytes);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  view.setUint32(blockKeyBytes, place.file);
-  view.setUint32(blockKeyBytes + 4, place.offset);
+  view.setUint32(blockKeyBytes, location.file);
+  view.setUint32(blockKeyBytes + 4, location.offset);
   return bytes;
 }
 
 /** The key that `encodeBlockKey` returns for the same block. */
-export function withoutPlace(storedKey: Uint8Array): Uint8Array {
+export function withoutLocation(storedKey: Uint8Array): Uint8Array {
   return storedKey.subarray(0, blockKeyBytes);
 }
 
@@ -91,12 +91,12 @@ export function decodeBlockKey(bytes: Uint8Array): BlockKey | undefined {
 }
 
 export function decodeStoredKey(bytes: Uint8Array): StoredBlockKey | undefined {
-  const key = decodeBlockKey(withoutPlace(bytes));
-  if (key === undefined || bytes.length === blockKeyBytes) return key && { ...key, place: undefined };
+  const key = decodeBlockKey(withoutLocation(bytes));
+  if (key === undefined || bytes.length === blockKeyBytes) return key && { ...key, location: undefined };
   if (bytes.length !== placedKeyBytes) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const place = { file: view.getUint32(blockKeyBytes), offset: view.getUint32(blockKeyBytes + 4) };
-  return { ...key, place };
+  const location = { file: view.getUint32(blockKeyBytes), offset: view.getUint32(blockKeyBytes + 4) };
+  return { ...key, location };
 }
 
 /** The lowest possible key of a block that starts at a revision. */

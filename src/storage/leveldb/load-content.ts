@@ -4,7 +4,14 @@ import { refusal } from "../refusal.js";
 import type { BlockFiles } from "./block-files.js";
 import { type BlockTable, blockName } from "./block-table.js";
 import { damagedStore } from "./damage.js";
-import { allBlocks, allState, decodeStoredKey, markKey, type StoredBlockKey, withoutPlace } from "./keys.js";
+import {
+  allBlocks,
+  allState,
+  decodeStoredKey,
+  markKey,
+  type StoredBlockKey,
+  withoutLocation,
+} from "./keys.js";
 import { ContentSummary, decodeMark, encodeMark, type StoreMark } from "./mark.js";
 import type { OrderedStore } from "./ordered-store.js";
 import { type StateTable, stateRecords } from "./state-table.js";
@@ -42,11 +49,11 @@ export async function loadContent(
 function findFiles(ordered: OrderedStore, { index }: BlockTable, files: BlockFiles): void {
   for (let position = 0; position < index.length; position++) {
     const block = index.at(position);
-    const { place } = block;
-    if (place === undefined || files.found(place, block.sizeBytes)) continue;
+    const { location } = block;
+    if (location === undefined || files.found(location, block.sizeBytes)) continue;
     throw refusal(
       `revision store ${ordered.location}`,
-      `${blockName(block)} is missing in the file blocks/${place.file}.blocks`,
+      `${blockName(block)} is missing in the file blocks/${location.file}.blocks`,
     );
   }
 }
@@ -92,7 +99,7 @@ async function loadBlockKeys(
       }
       previous = key;
       keys.push(key);
-      content.addBlock(withoutPlace(bytes));
+      content.addBlock(withoutLocation(bytes));
     }
     blocks.index.replace(blocks.index.length, blocks.index.length, keys);
   }

@@ -180,8 +180,8 @@ function largeBytesInLevel(index: BlockIndex): number {
 }
 
 /** `file` undefined: LevelDB itself. */
-function isLargeIn(file: number | undefined, { sizeBytes, place }: StoredBlockKey): boolean {
-  return sizeBytes >= limits.blockInFileBytesMin && place?.file === file;
+function isLargeIn(file: number | undefined, { sizeBytes, location }: StoredBlockKey): boolean {
+  return sizeBytes >= limits.blockInFileBytesMin && location?.file === file;
 }
 
 /**

@@ -4,7 +4,13 @@
  */
 import { limits } from "../../base/limits.js";
 import type { BlockFiles } from "./block-files.js";
-import { type BlockPlace, decodeStoredKey, recordKinds, type StoredBlockKey, withoutPlace } from "./keys.js";
+import {
+  type BlockLocation,
+  decodeStoredKey,
+  recordKinds,
+  type StoredBlockKey,
+  withoutLocation,
+} from "./keys.js";
 import type { KeyRange, OrderedStore, OrderedView, StoreEntry } from "./ordered-store.js";
 
 /**
@@ -20,7 +26,7 @@ export const blocksWithoutHeads: NeedsBlock = (_key, heads) => heads.length === 
 interface Run {
   readonly entries: StoreEntry[];
   /** Where the blocks lie; undefined if `entries` has their values already. */
-  readonly place: BlockPlace | undefined;
+  readonly location: BlockLocation | undefined;
   readonly sizes: number[];
   sizeBytes: number;
 }
@@ -53,12 +59,12 @@ function* runsOf(slice: readonly StoreEntry[], needs: NeedsBlock): Generator<Run
   let run: Run | undefined;
   for (const entry of slice) {
     const key = entry[0][0] === recordKinds.block ? decodeStoredKey(entry[0]) : undefined;
-    const place = key?.place !== undefined && needs(key, entry[1]) ? key.place : undefined;
-    if (run === undefined || !continues(run, place)) {
+    const location = key?.location !== undefined && needs(key, entry[1]) ? key.location : undefined;
+    if (run === undefined || !continues(run, location)) {
       if (run !== undefined) yield run;
-      run = { entries: [], place, sizes: [], sizeBytes: 0 };
+      run = { entries: [], location, sizes: [], sizeBytes: 0 };
     }
-    const sizeBytes = place === undefined ? entry[1].length : key!.sizeBytes;
+    const sizeBytes = location === undefined ? entry[1].length : key!.sizeBytes;
     run.entries.push(entry);
     run.sizes.push(sizeBytes);
     run.sizeBytes += sizeBytes;
@@ -66,19 +72,20 @@ function* runsOf(slice: readonly StoreEntry[], needs: NeedsBlock): Generator<Run
   if (run !== undefined) yield run;
 }
 
-function continues(run: Run, place: BlockPlace | undefined): boolean {
-  if (run.place === undefined || place === undefined) return run.place === place;
-  const follows = place.file === run.place.file && place.offset === run.place.offset + run.sizeBytes;
+function continues(run: Run, location: BlockLocation | undefined): boolean {
+  if (run.location === undefined || location === undefined) return run.location === location;
+  const follows =
+    location.file === run.location.file && location.offset === run.location.offset + run.sizeBytes;
   return follows && run.sizeBytes < limits.blockReadBytesMax;
 }
 
 async function readRun(files: BlockFiles, run: Run): Promise<readonly StoreEntry[]> {
-  if (run.place === undefined) return run.entries;
-  const bytes = await files.read(run.place, run.sizeBytes);
+  if (run.location === undefined) return run.entries;
+  const bytes = await files.read(run.location, run.sizeBytes);
   let end = 0;
   return run.entries.map(([key], at): StoreEntry => {
     const start = end;
     end += run.sizes[at]!;
-    return [withoutPlace(key), bytes.subarray(start, end)];
+    return [withoutLocation(key), bytes.subarray(start, end)];
   });
 }

@@ -17,7 +17,7 @@ const magic = Uint8Array.of(0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb);
 const trailerBytes = 5;
 const maskDelta = 0xa282ead8;
 
-interface Place {
+interface BlockHandle {
   readonly start: number;
   readonly end: number;
 }
@@ -40,16 +40,16 @@ export function tableDamage(bytes: Uint8Array, sizeBytes: number): string | unde
   if (bytes.length < sizeBytes) return `has ${bytes.length} bytes instead of ${sizeBytes}`;
   if (!equalBytes(bytes.subarray(-magic.length), magic)) return "does not end like a table";
   const footer = new Numbers(bytes, bytes.length - footerBytes);
-  const listings = [footer.place(), footer.place()];
+  const listings = [footer.handle(), footer.handle()];
   // A listing is read only if its own checksum is right.
-  const places = listings.flatMap((listing) =>
-    isSound(bytes, listing) ? [...listedPlaces(bytes, listing)] : [listing],
+  const handles = listings.flatMap((listing) =>
+    isSound(bytes, listing) ? [...listedHandles(bytes, listing)] : [listing],
   );
-  const damaged = places.find((place) => !isSound(bytes, place));
+  const damaged = handles.find((handle) => !isSound(bytes, handle));
   return damaged && `fails the checksum of its block at byte ${damaged.start}`;
 }
 
-function* listedPlaces(bytes: Uint8Array, { start, end }: Place): Generator<Place> {
+function* listedHandles(bytes: Uint8Array, { start, end }: BlockHandle): Generator<BlockHandle> {
   const restartPoints = viewOf(bytes).getUint32(end - 4, true);
   const entries = new Numbers(bytes, start);
   while (entries.at < end - 4 - 4 * restartPoints) {
@@ -57,11 +57,11 @@ function* listedPlaces(bytes: Uint8Array, { start, end }: Place): Generator<Plac
     const keyBytes = entries.next();
     entries.next();
     entries.at += keyBytes;
-    yield entries.place();
+    yield entries.handle();
   }
 }
 
-function isSound(bytes: Uint8Array, { start, end }: Place): boolean {
+function isSound(bytes: Uint8Array, { start, end }: BlockHandle): boolean {
   if (end + trailerBytes > bytes.length) return false;
   const rotated = (viewOf(bytes).getUint32(end + 1, true) - maskDelta) >>> 0;
   return crc32c(bytes, 0, start, end + 1) === ((rotated >>> 17) | (rotated << 15)) >>> 0;
@@ -87,7 +87,7 @@ class Numbers {
     }
   }
 
-  place(): Place {
+  handle(): BlockHandle {
     const start = this.next();
     return { start, end: start + this.next() };
   }

@@ -6,7 +6,7 @@ import type { StoreImage } from "../../core/ports/revision-store.js";
 import { Chunks, withHash } from "../chunks.js";
 import { ContentView } from "../leveldb/content-view.js";
 import { damagedStore } from "../leveldb/damage.js";
-import { decodeStoredKey, recordKinds, startOfKind, withoutPlace } from "../leveldb/keys.js";
+import { decodeStoredKey, recordKinds, startOfKind, withoutLocation } from "../leveldb/keys.js";
 import { ContentSummary, encodeMark } from "../leveldb/mark.js";
 import { decodeHeld, type HeldBlocks } from "./held-blocks.js";
 import {
@@ -53,7 +53,7 @@ export class LevelImage extends ContentView implements StoreImage {
         count++;
         const stored = storedKey[0] === recordKinds.block ? decodeStoredKey(storedKey) : undefined;
         const isHeld = stored !== undefined && held.has(stored);
-        const key = isHeld ? withoutPlace(storedKey) : storedKey;
+        const key = isHeld ? withoutLocation(storedKey) : storedKey;
         const wrong = isHeld ? undefined : checkRecord(key, value, content);
         if (wrong !== undefined) throw damagedStore(location, wrong);
         if (isHeld) content.addBlock(key);

@@ -18,7 +18,7 @@ export async function shareBlocks(view: HeldView, from: string, to: BlockTaker):
     const operations: StoreOperation[] = [];
     const before = linked.size;
     for (const [key, value] of slice) {
-      const file = decodeStoredKey(key)?.place?.file;
+      const file = decodeStoredKey(key)?.location?.file;
       if (file === undefined) continue;
       if (linked.size === 0) makeDirectory(files);
       if (!linked.has(file))

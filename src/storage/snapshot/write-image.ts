@@ -39,7 +39,7 @@ export async function writeImage(ordered: OrderedStore, reader: ImageReader): Pr
     if (blockKey !== undefined && isSame(blockKey, before)) continue;
     if (value === undefined) throw refusedImage("it leaves out a block that is not here");
     if (before !== undefined)
-      operations.push({ key: encodeStoredKey(before, before.place), value: undefined });
+      operations.push({ key: encodeStoredKey(before, before.location), value: undefined });
     operations.push({ key, value });
     bytes += key.length + value.length;
     if (bytes < limits.storeBatchBytesMax) continue;
@@ -63,7 +63,7 @@ async function remove(
 function* slicesOf(keys: Iterable<StoredBlockKey>): Generator<readonly Uint8Array[]> {
   let slice: Uint8Array[] = [];
   for (const key of keys) {
-    slice.push(encodeStoredKey(key, key.place));
+    slice.push(encodeStoredKey(key, key.location));
     if (slice.length < limits.sliceKeysMax) continue;
     yield slice;
     slice = [];
@@ -77,12 +77,12 @@ async function write(
   operations: readonly StoreOperation[],
 ): Promise<void> {
   const large = operations.flatMap(({ key, value = emptyBytes }) => (isLargeBlock(key, value) ? value : []));
-  const places = (await files.write(large)).values();
+  const locations = (await files.write(large)).values();
   const placed = operations.map(({ key, value }) => {
     if (value === undefined || !isLargeBlock(key, value)) return { key, value };
-    const { value: place } = places.next();
-    assert(place !== undefined, "each large block has a place in a file");
-    return { key: encodeStoredKey(decodeBlockKey(key)!, place), value: headsOf(new Block(value)) };
+    const { value: location } = locations.next();
+    assert(location !== undefined, "each large block has a place in a file");
+    return { key: encodeStoredKey(decodeBlockKey(key)!, location), value: headsOf(new Block(value)) };
   });
   if (placed.length > 0) await ordered.batch(placed);
 }

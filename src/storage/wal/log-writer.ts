@@ -24,7 +24,7 @@ export interface WriterStart {
   /** Oldest first; the last one is in use. */
   readonly segments: readonly SegmentRef[];
   /** The newest durable mark. */
-  readonly mark: MarkPlace;
+  readonly mark: MarkLocation;
   readonly offsetBytes: number;
   /** The space of the last segment is allocated on disk up to here. The rest of the file is sparse. */
   readonly filledBytes: number;
@@ -42,7 +42,7 @@ export interface PlannedWrite {
   readonly opens: SegmentRef | undefined;
 }
 
-export interface MarkPlace {
+export interface MarkLocation {
   readonly index: Index;
   /** The segment that has the mark. */
   readonly segment: SegmentRef;
@@ -57,9 +57,9 @@ export class LogWriter {
   private lastIndex: Index;
   /** True if all planned writes are durable. */
   synced = true;
-  private durableMark: MarkPlace;
+  private durableMark: MarkLocation;
   /** It may not be durable yet. */
-  private newestMark: MarkPlace;
+  private newestMark: MarkLocation;
 
   constructor(private readonly start: WriterStart) {
     this.encoder = new BatchEncoder(start.chain);

@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
-import { type AccessPlace, KeyAccess } from "../../../src/core/apply/key-access.js";
+import { type AccessStage, KeyAccess } from "../../../src/core/apply/key-access.js";
 import { freshAccess } from "../../support/access.js";
 import { runs } from "../../support/runs.js";
 import { leaseIds, txnRequest } from "../mvcc/arbitraries.js";
@@ -82,7 +82,7 @@ test("a range that etcd members may refuse by chance does not enter the log, and
     auth.grantPermission("role", { permType: 2, ...spanOf(key, `${key}\xff`) });
   for (const key of ["a", "c"]) permit(key);
   auth.enable();
-  const ask = (place: AccessPlace, key: string, end: string) => () =>
+  const ask = (place: AccessStage, key: string, end: string) => () =>
     new KeyAccess(place, { auth, leases }).checkRange(
       { kind: "user", name: "user", authRevision: auth.revision },
       spanOf(key, end),

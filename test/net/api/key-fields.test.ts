@@ -8,7 +8,7 @@ import { describe, expect, test } from "vitest";
 import { utf8Bytes, utf8Text } from "../../../src/base/bytes.js";
 import { ProtoWriter } from "../../../src/base/protowire.js";
 import type { Member } from "../../../src/member/contract.js";
-import { type KeyPlace, keyFields } from "../../../src/net/api/json/key-fields.js";
+import { type KeyFieldKind, keyFields } from "../../../src/net/api/json/key-fields.js";
 import { messagesOf } from "../../../src/net/api/json/messages.js";
 import { everyMethod } from "./every-method.js";
 
@@ -69,7 +69,7 @@ describe("the row of a call names the keys of its requests, and nothing else", (
     const spans = [...read, ...changed];
     const starts = spans.map(({ key }) => utf8Text(key));
     const ends = spans.map(({ rangeEnd }) => utf8Text(rangeEnd));
-    const isNamed: Readonly<Record<KeyPlace, (name: string) => boolean>> = {
+    const isNamed: Readonly<Record<KeyFieldKind, (name: string) => boolean>> = {
       key: (name) => starts.includes(name),
       "first key": (name) => starts.includes(name),
       end: (name) => ends.includes(name),
@@ -79,9 +79,9 @@ describe("the row of a call names the keys of its requests, and nothing else", (
       "of the cluster": () => false,
       "no key": (name) => [...starts, ...ends].some((text) => text.includes(name)),
     };
-    const places = Object.entries(keyFields[type.typeName]!);
-    const named = places.filter(([name, place]) => isNamed[place](name)).map(([name]) => name);
-    const keys = places.filter(([, place]) => !/^other|^of the|^no key/.test(place));
+    const kinds = Object.entries(keyFields[type.typeName]!);
+    const named = kinds.filter(([name, kind]) => isNamed[kind](name)).map(([name]) => name);
+    const keys = kinds.filter(([, kind]) => !/^other|^of the|^no key/.test(kind));
     expect(named).toEqual(keys.map(([name]) => name));
   });
 });

@@ -9,7 +9,7 @@ import { emptyConfState } from "../../../src/core/raft/types.js";
 import { decodeMemberJson, encodeUint64 } from "../../../src/storage/etcd/etcd-schema.js";
 import { receiveEtcdSnapshot } from "../../../src/storage/etcd/receive-etcd-snapshot.js";
 import { openEtcdSnapshot } from "../../../src/storage/etcd/send-etcd-snapshot.js";
-import { placeOf } from "../../../src/storage/etcd/snapshot-place.js";
+import { positionOf } from "../../../src/storage/etcd/snapshot-position.js";
 import { startCluster } from "../../support/cluster.js";
 import { leaveOut } from "../../support/leave-out.js";
 import { run } from "../../support/made-once.js";
@@ -50,7 +50,7 @@ function messageOf(database: Buffer): SnapshotMessage {
   const idsOf = (isLearner: boolean) =>
     members.filter((one) => one.isLearner === isLearner).map(({ id }) => id);
   const confState = { ...emptyConfState, voters: idsOf(false), learners: idsOf(true) };
-  const metadata = { ...placeOf(fileBytes(database)).applied, confState };
+  const metadata = { ...positionOf(fileBytes(database)).applied, confState };
   const snapshot = { data: Buffer.from("{}"), metadata };
   return { type: "MsgSnap", from: 1n, to: 2n, term: metadata.term, snapshot };
 }

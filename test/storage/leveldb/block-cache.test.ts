@@ -17,7 +17,7 @@ function cacheOf(bytesMax: number, count: number) {
   const index = new BlockIndex();
   const cache = new BlockCache(bytesMax);
   const keys = Array.from({ length: count }, (_, main) => {
-    return { main, sub: 0, sizeBytes: blockBytes, checksum: 0, place: undefined };
+    return { main, sub: 0, sizeBytes: blockBytes, checksum: 0, location: undefined };
   });
   index.replace(0, 0, keys);
   return {

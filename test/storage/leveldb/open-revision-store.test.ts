@@ -156,8 +156,8 @@ describe("a store whose files are damaged", () => {
       for (let at = 0; at < 60; at++) {
         const damaged = Buffer.from(bytes);
         // Half of the positions are near the end, where LevelDB has its index and footer.
-        const place = at % 2 === 0 ? (bytes.length / 60) * at : bytes.length - 1 - at * 7;
-        damaged[Math.floor(place)]! ^= 1 << (at & 7);
+        const location = at % 2 === 0 ? (bytes.length / 60) * at : bytes.length - 1 - at * 7;
+        damaged[Math.floor(location)]! ^= 1 << (at & 7);
         await rm(directory, { recursive: true });
         await cp(sound, directory, { recursive: true });
         await writeFile(table!, damaged);

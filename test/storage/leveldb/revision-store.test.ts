@@ -265,25 +265,25 @@ describe("a compaction", () => {
     expect(Math.max(...looked.filter((revisions) => revisions > 0))).toBeLessThan(5_000);
   });
 
-  const places = [
+  const locations = [
     "compactAfterAcquiredBatchTxLock",
     "compactBeforeCommitBatch",
     "compactAfterCommitBatch",
   ] as const;
-  for (const place of places) {
-    it(`that crashes at ${place} of any slice loses no live revision`, async () => {
+  for (const location of locations) {
+    it(`that crashes at ${location} of any slice loses no live revision`, async () => {
       for (let crashAt = 1; crashAt <= 4; crashAt++) {
         const ordered = new MemoryOrderedStore();
         const store = await openOn(ordered);
         await fill(store, 2, 1_000, 3_000);
         let passed = 0;
-        failpoints[place] = () => {
+        failpoints[location] = () => {
           if (++passed === crashAt) throw new Error("crash");
           return undefined;
         };
         const alive = ({ main }: { main: number }) => main % 3 === 0;
         await expect(store.compact(900, alive)).rejects.toThrow("crash");
-        delete failpoints[place];
+        delete failpoints[location];
         const after = await openOn(ordered.afterPowerCut());
         const living = (await storedRecords(after)).filter((record) => record.main > 900 || alive(record));
         expect(living.length).toBe(100 + 300);

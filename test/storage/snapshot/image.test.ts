@@ -181,12 +181,12 @@ describe("an incomplete or altered stream", () => {
   it("is refused whichever bit is flipped", async () => {
     const bytes = await imageOf(await sender(300));
     await withDirectory(async (directory) => {
-      const place = fc.oneof(
+      const location = fc.oneof(
         fc.nat(bytes.length - 1),
         fc.nat(150),
         fc.integer({ min: bytes.length - 60, max: bytes.length - 1 }),
       );
-      const property = fc.asyncProperty(place, fc.nat(7), (at, bit) => {
+      const property = fc.asyncProperty(location, fc.nat(7), (at, bit) => {
         const damaged = Buffer.from(bytes);
         damaged[at]! ^= 1 << bit;
         return expectRefused(directory, inChunks(damaged, 4_096));

@@ -188,8 +188,8 @@ export class WatchHub implements StreamHub {
     this.behind.forgetEvents();
     for (const stream of this.streams) {
       for (const watch of stream.watches.values()) {
-        const next = watch.place === "live" ? Math.max(watch.next, this.delivered + 1) : watch.next;
-        if (watch.place === "ended" || next <= store.agreesUpTo + 1) continue;
+        const next = watch.state === "live" ? Math.max(watch.next, this.delivered + 1) : watch.next;
+        if (watch.state === "ended" || next <= store.agreesUpTo + 1) continue;
         this.move(watch, "ended");
         stream.sendCompacted(watch, Math.max(next, store.revision + 1));
       }
@@ -201,7 +201,7 @@ export class WatchHub implements StreamHub {
   private serveFromHistory(): void {
     for (const stream of this.streams) {
       for (const watch of stream.watches.values()) {
-        if (watch.place === "live") this.fallBehind(watch, Math.max(watch.next, this.delivered + 1));
+        if (watch.state === "live") this.fallBehind(watch, Math.max(watch.next, this.delivered + 1));
       }
     }
   }
@@ -249,13 +249,13 @@ export class WatchHub implements StreamHub {
     this.move(watch, watch.stream.behind ? "parked" : "catchUp");
   }
 
-  private move(watch: Watch, to: Watch["place"]): void {
-    const { stream, place } = watch;
-    if (place === "live") this.live.remove(watch);
-    else if (place === "catchUp") this.behind.remove(watch);
-    else if (place === "parked") stream.parked.delete(watch);
-    if (place === "catchUp" || place === "parked") stream.lagging--;
-    watch.place = to;
+  private move(watch: Watch, to: Watch["state"]): void {
+    const { stream, state } = watch;
+    if (state === "live") this.live.remove(watch);
+    else if (state === "catchUp") this.behind.remove(watch);
+    else if (state === "parked") stream.parked.delete(watch);
+    if (state === "catchUp" || state === "parked") stream.lagging--;
+    watch.state = to;
     if (to === "live") this.live.add(watch);
     else if (to === "parked") stream.parked.add(watch);
     else if (to === "catchUp") {

@@ -113,9 +113,9 @@ export class WatchStream implements StreamOfWatch {
    */
   continuations(): readonly WatchCreate[] {
     const creates: WatchCreate[] = [];
-    for (const { id, key, rangeEnd, options, place, next } of this.watches.values()) {
-      if (place === "ended") continue;
-      const startRevision = place === "live" ? Math.max(next, this.hub.deliveredRevision + 1) : next;
+    for (const { id, key, rangeEnd, options, state, next } of this.watches.values()) {
+      if (state === "ended") continue;
+      const startRevision = state === "live" ? Math.max(next, this.hub.deliveredRevision + 1) : next;
       const create = {
         key: latin1ToBytes(key),
         rangeEnd: latin1ToBytes(rangeEnd),
@@ -162,7 +162,7 @@ export class WatchStream implements StreamOfWatch {
     if (this.behind || this.lagging > 0) return false;
     let running = false;
     for (const watch of this.watches.values()) {
-      if (watch.place === "ended") continue;
+      if (watch.state === "ended") continue;
       if (!this.isUpToDate(watch)) return false;
       running = true;
     }
@@ -171,7 +171,7 @@ export class WatchStream implements StreamOfWatch {
   }
 
   private isUpToDate(watch: Watch): boolean {
-    return watch.place === "live" && watch.startRevision <= this.hub.deliveredRevision;
+    return watch.state === "live" && watch.startRevision <= this.hub.deliveredRevision;
   }
 
   /** Counts from 0, as etcd does, and skips ids that the client chose. */

@@ -32,7 +32,7 @@ export interface WatchCreate extends KeySpan {
  * - parked: it needs history, but the client of its stream is behind.
  * - ended: the server ended it (compaction). Its id stays in use until the client cancels it too.
  */
-export type WatchPlace = "live" | "catchUp" | "parked" | "ended";
+export type WatchState = "live" | "catchUp" | "parked" | "ended";
 
 /** The stream of a watch (watch-stream.ts), for the parts that serve the watch. */
 export interface StreamOfWatch {
@@ -48,7 +48,7 @@ export interface StreamOfWatch {
 }
 
 export class Watch {
-  place: WatchPlace = "ended";
+  state: WatchState = "ended";
   /** The group and slot in which an index holds the watch. The index sets both. */
   group: WatchGroup | undefined;
   slot = 0;

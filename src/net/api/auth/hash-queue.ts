@@ -39,7 +39,7 @@ interface Job {
   hasBegun: boolean;
 }
 
-interface Place {
+interface QueuedJob {
   readonly job: Job;
   readonly waitMs: () => number;
 }
@@ -52,7 +52,7 @@ export interface HashQueueDeps {
 export class HashQueue {
   private readonly jobs = new Map<string, Job>();
   /** By address. The first one has the next turn. */
-  private readonly lanes = new Map<string, Place[]>();
+  private readonly lanes = new Map<string, QueuedJob[]>();
   private running = 0;
   private stopTimer = (): void => {};
 
@@ -121,11 +121,11 @@ export class HashQueue {
         return leftMs <= 0;
       });
       if (at < 0) continue;
-      const [place] = lane.splice(at, 1);
+      const [queued] = lane.splice(at, 1);
       this.lanes.delete(address);
       if (lane.length > 0) this.lanes.set(address, lane);
       // Another address may have started it.
-      return place!.job.hasBegun ? this.takeNext() : place!.job;
+      return queued!.job.hasBegun ? this.takeNext() : queued!.job;
     }
     if (shortestMs < Number.POSITIVE_INFINITY)
       this.stopTimer = this.deps.clock.after(shortestMs, () => this.startNext());

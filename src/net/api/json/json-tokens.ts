@@ -9,7 +9,7 @@ import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 type TokenKind = "{" | "}" | "[" | "]" | '"' | "a";
 
 /** What may come next, and the error for anything else, in the words of Go's parser: etcd returns its errors. */
-const places = {
+const states = {
   value: { takes: '"{[a', error: "looking for beginning of value" },
   firstValue: { takes: '"{[]a', error: "looking for beginning of value" },
   name: { takes: '"', error: "looking for beginning of object key string" },
@@ -38,7 +38,7 @@ export class JsonTokens {
   count = 0;
   private at = 0;
   private tokenAt = 0;
-  private place: (typeof places)[keyof typeof places] = places.value;
+  private state: (typeof states)[keyof typeof states] = states.value;
   private readonly open: ("{" | "[")[] = [];
 
   constructor(private readonly json: string) {}
@@ -58,10 +58,10 @@ export class JsonTokens {
       const character = json[this.at]!;
       if (blanks.includes(character)) continue;
       const kind = separators.includes(character) ? character : "a";
-      const { takes, error } = this.place;
+      const { takes, error } = this.state;
       if (!takes.includes(kind)) throw invalid(`invalid character '${character}' ${error}`);
-      if (kind === ":") this.place = places.value;
-      else if (kind === ",") this.place = this.isInObject ? places.name : places.value;
+      if (kind === ":") this.state = states.value;
+      else if (kind === ",") this.state = this.isInObject ? states.name : states.value;
       else {
         this.token(kind as TokenKind);
         return;
@@ -93,7 +93,7 @@ export class JsonTokens {
 
   /** Returns the error for the last token, in the form of protojson's errors. `reason` may name the token. */
   fault(reason: (written: string) => string): RpcStatus {
-    return invalid(`proto: (${this.placeText()}): ${reason(this.written())}`);
+    return invalid(`proto: (${this.positionText()}): ${reason(this.written())}`);
   }
 
   /** Returns the error for the last token if another kind of token must stand there. */
@@ -126,17 +126,17 @@ export class JsonTokens {
     if (this.depth === limits.jsonDepthMax)
       throw invalid(`invalid character '${bracket}' exceeded max depth`);
     this.open.push(bracket);
-    this.place = bracket === "{" ? places.firstName : places.firstValue;
+    this.state = bracket === "{" ? states.firstName : states.firstValue;
   }
 
   private string(): void {
-    const { json, place } = this;
+    const { json, state } = this;
     const from = this.at + 1;
     const end = stringEnd(json, from);
     if (end < 0) throw unexpectedEnd();
     this.text = json.slice(from, end);
     this.at = end + 1;
-    if (place === places.name || place === places.firstName) this.place = places.colon;
+    if (state === states.name || state === states.firstName) this.state = states.colon;
     else this.valueEnds();
   }
 
@@ -151,11 +151,11 @@ export class JsonTokens {
   }
 
   private valueEnds(): void {
-    this.place = this.isInObject ? places.afterValueInObject : places.afterValueInList;
+    this.state = this.isInObject ? states.afterValueInObject : states.afterValueInList;
   }
 
   private syntaxFault(reason: string): RpcStatus {
-    return invalid(`proto: syntax error (${this.placeText()}): ${reason}`);
+    return invalid(`proto: syntax error (${this.positionText()}): ${reason}`);
   }
 
   /** The last token as it is written, shortened. */
@@ -165,7 +165,7 @@ export class JsonTokens {
   }
 
   /** Where the last token begins. Both numbers count from 1. */
-  private placeText(): string {
+  private positionText(): string {
     const lines = this.json.slice(0, this.tokenAt).split("\n");
     return `line ${lines.length}:${lines.at(-1)!.length + 1}`;
   }

@@ -6,7 +6,7 @@
 import type { DescMessage } from "@bufbuild/protobuf";
 
 /** What a field of bytes holds. A user of a namespace sees each key without the prefix. */
-export type KeyPlace =
+export type KeyFieldKind =
   /** A key; if it is empty, there is none. */
   | "key"
   /** The same, but an empty key stands for the first of all. */
@@ -26,7 +26,7 @@ const span = { key: "key", range_end: "end" } as const;
 const ofCluster = { key: "of the cluster", range_end: "of the cluster" } as const;
 
 /** By the name of the message. */
-export const keyFields: Readonly<Record<string, Readonly<Record<string, KeyPlace>>>> = {
+export const keyFields: Readonly<Record<string, Readonly<Record<string, KeyFieldKind>>>> = {
   "mvccpb.KeyValue": { key: "key", value: "no key" },
   "etcdserverpb.RangeRequest": span,
   "etcdserverpb.PutRequest": { key: "key", value: "no key" },
@@ -61,34 +61,34 @@ export const keyFields: Readonly<Record<string, Readonly<Record<string, KeyPlace
 };
 
 /** By the number of the field: what it holds, or the message in which there are keys. */
-export type KeyPlaces = ReadonlyMap<number, KeyPlace | DescMessage>;
+export type KeyFields = ReadonlyMap<number, KeyFieldKind | DescMessage>;
 
-const placesOfTypes = new WeakMap<DescMessage, KeyPlaces>();
+const fieldsOfTypes = new WeakMap<DescMessage, KeyFields>();
 
 /** The fields of a message in which a namespace changes something. */
-export function keyPlacesOf(type: DescMessage): KeyPlaces {
-  let places = placesOfTypes.get(type);
-  if (places === undefined) {
-    places = new Map(
+export function keyFieldsOf(type: DescMessage): KeyFields {
+  let kinds = fieldsOfTypes.get(type);
+  if (kinds === undefined) {
+    kinds = new Map(
       type.fields.flatMap(({ name, number, message }) => {
-        const place = message === undefined ? keyFields[type.typeName]?.[name] : message;
-        const isKept = typeof place === "string" ? isUnchanged(place) : !place || !hasKeys(place);
-        return isKept ? [] : [[number, place!] as const];
+        const kind = message === undefined ? keyFields[type.typeName]?.[name] : message;
+        const isKept = typeof kind === "string" ? isUnchanged(kind) : !kind || !hasKeys(kind);
+        return isKept ? [] : [[number, kind!] as const];
       }),
     );
-    placesOfTypes.set(type, places);
+    fieldsOfTypes.set(type, kinds);
   }
-  return places;
+  return kinds;
 }
 
-function isUnchanged(place: KeyPlace): boolean {
-  return place === "no key" || place === "of the cluster";
+function isUnchanged(kind: KeyFieldKind): boolean {
+  return kind === "no key" || kind === "of the cluster";
 }
 
 /** `above`: the messages around this one. Transactions hold transactions. */
 function hasKeys(type: DescMessage, above: readonly DescMessage[] = []): boolean {
   if (above.includes(type)) return false;
-  const places = Object.values(keyFields[type.typeName] ?? {});
-  if (!places.every(isUnchanged)) return true;
+  const kinds = Object.values(keyFields[type.typeName] ?? {});
+  if (!kinds.every(isUnchanged)) return true;
   return type.fields.some(({ message }) => message !== undefined && hasKeys(message, [...above, type]));
 }

@@ -5,20 +5,20 @@ import { onAbort } from "../../base/on-abort.js";
 import { type CallOptions, type Compare, compare, type ResponseHeader } from "../index.js";
 import { type State, untilGone } from "./follow.js";
 import { persistently, readPatiently } from "./patient-reads.js";
-import { frontOptions, type Place } from "./queue-key.js";
-import { placeLost, sessionLost } from "./recipe-error.js";
+import { frontOptions, type QueueEntry } from "./queue-key.js";
+import { entryLost, sessionLost } from "./recipe-error.js";
 import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
 
 /** Notices when a place is lost: with its session, or because its key was deleted or is missing on another timeline. */
-class PlaceGuard {
+class EntryGuard {
   private readonly losing = new AbortController();
   private readonly over = new AbortController();
   private stopListening: () => void = () => {};
 
   constructor(
     private readonly session: Session,
-    private readonly place: Place,
+    private readonly entry: QueueEntry,
     /** The key as it was just read. */
     from: State | undefined,
   ) {
@@ -43,32 +43,32 @@ class PlaceGuard {
   }
 
   private async follow(from: State | undefined): Promise<void> {
-    await untilGone(this.session.client, this.place.key, this.place.revision, {
+    await untilGone(this.session.client, this.entry.key, this.entry.revision, {
       from,
       signal: this.over.signal,
     });
-    if (!this.over.signal.aborted) this.lose(placeLost());
+    if (!this.over.signal.aborted) this.lose(entryLost());
   }
 }
 
 /** A place at the front of the queue: a lock, or the lead of an election. */
-export abstract class HeldPlace implements AsyncDisposable {
-  private guard: PlaceGuard | undefined;
+export abstract class HeldEntry implements AsyncDisposable {
+  private guard: EntryGuard | undefined;
   private isGivenUp = false;
 
   constructor(
     protected readonly session: Session,
-    protected readonly place: Place,
+    protected readonly entry: QueueEntry,
   ) {}
 
   /** It exists while the session holds the lock or leads. */
   get key(): Uint8Array {
-    return this.place.key;
+    return this.entry.key;
   }
 
   /** Larger than that of every earlier holder. Other systems can use it to refuse an earlier holder. */
   get fencingRevision(): bigint {
-    return this.place.revision;
+    return this.entry.revision;
   }
 
   /**
@@ -77,18 +77,18 @@ export abstract class HeldPlace implements AsyncDisposable {
    */
   get lost(): AbortSignal {
     if (this.guard === undefined && this.isGivenUp) return new AbortController().signal;
-    this.guard ??= new PlaceGuard(this.session, this.place, undefined);
+    this.guard ??= new EntryGuard(this.session, this.entry, undefined);
     return this.guard.lost;
   }
 
   protected isHeld(): Compare {
-    return compare(this.place.key, "create", "=", this.place.revision);
+    return compare(this.entry.key, "create", "=", this.entry.revision);
   }
 
   protected async leave(options: CallOptions = {}): Promise<void> {
     this.isGivenUp = true;
     this.guard?.end();
-    const { seat, revision } = this.place;
+    const { seat, revision } = this.entry;
     // Somebody may have deleted the key, and a later campaign has the seat again.
     if (seat.revision === revision) await seatsOf(this.session).leave(seat, options);
   }
@@ -105,29 +105,29 @@ export abstract class HeldPlace implements AsyncDisposable {
 export async function waitForFront(
   session: Session,
   prefix: string,
-  place: Place,
+  entry: QueueEntry,
   signal: AbortSignal | undefined,
 ): Promise<ResponseHeader> {
   const { client } = session;
   const over = new AbortController();
   const either = over.signal;
   const stops = [signal, session.lost].map((one) => onAbort(one, () => over.abort(one?.reason)));
-  let guard: PlaceGuard | undefined;
+  let guard: EntryGuard | undefined;
   const ownAndNext = {
     ...frontOptions,
     order: "descend",
     limit: 2,
-    maxCreateRevision: place.revision,
+    maxCreateRevision: entry.revision,
   } as const;
   try {
     for (;;) {
       const { kvs, header } = await readPatiently(client, prefix, { ...ownAndNext, signal: either });
       const [own, next] = kvs;
       // The key may be gone, and the guard has not noticed yet.
-      if (own?.createRevision !== place.revision) throw placeLost();
+      if (own?.createRevision !== entry.revision) throw entryLost();
       if (next === undefined) return header!;
       if (guard === undefined) {
-        guard = new PlaceGuard(session, place, { header: header!, kvs: [own] });
+        guard = new EntryGuard(session, entry, { header: header!, kvs: [own] });
         onAbort(guard.lost, () => over.abort());
       }
       await untilGone(client, next.key, next.createRevision, {
@@ -137,7 +137,7 @@ export async function waitForFront(
     }
   } catch (error) {
     if (session.lost.aborted) throw sessionLost(session.lost.reason);
-    throw guard?.lost.aborted === true ? placeLost() : error;
+    throw guard?.lost.aborted === true ? entryLost() : error;
   } finally {
     for (const stop of stops) stop();
     guard?.end();

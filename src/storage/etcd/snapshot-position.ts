@@ -8,13 +8,13 @@ import { DatabaseReader, type FileBytes } from "./bbolt/reader.js";
 import { decodeUint64, metaKeys } from "./etcd-schema.js";
 import { SnapshotError } from "./snapshot-error.js";
 
-export interface SnapshotPlace extends History {
+export interface SnapshotPosition extends History {
   /** The last log entry whose effects the snapshot has. */
   readonly applied: AppliedMark;
 }
 
 /** Errors: SnapshotError. */
-export function placeOf(file: FileBytes): SnapshotPlace {
+export function positionOf(file: FileBytes): SnapshotPosition {
   const meta = new Map<string, Uint8Array>();
   let newest: Uint8Array | undefined;
   let standby: StandbyState | undefined;
