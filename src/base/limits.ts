@@ -160,7 +160,7 @@ export const limits = {
   /** Key of a state record. The longest keys contain a user name. */
   stateKeyBytesMax: 4 * kib,
   /** One record of a received store image: above the largest request that flags allow, below the limit of a Buffer. */
-  imageRecordBytesMax: 512 * mib,
+  snapshotRecordBytesMax: 512 * mib,
   /** Bytes of revisions in memory that are not yet in LevelDB. Above this, apply waits. */
   pendingRevisionBytesMax: 64 * mib,
   /** Preallocated size of a Raft log segment. A start reads and checks all segments, 5 ms per MiB. etcd uses 64 MiB. */

@@ -12,7 +12,7 @@ import type { ReplicatedState } from "../core/member/replicated-state.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { RevisionStore } from "../core/ports/revision-store.js";
 import { noMember } from "../core/raft/message.js";
-import { ArrivedImages } from "./arrived-images.js";
+import { ArrivedSnapshots } from "./arrived-snapshots.js";
 import { ChangeDecisions } from "./cluster/change-decisions.js";
 import { ClusterControl } from "./cluster/cluster-control.js";
 import { ClusterVersions, versionIntervalMs } from "./cluster/cluster-versions.js";
@@ -84,8 +84,8 @@ export async function assembleMember<Peers extends MemberPeers>(
   const joining = new Joining(core, acquaintances);
   const backlog = new LogBacklog();
   const keeper = new StoreKeeper(ports.store, { ...ground, backlog, joining, rebuild });
-  const images = new ArrivedImages({ ...ground, keeper });
-  const output = new RaftOutput(own, { ...ground, backlog, ...withFailpoints({ ...ground, images }) });
+  const snapshots = new ArrivedSnapshots({ ...ground, keeper });
+  const output = new RaftOutput(own, { ...ground, backlog, ...withFailpoints({ ...ground, snapshots }) });
   const compactor = new Compactor({ ...ground, keeper });
   const stores = new StoreSwitch(own, { ...ground, keeper });
 
@@ -124,7 +124,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const answers = peerAnswers(own, { ...ground, leases, decisions, hashes, backups, stores, monitor });
 
   const parts = {
-    ...{ core, driver, peers, keeper, images, output, compactor, stores, timelines },
+    ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
     ...{ warnings, hashes, checks, backups, answers },
   };

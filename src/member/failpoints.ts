@@ -11,7 +11,7 @@ import type { OutputPorts } from "./raft-output.js";
 type Done = Promise<void> | undefined;
 
 export function withFailpoints(ports: OutputPorts & Ground<"core" | "driver">): OutputPorts {
-  const { core, driver, log, peers, images } = ports;
+  const { core, driver, log, peers, snapshots } = ports;
   let sleep: Done;
 
   const pauseAt = (name: FailpointName): Done => {
@@ -56,9 +56,9 @@ export function withFailpoints(ports: OutputPorts & Ground<"core" | "driver">): 
         await sleepAt("raftAfterWALRelease");
       },
     },
-    images: {
+    snapshots: {
       install: async (index) => {
-        await after(sleepAt("raftBeforeApplySnap"), () => images.install(index));
+        await after(sleepAt("raftBeforeApplySnap"), () => snapshots.install(index));
         await sleepAt("raftAfterApplySnap");
         await sleepAt("raftBeforeSaveSnap");
       },

@@ -9,7 +9,7 @@ import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
 import type { PeerAnswers } from "../core/ports/peer-questions.js";
-import type { ArrivedImages } from "./arrived-images.js";
+import type { ArrivedSnapshots } from "./arrived-snapshots.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { ClusterControl } from "./cluster/cluster-control.js";
 import type { ClusterVersions } from "./cluster/cluster-versions.js";
@@ -52,7 +52,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly core: MemberCore;
   readonly driver: Driver;
   readonly output: RaftOutput;
-  readonly images: ArrivedImages;
+  readonly snapshots: ArrivedSnapshots;
   readonly keeper: StoreKeeper;
   readonly compactor: Compactor;
   readonly leaders: LeaderWatch;
@@ -198,7 +198,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     parts.compactor.stop();
     parts.driver.stop();
     await parts.output.finished();
-    await parts.images.discardAll();
+    await parts.snapshots.discardAll();
     await parts.keeper.close();
     await parts.peers.close();
     await log.close();

@@ -18,7 +18,7 @@ export interface OutputPorts {
   readonly log: Omit<DurableLog, "close">;
   readonly peers: Pick<PeerTransport, "send">;
   /** Replaces the store by the image of the snapshot at `index`. */
-  readonly images: { install(index: Index): Promise<void> };
+  readonly snapshots: { install(index: Index): Promise<void> };
 }
 
 export interface RaftOutputDeps extends OutputPorts, Ground<"core" | "driver" | "flush" | "clock"> {
@@ -170,7 +170,7 @@ export class RaftOutput {
   }
 
   private async saveSnapshot(batch: readonly PendingAppend[], index: Index): Promise<void> {
-    await this.deps.images.install(index);
+    await this.deps.snapshots.install(index);
     await this.save(batch);
     this.answer(batch);
     await this.deps.log.release();

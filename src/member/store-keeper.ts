@@ -10,8 +10,8 @@ import { sleepAt } from "../base/etcd/failpoint.js";
 import { limits } from "../base/limits.js";
 import { reusedMemory } from "../base/reused-memory.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
-import type { RevisionStore, StoreImage, StoreView } from "../core/ports/revision-store.js";
-import type { ReceivedImage } from "../core/ports/snapshot-store.js";
+import type { RevisionStore, StoreSnapshot, StoreView } from "../core/ports/revision-store.js";
+import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import type { Message } from "../core/raft/message.js";
 import type { Ground } from "./ground.js";
 import type { LogBacklog } from "./log-backlog.js";
@@ -62,7 +62,7 @@ export class StoreKeeper {
   ) {
     this.current = store;
     deps.driver.on("behind", ({ snapshotMessages }) => {
-      for (const message of snapshotMessages) this.sendImage(message);
+      for (const message of snapshotMessages) this.streamSnapshot(message);
       this.flushIfDue();
     });
     deps.driver.onTick(() => this.tick());
@@ -153,7 +153,7 @@ export class StoreKeeper {
   }
 
   /** Streams an image of the store to the peer that `message` is for. The message gets the metadata of that image. */
-  sendImage(message: Message): void {
+  streamSnapshot(message: Message): void {
     if (message.type !== "MsgSnap") return;
     const failed = (error: unknown): false => {
       this.deps.logger.warn(caller, "failed to send database snapshot", {
@@ -168,9 +168,9 @@ export class StoreKeeper {
   }
 
   /** Replaces the store by a received image, and gives `adopt` the state in memory that was built over it. */
-  async install(image: ReceivedImage, adopt: (state: ReplicatedState) => void): Promise<void> {
+  async install(snapshot: ReceivedSnapshot, adopt: (state: ReplicatedState) => void): Promise<void> {
     const { logger, rebuild } = this.deps;
-    const fields = { "incoming-leader-snapshot-index": image.applied.index };
+    const fields = { "incoming-leader-snapshot-index": snapshot.applied.index };
     await this.installed();
     logger.info(caller, "applying snapshot", fields);
     let end = (): void => {};
@@ -180,7 +180,7 @@ export class StoreKeeper {
     while (this.flushing !== undefined) await this.flushing;
     await this.current.close();
     await sleepAt("applyBeforeOpenSnapshot");
-    this.current = await image.install();
+    this.current = await snapshot.install();
     logger.info(caller, "applySnapshot: opened snapshot backend");
     await sleepAt("applyAfterOpenSnapshot");
     adopt(await rebuild(this.current));
@@ -266,19 +266,19 @@ export class StoreKeeper {
 
   private async openSnapshot(message: Message & { readonly type: "MsgSnap" }): Promise<boolean> {
     const { core, peers, logger } = this.deps;
-    const image = await this.current.openImage();
+    const snapshot = await this.current.openSnapshot();
     const { state } = core;
-    if (image.applied.index < Math.max(state.confStateIndex, message.snapshot.metadata.index)) {
-      await image.close();
+    if (snapshot.applied.index < Math.max(state.confStateIndex, message.snapshot.metadata.index)) {
+      await snapshot.close();
       throw new Error("the store is behind the configuration; raft asks again");
     }
-    const metadata = { ...image.applied, confState: state.confState };
+    const metadata = { ...snapshot.applied, confState: state.confState };
     logger.info(caller, "sending database snapshot", {
       "snapshot-index": metadata.index,
       "remote-peer-id": message.to.toString(16),
-      bytes: image.sizeBytes,
+      bytes: snapshot.sizeBytes,
     });
-    const guarded = stopOnDamage(image, this.deps.fail);
+    const guarded = stopOnDamage(snapshot, this.deps.fail);
     return peers.sendSnapshot({ ...message, snapshot: { ...message.snapshot, metadata } }, guarded);
   }
 }
@@ -290,7 +290,7 @@ function reportedByFlush(): void {}
  * Stops a member that finds its store damaged while it sends it: as a leader it would offer the same image for ever,
  * and the member that needs one would never get it.
  */
-function stopOnDamage(image: StoreImage, fail: (error: unknown) => void): StoreImage {
+function stopOnDamage(snapshot: StoreSnapshot, fail: (error: unknown) => void): StoreSnapshot {
   async function* guarded<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item> {
     try {
       yield* items;
@@ -300,14 +300,14 @@ function stopOnDamage(image: StoreImage, fail: (error: unknown) => void): StoreI
     }
   }
   return {
-    applied: image.applied,
+    applied: snapshot.applied,
     get sizeBytes() {
-      return image.sizeBytes;
+      return snapshot.sizeBytes;
     },
-    chunks: (held) => guarded(image.chunks(held)),
-    revisions: () => guarded(image.revisions()),
-    heads: () => guarded(image.heads()),
-    state: () => guarded(image.state()),
-    close: () => image.close(),
+    chunks: (held) => guarded(snapshot.chunks(held)),
+    revisions: () => guarded(snapshot.revisions()),
+    heads: () => guarded(snapshot.heads()),
+    state: () => guarded(snapshot.state()),
+    close: () => snapshot.close(),
   };
 }

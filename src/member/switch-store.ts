@@ -18,8 +18,8 @@ import {
   revisionKey,
   scheduledCompactionKey,
 } from "../core/member/replicated-state.js";
-import type { RevisionStore, StoreImage } from "../core/ports/revision-store.js";
-import type { ReceivedImage } from "../core/ports/snapshot-store.js";
+import type { RevisionStore, StoreSnapshot } from "../core/ports/revision-store.js";
+import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import { commonPosition, positionOf, writesAfter } from "../core/timeline/history.js";
 import type { GivenUpWrites } from "../gen/quorate.js";
 import { askOthers } from "./ask-others.js";
@@ -94,24 +94,27 @@ export class StoreSwitch implements Stores {
   }
 
   private async send(id: string, to: MemberId): Promise<boolean> {
-    const image = await this.deps.nextStores.open(id);
-    return image !== undefined && this.sendImage(id, image, to);
+    const snapshot = await this.deps.nextStores.open(id);
+    return snapshot !== undefined && this.streamSnapshot(id, snapshot, to);
   }
 
   /** Resolves with false if the image did not arrive. */
-  private sendImage(id: string, image: StoreImage, to: MemberId): Promise<boolean> {
+  private streamSnapshot(id: string, snapshot: StoreSnapshot, to: MemberId): Promise<boolean> {
     const { peers, core } = this.deps;
-    const metadata = { ...image.applied, confState: core.state.confState };
-    const snapshot = { data: utf8Bytes(id), metadata };
+    const metadata = { ...snapshot.applied, confState: core.state.confState };
+    const announced = { data: utf8Bytes(id), metadata };
     const { memberId: from } = this.options;
-    return peers.sendSnapshot({ type: "MsgSnap", to, from, term: core.raft.state.term, snapshot }, image);
+    return peers.sendSnapshot(
+      { type: "MsgSnap", to, from, term: core.raft.state.term, snapshot: announced },
+      snapshot,
+    );
   }
 
   /** Begins to send a next store to a member that asks for it. False if there is none. */
   async sendSoon(id: string, to: MemberId): Promise<boolean> {
-    const image = await this.deps.nextStores.open(id);
-    if (image !== undefined) void this.sendImage(id, image, to);
-    return image !== undefined;
+    const snapshot = await this.deps.nextStores.open(id);
+    if (snapshot !== undefined) void this.streamSnapshot(id, snapshot, to);
+    return snapshot !== undefined;
   }
 
   /** Removes next stores once all members have switched. One that is away may need them when it comes back. */
@@ -149,20 +152,20 @@ export class StoreSwitch implements Stores {
     await keeper.flushTo(state.sealedIndex);
     const id = replacement === "empty" ? emptyId : replacement.id;
     if (replacement === "empty") await nextStores.make(id, (store) => sealEmpty(store));
-    let image: ReceivedImage | undefined;
-    while (image === undefined) {
+    let snapshot: ReceivedSnapshot | undefined;
+    while (snapshot === undefined) {
       // A snapshot of the leader came first, and has the effect of this entry.
       if (core.state !== state || this.isClosed) return;
-      image = await nextStores.copy(id, async (store) => {
+      snapshot = await nextStores.copy(id, async (store) => {
         if (core.state !== state) return;
         await this.adapt(store, replacement, await this.saveOwnWrites(replacement, store));
       });
-      if (image === undefined) await this.askFor(id);
+      if (snapshot === undefined) await this.askFor(id);
     }
     await keeper.installed();
-    if (core.state !== state) return image.discard();
+    if (core.state !== state) return snapshot.discard();
     logger.info(caller, "switching to the resynced store", { id });
-    await keeper.install(image, (replaced) => core.replace(replaced));
+    await keeper.install(snapshot, (replaced) => core.replace(replaced));
     state.standby.replacement = undefined;
   }
 

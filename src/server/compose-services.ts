@@ -31,7 +31,7 @@ import { RefusalLog } from "../net/peer/refusal-log.js";
 import { withRefusals } from "../net/peer/refusal-status.js";
 import { type PeerServiceDeps, peerMethods } from "../net/peer/service.js";
 import { admitFromClient, admitFromPeer } from "./compose-routing.js";
-import { type ImageReceiverDeps, imageReceiver } from "./data-dir/image-receiver.js";
+import { type SnapshotReceiverDeps, snapshotReceiver } from "./data-dir/snapshot-receiver.js";
 import type { Endpoints, Ground, Guest, Offer } from "./extra.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { ServerUrl } from "./flags/urls.js";
@@ -164,7 +164,7 @@ function clientRequestBytesMax(config: ServerConfig): number {
 
 const noHttp: ListenOptions["http"] = (_request, response) => respondNotFound(response);
 
-interface PeerServicesDeps extends ImageReceiverDeps {
+interface PeerServicesDeps extends SnapshotReceiverDeps {
   readonly logger: Logger;
   readonly tokens: Tokens;
   readonly router: Router;
@@ -195,9 +195,9 @@ export function peerServices(
     },
     events: {
       message: (message) => driver.push({ type: "message", message }),
-      snapshot: (message, image) => member.parts.images.take(message, image),
+      snapshot: (message, snapshot) => member.parts.snapshots.take(message, snapshot),
     },
-    images: imageReceiver(config, member.parts.keeper, deps),
+    snapshots: snapshotReceiver(config, member.parts.keeper, deps),
     answers: member.parts.answers,
     logger,
     refusals: new RefusalLog(logger),

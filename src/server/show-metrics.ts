@@ -183,7 +183,7 @@ export function storeObserver(registry: MetricRegistry, clock: Clock): RevisionS
   const lastCompaction = registry.gauge("etcd_debugging_mvcc_db_compaction_last");
   const defragmenting = registry.gauge("etcd_disk_defrag_inflight");
   const defragmentations = registry.histogram("etcd_disk_backend_defrag_duration_seconds");
-  const images = registry.histogram("etcd_disk_backend_snapshot_duration_seconds");
+  const snapshots = registry.histogram("etcd_disk_backend_snapshot_duration_seconds");
   return {
     flushed: (durationMs) => commits.observe(durationMs / 1_000),
     dropped: (count) => dropped.add(count),
@@ -194,6 +194,6 @@ export function storeObserver(registry: MetricRegistry, clock: Clock): RevisionS
     },
     defragmenting: (isUnderWay) => defragmenting.set(isUnderWay ? 1 : 0),
     defragmented: (durationMs) => defragmentations.observe(durationMs / 1_000),
-    imageClosed: (durationMs) => images.observe(durationMs / 1_000),
+    snapshotClosed: (durationMs) => snapshots.observe(durationMs / 1_000),
   };
 }

@@ -170,7 +170,7 @@ test("a member that stops does not wait for the end of a long compaction", async
     keeper,
     driver: part,
     output: { finished: async () => {} },
-    images: { discardAll: async () => {} },
+    snapshots: { discardAll: async () => {} },
     requests: part,
     leases: part,
     changes: part,

@@ -182,7 +182,7 @@ test("applyAfterOpenSnapshot: the image is installed as the store, and the state
     },
   };
   const keeper = new StoreKeeper(old, deps as StoreKeeperDeps);
-  const image = {
+  const snapshot = {
     applied: { index: 9, term: 2 },
     install: async () => {
       order.push("installed");
@@ -191,7 +191,7 @@ test("applyAfterOpenSnapshot: the image is installed as the store, and the state
     discard: async () => {},
     keep: async () => {},
   };
-  await keeper.install(image, (state) => {
+  await keeper.install(snapshot, (state) => {
     expect(state).toBe(core.state);
     order.push("adopted");
   });

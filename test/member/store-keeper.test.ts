@@ -7,7 +7,7 @@ import { DamageError } from "../../src/base/etcd/errors.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { ampleRoom } from "../../src/core/ports/disk-room.js";
 import type { PeerTransport } from "../../src/core/ports/peer-transport.js";
-import type { RevisionStore, StoreImage } from "../../src/core/ports/revision-store.js";
+import type { RevisionStore, StoreSnapshot } from "../../src/core/ports/revision-store.js";
 import type { Message } from "../../src/core/raft/message.js";
 import { LogCutter } from "../../src/member/log-cutter.js";
 import { noBackups } from "../../src/member/ports.js";
@@ -49,9 +49,9 @@ function keeperOf(
   return { keeper, driver, failures };
 }
 
-const image = { type: "MsgSnap", to: 2n, snapshot: { metadata: { index: 1, term: 1 } } } as Message;
+const snapshot = { type: "MsgSnap", to: 2n, snapshot: { metadata: { index: 1, term: 1 } } } as Message;
 const triggers: Readonly<Record<string, (keeper: StoreKeeper, driver: FakeDriver) => void>> = {
-  "an image must be sent": (_, driver) => driver.report({ snapshotMessages: [image] }),
+  "an image must be sent": (_, driver) => driver.report({ snapshotMessages: [snapshot] }),
   "a caller waits for the flush": (keeper) => void keeper.flushTo(1),
   "the log must be cut": (_, driver) => driver.report({ cutDue: true }),
   "changes have waited for a long time": (keeper) => {
@@ -116,7 +116,7 @@ test("a log that fills the disk is cut each time it is large again, but seldom i
 
 test("damage found while an image is sent stops the member, so that another one can lead", async () => {
   const damage = new DamageError("a record is damaged");
-  const damaged: Partial<StoreImage> = {
+  const damaged: Partial<StoreSnapshot> = {
     applied: { index: 10, term: 1 },
     async *chunks() {
       yield new Uint8Array(1);
@@ -124,14 +124,14 @@ test("damage found while an image is sent stops the member, so that another one 
     },
   };
   const peers: Partial<PeerTransport> = {};
-  const store = { flush: async () => {}, openImage: async () => damaged as StoreImage };
+  const store = { flush: async () => {}, openSnapshot: async () => damaged as StoreSnapshot };
   const { keeper, failures } = keeperOf(store, ampleRoom, peers);
-  const sent = await new Promise<StoreImage>((resolve) => {
+  const sent = await new Promise<StoreSnapshot>((resolve) => {
     peers.sendSnapshot = async (_message, guarded) => {
       resolve(guarded);
       return true;
     };
-    keeper.sendImage(image);
+    keeper.streamSnapshot(snapshot);
   });
   const readAll = async (): Promise<void> => {
     for await (const _chunk of sent.chunks());

@@ -1,31 +1,31 @@
 /**
  * Receives a store image on the simulated disk. It takes the same steps as
- * storage/snapshot/receive-image.ts with real files, and uses the real reader of the format, which verifies every byte.
+ * storage/snapshot/receive-snapshot.ts with real files, and uses the real reader of the format, which verifies every byte.
  */
 
 import type { AppliedMark } from "../../src/core/ports/revision-store.js";
-import type { ReceivedImage } from "../../src/core/ports/snapshot-store.js";
+import type { ReceivedSnapshot } from "../../src/core/ports/snapshot-store.js";
 import { DurableContent } from "../../src/storage/leveldb/durable-content.js";
-import { ImageReader, refusedImage } from "../../src/storage/snapshot/image-reader.js";
-import { writeImage } from "../../src/storage/snapshot/write-image.js";
+import { refusedSnapshot, SnapshotReader } from "../../src/storage/snapshot/snapshot-reader.js";
+import { writeSnapshot } from "../../src/storage/snapshot/write-snapshot.js";
 import type { Coverage } from "./coverage.js";
 import type { Process } from "./process.js";
 import { SimulatedStore } from "./simulated-store.js";
 
 /** Rejects with StoreError DataLoss if the image is incomplete or damaged. */
-export async function receiveImage(
+export async function receiveSnapshot(
   process: Process,
   chunks: readonly Uint8Array[],
   deps: { readonly coverage: Coverage },
-): Promise<ReceivedImage> {
+): Promise<ReceivedSnapshot> {
   const { disk } = process.machine;
   const incoming = new SimulatedStore(disk.conditions);
   const ordered = incoming.openFor(process.sleep);
-  const reader = new ImageReader(inOrder(chunks));
-  const mark = await writeImage(ordered, reader);
+  const reader = new SnapshotReader(inOrder(chunks));
+  const mark = await writeSnapshot(ordered, reader);
   const content = await DurableContent.open({ blockCacheBytesMax: 0 }, { ordered });
   if (!content.mark.content.equals(mark.content))
-    throw refusedImage("its content on disk differs from the received content");
+    throw refusedSnapshot("its content on disk differs from the received content");
   return installable(process, incoming, mark.applied, deps);
 }
 
@@ -35,7 +35,7 @@ export function installable(
   incoming: SimulatedStore,
   applied: AppliedMark,
   deps: { readonly coverage: Coverage },
-): ReceivedImage {
+): ReceivedSnapshot {
   const { disk } = process.machine;
   // After a crash the disk has another one.
   const { nextStores } = disk;

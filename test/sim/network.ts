@@ -7,14 +7,14 @@
  * Raft messages may arrive twice. Real links are TCP streams, which never duplicate.
  */
 import type { MemberId } from "../../src/base/brand.js";
-import type { ReceivedImage } from "../../src/core/ports/snapshot-store.js";
+import type { ReceivedSnapshot } from "../../src/core/ports/snapshot-store.js";
 import type { Message, SnapshotMessage } from "../../src/core/raft/message.js";
 import { typeNumbers } from "../../src/core/raft/message.js";
 import { decodeMessage } from "../../src/core/raft/message-codec.js";
 import { messageMemory, takeMessage } from "../../src/net/peer/received-message.js";
 import type { Coverage } from "./coverage.js";
 import type { Dice } from "./dice.js";
-import { receiveImage } from "./image-receiver.js";
+import { receiveSnapshot } from "./image-receiver.js";
 import type { Process, Running } from "./process.js";
 import type { Scheduler } from "./scheduler.js";
 import { SpecRecorder } from "./spec-trace.js";
@@ -100,7 +100,7 @@ export class Network {
   }
 
   /** Streams an image. It arrives complete, or the transfer is interrupted. Resolves with true if the receiver works on it. */
-  sendImage(
+  streamSnapshot(
     from: Process,
     encoded: Uint8Array,
     message: SnapshotMessage,
@@ -121,7 +121,7 @@ export class Network {
         const arrives = !isCut && epoch === this.epoch && this.reaches(from.machine.id, message.to);
         const process = this.deps.processOf(message.to);
         if (arrives && process?.running !== undefined) {
-          scheduler.as(process, () => this.takeImage(process, encoded, chunks, report));
+          scheduler.as(process, () => this.takeSnapshot(process, encoded, chunks, report));
           // A receiver that ends while it is paused never takes the image. Its connection breaks.
           if (process.pausedUntilUs > scheduler.nowUs)
             scheduler.after(process.pausedUntilUs - scheduler.nowUs, undefined, () => {
@@ -185,7 +185,7 @@ export class Network {
     });
   }
 
-  private takeImage(
+  private takeSnapshot(
     to: Process,
     encoded: Uint8Array,
     chunks: readonly Uint8Array[],
@@ -198,10 +198,10 @@ export class Network {
       () => isOver,
       () => this.cutImage(report),
     );
-    const arrived = (image: ReceivedImage): void => {
+    const arrived = (snapshot: ReceivedSnapshot): void => {
       isOver = true;
       const { index, term } = message.snapshot.metadata;
-      if (image.applied.index !== index || image.applied.term !== term) {
+      if (snapshot.applied.index !== index || snapshot.applied.term !== term) {
         this.deps.coverage.hit("snapshot/refused");
         report(false);
         return;
@@ -210,12 +210,12 @@ export class Network {
       this.deps.coverage.message("MsgSnap");
       if (to.running?.keeper.busy === true)
         this.deps.coverage.hit("snapshot/second arrived while installing");
-      const working = to.running?.images.take(message, image);
+      const working = to.running?.snapshots.take(message, snapshot);
       // A next store must be on disk before the sender counts this member.
       if (message.snapshot.data.length === 0) report(true);
       else void working?.then(() => report(true));
     };
-    receiveImage(to, chunks, this.deps).then(arrived, (error: unknown) => {
+    receiveSnapshot(to, chunks, this.deps).then(arrived, (error: unknown) => {
       isOver = true;
       this.deps.coverage.hit("snapshot/refused");
       this.deps.trace.event(`${to.name} refused an image: ${String(error)}`);

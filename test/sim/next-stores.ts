@@ -1,6 +1,6 @@
 /** Complete stores beside the one in use, on the simulated disk. It takes the same steps as storage/snapshot/next-stores.ts. */
-import type { RevisionStore, StoreImage } from "../../src/core/ports/revision-store.js";
-import type { NextStores, ReceivedImage } from "../../src/core/ports/snapshot-store.js";
+import type { RevisionStore, StoreSnapshot } from "../../src/core/ports/revision-store.js";
+import type { NextStores, ReceivedSnapshot } from "../../src/core/ports/snapshot-store.js";
 import type { Coverage } from "./coverage.js";
 import { installable } from "./image-receiver.js";
 import type { Process } from "./process.js";
@@ -22,15 +22,15 @@ export class SimulatedNextStores implements NextStores {
     await (await this.filled(made, fill)).keep(id);
   }
 
-  async open(id: string): Promise<StoreImage | undefined> {
+  async open(id: string): Promise<StoreSnapshot | undefined> {
     const found = this.stores.get(id);
-    return found && (await this.process.openStore(found)).openImage();
+    return found && (await this.process.openStore(found)).openSnapshot();
   }
 
   async copy(
     id: string,
     finish: (store: RevisionStore) => Promise<void>,
-  ): Promise<ReceivedImage | undefined> {
+  ): Promise<ReceivedSnapshot | undefined> {
     const found = this.stores.get(id);
     return found && this.filled(found.copy(this.process.machine.disk.dice), finish);
   }
@@ -45,7 +45,7 @@ export class SimulatedNextStores implements NextStores {
   private async filled(
     made: SimulatedStore,
     fill: (store: RevisionStore) => Promise<void>,
-  ): Promise<ReceivedImage> {
+  ): Promise<ReceivedSnapshot> {
     const store = await this.process.openStore(made);
     await fill(store);
     return installable(this.process, made, store.durableApplied, this.deps);

@@ -6,7 +6,7 @@
 import type { MemberId } from "../../src/base/brand.js";
 import type { AnswerOf, PeerQuestion, RequestOf } from "../../src/core/ports/peer-questions.js";
 import { type Peer, type PeerState, thisMember, withoutLink } from "../../src/core/ports/peer-transport.js";
-import type { StoreImage } from "../../src/core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../src/core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../src/core/raft/message.js";
 import { encodeMessage } from "../../src/core/raft/message-codec.js";
 import { type QuestionCodec, questionCodecs } from "../../src/net/peer/questions.js";
@@ -58,17 +58,17 @@ export class PeerLinks implements Links {
     for (const [to, batch] of batches) this.network.send(this.process, to, batch);
   }
 
-  async sendSnapshot(message: SnapshotMessage, image: StoreImage): Promise<boolean> {
+  async sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean> {
     if (!this.process.alive) return false;
     const chunks: Uint8Array[] = [];
     try {
-      for await (const chunk of image.chunks()) chunks.push(chunk.slice());
+      for await (const chunk of snapshot.chunks()) chunks.push(chunk.slice());
     } catch (error) {
       return this.network.imageFailed(this.process, error);
     } finally {
-      await image.close();
+      await snapshot.close();
     }
-    return this.network.sendImage(this.process, encodeMessage(message), message, chunks);
+    return this.network.streamSnapshot(this.process, encodeMessage(message), message, chunks);
   }
 
   async ask<Name extends PeerQuestion>(

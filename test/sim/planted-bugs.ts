@@ -179,13 +179,13 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   /** The index of a snapshot is newer than the data in it. */
   "snapshot-ahead-of-data": {
     openedStore: (store) => {
-      const openImage = store.openImage.bind(store);
-      store.openImage = async () => {
-        const image = await openImage();
-        const lying = inside<{ mark: { applied: { index: number; term: number } } }>(image);
+      const openSnapshot = store.openSnapshot.bind(store);
+      store.openSnapshot = async () => {
+        const snapshot = await openSnapshot();
+        const lying = inside<{ mark: { applied: { index: number; term: number } } }>(snapshot);
         const { index, term } = lying.mark.applied;
         lying.mark = { ...lying.mark, applied: { index: index + 1, term } };
-        return image;
+        return snapshot;
       };
       return store;
     },
@@ -279,7 +279,7 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
           stream.lagging = lagging;
           return isAnswered;
         };
-        inside<{ isUpToDate(watch: Watch): boolean }>(stream).isUpToDate = ({ place }) => place !== "ended";
+        inside<{ isUpToDate(watch: Watch): boolean }>(stream).isUpToDate = ({ state }) => state !== "ended";
         return stream;
       };
     },

@@ -258,9 +258,9 @@ class MemberTrace {
       send(messages);
     };
     const sendSnapshot = peers.sendSnapshot.bind(peers);
-    peers.sendSnapshot = (message, image) => {
+    peers.sendSnapshot = (message, snapshot) => {
       this.add("SendSnapshot", { msg: specMessage(message) });
-      return sendSnapshot(message, image);
+      return sendSnapshot(message, snapshot);
     };
   }
 

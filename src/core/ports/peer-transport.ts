@@ -2,8 +2,8 @@
 import type { MemberId } from "../../base/brand.js";
 import { ownLevel } from "../apply/own-requests.js";
 import type { Message, SnapshotMessage } from "../raft/message.js";
-import type { StoreImage } from "./revision-store.js";
-import type { ReceivedImage } from "./snapshot-store.js";
+import type { StoreSnapshot } from "./revision-store.js";
+import type { ReceivedSnapshot } from "./snapshot-store.js";
 
 export interface Peer {
   readonly id: MemberId;
@@ -14,7 +14,7 @@ export interface Peer {
 export interface PeerEvents {
   message(message: Message): void;
   /** A snapshot message whose image arrived whole and verified. The member installs or discards it. */
-  snapshot(message: SnapshotMessage, image: ReceivedImage): Promise<void> | void;
+  snapshot(message: SnapshotMessage, snapshot: ReceivedSnapshot): Promise<void> | void;
   /** The link to `peer` broke, or its queue was full: raft probes it before it sends more. */
   unreachable(peer: MemberId): void;
   /** The process of `peer` has probably ended: its connections closed, and its port refuses new ones. */
@@ -65,10 +65,10 @@ export interface PeerTransport {
   /** Queues messages, each for `message.to`. Bounded (limits.peerQueue…): what does not fit is dropped and reported. */
   send(messages: readonly Message[]): void;
   /**
-   * Streams `image` beside the snapshot message; closes the image at the end, whatever happens. Resolves with true if the peer works on it,
+   * Streams `snapshot` beside the snapshot message; closes the image at the end, whatever happens. Resolves with true if the peer works on it,
    * and never rejects. If the snapshot has data, these are the id under which the peer keeps the image (`NextStores`).
    */
-  sendSnapshot(message: SnapshotMessage, image: StoreImage): Promise<boolean>;
+  sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean>;
   /** `thisMember` for the own id. */
   about(id: MemberId): PeerState;
   close(): Promise<void>;

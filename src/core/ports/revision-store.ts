@@ -28,11 +28,11 @@ export interface StoreView {
 }
 
 /** A view that another member can take over, as a stream of chunks of limits.snapshotChunkBytes. */
-export interface StoreImage extends StoreView {
+export interface StoreSnapshot extends StoreView {
   /** Total bytes of all chunks; an estimate until the last chunk was read. */
   readonly sizeBytes: number;
   /**
-   * `held`: the list of blocks that the receiver has and that are left out (ImageReceiver.held). Absent: none. Errors: DamageError.
+   * `held`: the list of blocks that the receiver has and that are left out (SnapshotReceiver.held). Absent: none. Errors: DamageError.
    */
   chunks(held?: Uint8Array): AsyncIterable<Uint8Array>;
 }
@@ -113,7 +113,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   dropUnread(): void;
 
   /** An image of everything that is durable now. Flush first to include newer revisions. */
-  openImage(): Promise<StoreImage>;
+  openSnapshot(): Promise<StoreSnapshot>;
   /** A view of everything that is durable now. Close it after use. */
   openView(): Promise<StoreView>;
   /** Gives a new database the large values of this store, without copying them. */

@@ -1,8 +1,8 @@
 /** Receives a store image. It is written next to the store in use, verified completely, and then takes its place. */
 import type { SnapshotMessage } from "../raft/message.js";
-import type { AppliedMark, RevisionStore, StoreImage } from "./revision-store.js";
+import type { AppliedMark, RevisionStore, StoreSnapshot } from "./revision-store.js";
 
-export interface ReceivedImage {
+export interface ReceivedSnapshot {
   readonly applied: AppliedMark;
   /**
    * Replaces the store by the image, atomically and durably, and opens it. The caller must close the old store first.
@@ -15,14 +15,14 @@ export interface ReceivedImage {
   keep(id: string): Promise<void>;
 }
 
-export interface ImageReceiver {
+export interface SnapshotReceiver {
   /**
    * The list of blocks that the next image need not contain, because an image that broke off or the store in use has them. For
-   * `StoreImage.chunks`.
+   * `StoreSnapshot.chunks`.
    */
   held(): Promise<Uint8Array>;
   /** Writes and verifies the stream. If it is incomplete or altered, rejects with DamageError and leaves no files. */
-  receive(chunks: AsyncIterable<Uint8Array>): Promise<ReceivedImage>;
+  receive(chunks: AsyncIterable<Uint8Array>): Promise<ReceivedSnapshot>;
 }
 
 /**
@@ -33,12 +33,12 @@ export interface NextStores {
   /** Makes one. `fill` gets it empty, and flushes it. Errors: those of `fill`; then nothing is left. */
   make(id: string, fill: (store: RevisionStore) => Promise<void>): Promise<void>;
   /** For another member. Close it after use. Undefined: there is none with this id. */
-  open(id: string): Promise<StoreImage | undefined>;
+  open(id: string): Promise<StoreSnapshot | undefined>;
   /**
    * Makes a copy for which `finish` sets records, and flushes them. The copy can be installed; the store with this id stays, for members
    * that come late. Undefined: there is none with this id.
    */
-  copy(id: string, finish: (store: RevisionStore) => Promise<void>): Promise<ReceivedImage | undefined>;
+  copy(id: string, finish: (store: RevisionStore) => Promise<void>): Promise<ReceivedSnapshot | undefined>;
   /** Removes this one and all that are older. */
   removeUpTo(id: string): Promise<void>;
 }
@@ -50,5 +50,5 @@ export interface EtcdSnapshotReceiver {
    */
   receiveFromEtcd(
     body: AsyncIterable<Uint8Array>,
-  ): Promise<{ readonly message: SnapshotMessage; readonly image: ReceivedImage }>;
+  ): Promise<{ readonly message: SnapshotMessage; readonly snapshot: ReceivedSnapshot }>;
 }

@@ -1,7 +1,7 @@
 /** What the endpoints of the peer port have in common. */
 import type { Logger } from "../../base/logger.js";
 import type { PeerEvents } from "../../core/ports/peer-transport.js";
-import type { EtcdSnapshotReceiver, ImageReceiver } from "../../core/ports/snapshot-store.js";
+import type { EtcdSnapshotReceiver, SnapshotReceiver } from "../../core/ports/snapshot-store.js";
 import type { HttpRequest, HttpResponse } from "../../http2/server-contract.js";
 import { type AdmissionDeps, admit } from "../peer/admission.js";
 import type { PeerLinks } from "../peer/peer-links.js";
@@ -17,7 +17,7 @@ export interface EtcdPeerDeps extends EtcdEndpointDeps, AdmissionDeps {
   readonly acceptsEtcd: (version: string) => boolean;
   readonly links: Pick<PeerLinks<EtcdLink>, "attachOther" | "otherLink">;
   readonly events: Pick<PeerEvents, "message" | "snapshot">;
-  readonly images: ImageReceiver & EtcdSnapshotReceiver;
+  readonly snapshots: SnapshotReceiver & EtcdSnapshotReceiver;
   readonly logger: Logger;
   readonly metrics: PeerMetrics;
 }

@@ -10,7 +10,7 @@ import type { MemberId } from "../../base/brand.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
-import type { StoreImage } from "../../core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { encodeParts, type MessageParts } from "../../core/raft/message-codec.js";
 import { removedText } from "../peer/admission.js";
@@ -122,12 +122,12 @@ export class EtcdLink implements Link {
     for (const writer of this.writers.values()) writer.flush();
   }
 
-  async deliver(message: SnapshotMessage, image: StoreImage): Promise<void> {
+  async deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void> {
     const { sent, deps } = this;
     const url = this.reached();
     if (!deps.feedsEtcd(deps.peer)) throw new Error("the log has entries that an etcd member must not get");
     const target = { open: this.requests.open, url, introduction: deps.introduction, sent };
-    await sendEtcdSnapshot(message, image, target);
+    await sendEtcdSnapshot(message, snapshot, target);
   }
 
   async ask<Name extends PeerQuestion>(

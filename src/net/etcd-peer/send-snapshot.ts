@@ -3,7 +3,7 @@ import { once } from "node:events";
 import type { ClientRequest } from "node:http";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
-import type { StoreImage } from "../../core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { SnapshotMessage } from "../../core/raft/message.js";
 import { openEtcdSnapshot } from "../../storage/etcd/send-etcd-snapshot.js";
 import type { Introduction } from "../peer/introduction.js";
@@ -20,10 +20,10 @@ interface SnapshotTarget {
 /** Resolves when the peer has stored the snapshot. Rejects if it refuses it, and with DamageError. */
 export async function sendEtcdSnapshot(
   message: SnapshotMessage,
-  image: StoreImage,
+  snapshot: StoreSnapshot,
   { open, url, introduction, sent }: SnapshotTarget,
 ): Promise<void> {
-  const chunks = (await openEtcdSnapshot(message, image)).chunks();
+  const chunks = (await openEtcdSnapshot(message, snapshot)).chunks();
   const headers = { ...introductionHeaders(introduction), "Content-Type": "application/octet-stream" };
   const use = { silentMsMax: limits.peerSnapshotSilentMsMax, isShared: false };
   const request = open(url, { method: "POST", path: etcdPaths.snapshot, headers }, use);

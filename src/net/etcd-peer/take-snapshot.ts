@@ -18,14 +18,14 @@ export const takeEtcdSnapshot: Endpoint = async (request, response, deps) => {
   const { from = noMember } = member;
   deps.logger.info(caller, "receiving database snapshot", { "remote-peer-id": from.toString(16) });
   const received = deps.metrics.counter("etcd_network_peer_received_bytes_total", from);
-  const taking = deps.images.receiveFromEtcd(counted(request, received));
-  const { message, image } = await deps.metrics.image("receive", from, taking);
+  const taking = deps.snapshots.receiveFromEtcd(counted(request, received));
+  const { message, snapshot } = await deps.metrics.snapshot("receive", from, taking);
   if (message.to !== deps.memberId) {
-    await image.discard();
+    await snapshot.discard();
     throw otherMember();
   }
   hearMember(member, deps);
-  await deps.events.snapshot(message, image);
+  await deps.events.snapshot(message, snapshot);
   respondNothing(response);
 };
 

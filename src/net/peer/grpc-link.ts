@@ -1,14 +1,14 @@
 /** The link to a member that has the gRPC service: two lanes for messages, and further calls on their connections. */
 import type { Counter } from "../../base/etcd/metrics.js";
 import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
-import type { StoreImage } from "../../core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { encodeParts } from "../../core/raft/message-codec.js";
 import { askAt, askThrough, connectToAny } from "./ask.js";
-import { sendImage } from "./images.js";
 import { type ConnectPeer, Lane, type PeerCall } from "./lane.js";
 import type { Link, LinkDeps } from "./link.js";
 import { introductionMetadata, type LaneName } from "./metadata.js";
+import { streamSnapshot } from "./snapshots.js";
 
 export interface GrpcLinkDeps extends LinkDeps {
   readonly connect: ConnectPeer;
@@ -67,15 +67,15 @@ export class GrpcLink implements Link {
     }
   }
 
-  async deliver(message: SnapshotMessage, image: StoreImage): Promise<void> {
+  async deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void> {
     const { introduction, clock, urls, connect } = this.deps;
     const sending = { metadata: introductionMetadata(introduction), clock, sent: this.sent };
     const { channel } = this.lanes.long;
-    if (channel !== undefined) return sendImage(message, image, { ...sending, channel });
+    if (channel !== undefined) return streamSnapshot(message, snapshot, { ...sending, channel });
     // The peer has called first. The next attempt to call it may be a second away.
     const own = await connectToAny(urls(), connect);
     try {
-      await sendImage(message, image, { ...sending, channel: own });
+      await streamSnapshot(message, snapshot, { ...sending, channel: own });
     } finally {
       own.close();
     }

@@ -5,7 +5,7 @@ import type { Lineage } from "../../core/membership/lineage.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
-import type { StoreImage } from "../../core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import type { Introduction } from "./introduction.js";
 import type { PeerMetrics } from "./peer-metrics.js";
@@ -20,7 +20,7 @@ export interface Link {
   /** Sends the messages now if there is room. Otherwise they wait, within bounds; the rest is dropped and reported. */
   send(messages: readonly Message[]): void;
   /** Sends `message` and then the store. Resolves when the peer works on the store. Rejects if it refuses it or leaves. */
-  deliver(message: SnapshotMessage, image: StoreImage): Promise<void>;
+  deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void>;
   /** Rejects if the peer does not answer in time or cannot. Errors: NotCapable if it does not know the question. */
   ask<Name extends PeerQuestion>(
     question: Name,

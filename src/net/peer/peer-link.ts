@@ -8,7 +8,7 @@ import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { LogFields } from "../../base/logger.js";
 import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
 import type { LinkProblem, Peer, PeerState } from "../../core/ports/peer-transport.js";
-import type { StoreImage } from "../../core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { clusterMismatchText } from "./admission.js";
 import { GrpcLink } from "./grpc-link.js";
@@ -124,8 +124,8 @@ export class PeerLink<Other extends Link> {
     this.link.send(messages);
   }
 
-  async deliver(message: SnapshotMessage, image: StoreImage): Promise<void> {
-    await this.deps.metrics.image("send", this.peer.id, this.link.deliver(message, image));
+  async deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void> {
+    await this.deps.metrics.snapshot("send", this.peer.id, this.link.deliver(message, snapshot));
   }
 
   ask<Name extends PeerQuestion>(

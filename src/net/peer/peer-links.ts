@@ -21,7 +21,7 @@ import {
   thisMember,
   withoutLink,
 } from "../../core/ports/peer-transport.js";
-import type { StoreImage } from "../../core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import type { ConnectPeer, PeerCall } from "./lane.js";
 import type { Link, OpenOtherLink } from "./link.js";
@@ -123,10 +123,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     for (const [id, group] of byPeer) this.links.get(id)?.send(group);
   }
 
-  sendSnapshot(message: SnapshotMessage, image: StoreImage): Promise<boolean> {
+  sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean> {
     const { logger } = this.deps;
-    const fields = { "remote-peer-id": message.to.toString(16), bytes: image.sizeBytes };
-    const sending = this.links.get(message.to)?.deliver(message, image) ?? Promise.reject(noPeer());
+    const fields = { "remote-peer-id": message.to.toString(16), bytes: snapshot.sizeBytes };
+    const sending = this.links.get(message.to)?.deliver(message, snapshot) ?? Promise.reject(noPeer());
     return sending
       .then(
         () => {
@@ -138,7 +138,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
           return false;
         },
       )
-      .finally(() => image.close());
+      .finally(() => snapshot.close());
   }
 
   about(id: MemberId): PeerState {

@@ -38,7 +38,7 @@ export class PeerMetrics {
   }
 
   /** Measures `work`, which sends an image of the store to `peer` or receives one. */
-  async image<Result>(way: "send" | "receive", peer: MemberId, work: Promise<Result>): Promise<Result> {
+  async snapshot<Result>(way: "send" | "receive", peer: MemberId, work: Promise<Result>): Promise<Result> {
     const { registry } = this;
     const name = `etcd_network_snapshot_${way}` as const;
     const inFlight = registry.gauge(`${name}_inflights_total`, hex(peer));

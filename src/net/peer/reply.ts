@@ -31,11 +31,14 @@ export function messageInReply(bytes: Uint8Array): Uint8Array | undefined {
 
 export const chunkParts = {
   message: (message: MessageParts) => fieldParts(1, message),
-  image: (chunk: Uint8Array) => fieldParts(2, [chunk]),
+  snapshot: (chunk: Uint8Array) => fieldParts(2, [chunk]),
 };
 
-export function readChunk(bytes: Uint8Array): { readonly message?: Uint8Array; readonly image?: Uint8Array } {
+export function readChunk(bytes: Uint8Array): {
+  readonly message?: Uint8Array;
+  readonly snapshot?: Uint8Array;
+} {
   const { field, content } = readField(bytes);
   if (field === 1) return { message: content };
-  return field === 2 ? { image: content } : {};
+  return field === 2 ? { snapshot: content } : {};
 }

@@ -11,7 +11,7 @@ import { ownLevel } from "../../core/apply/own-requests.js";
 import type { Lineage } from "../../core/membership/lineage.js";
 import type { AnswerOf, PeerAnswers, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
 import type { Peer, PeerEvents } from "../../core/ports/peer-transport.js";
-import type { ImageReceiver } from "../../core/ports/snapshot-store.js";
+import type { SnapshotReceiver } from "../../core/ports/snapshot-store.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
 import { HeldBlocks, PeersDefinition, Reply } from "../../gen/peer.js";
 import { pathOf } from "../../http2/generated-codec.js";
@@ -25,7 +25,6 @@ import type {
   UnaryMethod,
 } from "../../http2/rpc.js";
 import { type AdmissionDeps, type Asker, admit, Refusal, removedText } from "./admission.js";
-import { imagePath, takeImage } from "./images.js";
 import { lineageText } from "./introduction.js";
 import { type PeerCall, raftPath } from "./lane.js";
 import { type LaneName, readCaller, readLane } from "./metadata.js";
@@ -35,6 +34,7 @@ import { type QuestionCodec, questionCodecs } from "./questions.js";
 import { messageMemory, takeMessage } from "./received-message.js";
 import type { RefusalLog } from "./refusal-log.js";
 import { replyParts } from "./reply.js";
+import { snapshotPath, takeSnapshot } from "./snapshots.js";
 
 const caller = "transport/peer";
 
@@ -49,7 +49,7 @@ export interface PeerServiceDeps extends AdmissionDeps {
   readonly lineage: Lineage;
   readonly links: CalledLinks;
   readonly events: Pick<PeerEvents, "message" | "snapshot">;
-  readonly images: ImageReceiver;
+  readonly snapshots: SnapshotReceiver;
   readonly answers: PeerAnswers;
   readonly logger: Logger;
   readonly refusals: RefusalLog;
@@ -60,7 +60,7 @@ export function peerMethods(deps: PeerServiceDeps): readonly RpcMethod[] {
   const questions = Object.keys(questionCodecs) as PeerQuestion[];
   return [
     raftMethod(deps),
-    imageMethod(deps),
+    snapshotMethod(deps),
     ...questions.map((question) => questionMethod(question, deps)),
   ];
 }
@@ -153,25 +153,25 @@ class RepliedCall implements PeerCall {
   }
 }
 
-function imageMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts> {
+function snapshotMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts> {
   return {
     kind: "bidi",
-    path: imagePath,
+    path: snapshotPath,
     ...rawBytes,
     memory: newMemory,
     handle: async (requests, call, sink) => {
       const { id } = await admitted(call, "member", deps);
       deps.logger.info(caller, "receiving database snapshot", { "remote-peer-id": id.toString(16) });
-      sink.write([HeldBlocks.encode({ list: await deps.images.held() }).finish()]);
+      sink.write([HeldBlocks.encode({ list: await deps.snapshots.held() }).finish()]);
       const received = deps.metrics.counter("etcd_network_peer_received_bytes_total", id);
-      const taking = takeImage(pulled(requests), deps.images, received);
-      const { message, image } = await deps.metrics.image("receive", id, taking);
+      const taking = takeSnapshot(pulled(requests), deps.snapshots, received);
+      const { message, snapshot } = await deps.metrics.snapshot("receive", id, taking);
       if (message.to !== deps.memberId) {
-        await image.discard();
+        await snapshot.discard();
         throw new Refusal("mismatch", "to field mismatch");
       }
       // Until the answer, the leader keeps the log entries that this member needs next.
-      await deps.events.snapshot(message, image);
+      await deps.events.snapshot(message, snapshot);
     },
   };
 }

@@ -18,7 +18,7 @@ import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";
 import type { SnapshotMessage } from "../../core/raft/message.js";
 import type { RevisionStoreDeps } from "../leveldb/store-deps.js";
-import { type ImageOnDisk, receiveStore } from "../snapshot/receive-image.js";
+import { receiveStore, type SnapshotOnDisk } from "../snapshot/receive-snapshot.js";
 import { saveStream } from "../write-parts.js";
 import { EtcdFile } from "./etcd-file.js";
 import {
@@ -36,11 +36,11 @@ import { positionOf } from "./snapshot-position.js";
 export interface EtcdSnapshot {
   /** Without the data that etcd 3.5 needs. */
   readonly message: SnapshotMessage;
-  readonly image: ImageOnDisk;
+  readonly snapshot: SnapshotOnDisk;
 }
 
 /**
- * `body` is that of `POST /raft/snapshot`, and `directory` that of the store in use, as for `receiveImage`. Answer the request
+ * `body` is that of `POST /raft/snapshot`, and `directory` that of the store in use, as for `receiveSnapshot`. Answer the request
  * only after this: until then, etcd keeps the log entries that the member needs next. Memory holds a few megabytes of the file; the
  * disk holds it twice. Errors: SnapshotError and ProtoError if the body is malformed, and those of the store and of `body`. They
  * leave no files.
@@ -51,7 +51,7 @@ export async function receiveEtcdSnapshot(
   deps: RevisionStoreDeps,
 ): Promise<EtcdSnapshot> {
   const { message, store: sent } = await readSnapshotHead(body);
-  const image = await receiveStore(directory, deps, async (store, path) => {
+  const snapshot = await receiveStore(directory, deps, async (store, path) => {
     await saveStream(path, sent);
     const file = new EtcdFile(path);
     try {
@@ -61,7 +61,7 @@ export async function receiveEtcdSnapshot(
     }
   });
   const { metadata } = message.snapshot;
-  return { message: { ...message, snapshot: { data: emptyBytes, metadata } }, image };
+  return { message: { ...message, snapshot: { data: emptyBytes, metadata } }, snapshot };
 }
 
 /** Fills `store` with everything that a member of the same cluster has at that place in the log. */

@@ -23,11 +23,11 @@ import type {
   BlockTaker,
   RevisionAlive,
   RevisionStore,
-  StoreImage,
+  StoreSnapshot,
   StoreView,
 } from "../../core/ports/revision-store.js";
-import { LevelImage } from "../snapshot/image-source.js";
 import { shareBlocks } from "../snapshot/share-blocks.js";
+import { LevelSnapshot } from "../snapshot/snapshot-source.js";
 import { BlockCheck } from "./block-check.js";
 import { type Block, blockHeaderBytes } from "./block-codec.js";
 import { packBlocks, trailingBlocksToJoin } from "./block-packer.js";
@@ -197,13 +197,13 @@ export class LevelRevisionStore implements RevisionStore {
     return this.rewriter.compact(upTo, alive);
   }
 
-  openImage(): Promise<StoreImage> {
-    const closed = this.timeImage();
-    return this.turns.run(async () => new LevelImage(this.content, closed));
+  openSnapshot(): Promise<StoreSnapshot> {
+    const closed = this.timeSnapshot();
+    return this.turns.run(async () => new LevelSnapshot(this.content, closed));
   }
 
   openView(): Promise<StoreView> {
-    const closed = this.timeImage();
+    const closed = this.timeSnapshot();
     return this.turns.run(async () => new ContentView(this.content, closed));
   }
 
@@ -217,9 +217,9 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   /** Call the result when the image or view is closed. */
-  private timeImage(): () => void {
+  private timeSnapshot(): () => void {
     const startedMs = this.deps.clock.monotonicMs();
-    return () => this.deps.observer.imageClosed(this.sinceMs(startedMs));
+    return () => this.deps.observer.snapshotClosed(this.sinceMs(startedMs));
   }
 
   defragment(): Promise<void> {

@@ -10,7 +10,7 @@ export interface RevisionStoreObserver {
   defragmenting(isUnderWay: boolean): void;
   defragmented(durationMs: number): void;
   /** An image was closed `durationMs` after it was requested. */
-  imageClosed(durationMs: number): void;
+  snapshotClosed(durationMs: number): void;
 }
 
 /** For tests and the simulator. */
@@ -21,5 +21,5 @@ export const silentStoreObserver: RevisionStoreObserver = {
   compacted() {},
   defragmenting() {},
   defragmented() {},
-  imageClosed() {},
+  snapshotClosed() {},
 };

@@ -4,12 +4,12 @@
  */
 
 import { rm } from "node:fs/promises";
-import type { RevisionStore, StoreImage } from "../../core/ports/revision-store.js";
+import type { RevisionStore, StoreSnapshot } from "../../core/ports/revision-store.js";
 import { openLevelStore } from "../leveldb/level-store.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";
 import type { RevisionStoreDeps } from "../leveldb/store-deps.js";
 import { copyNext, findNext, removeNextUpTo } from "../leveldb/store-directory.js";
-import { type ImageOnDisk, imageIn, receiveStore } from "./receive-image.js";
+import { receiveStore, type SnapshotOnDisk, snapshotIn } from "./receive-snapshot.js";
 
 /** Each file of such a store is read once, from its beginning to its end. */
 const options = { blockCacheBytesMax: 0 };
@@ -24,32 +24,35 @@ export class NextStoresOnDisk {
     await (await receiveStore(this.directory, this.deps, fill)).keep(id);
   }
 
-  async open(id: string): Promise<StoreImage | undefined> {
+  async open(id: string): Promise<StoreSnapshot | undefined> {
     const opened = await this.openCopy(id);
     if (opened === undefined) return undefined;
     const { copy, store } = opened;
-    const image = await store.openImage();
-    const closeImage = image.close.bind(image);
+    const snapshot = await store.openSnapshot();
+    const closeSnapshot = snapshot.close.bind(snapshot);
     let closing: Promise<void> | undefined;
     const close = async (): Promise<void> => {
-      await closeImage();
+      await closeSnapshot();
       await store.close();
       await rm(copy.path, { recursive: true, force: true });
     };
-    image.close = () => {
+    snapshot.close = () => {
       closing ??= close();
       return closing;
     };
-    return image;
+    return snapshot;
   }
 
-  async copy(id: string, finish: (store: RevisionStore) => Promise<void>): Promise<ImageOnDisk | undefined> {
+  async copy(
+    id: string,
+    finish: (store: RevisionStore) => Promise<void>,
+  ): Promise<SnapshotOnDisk | undefined> {
     const opened = await this.openCopy(id);
     if (opened === undefined) return undefined;
     const { copy, store } = opened;
     try {
       await finish(store);
-      return imageIn(this.directory, copy, store.durableApplied);
+      return snapshotIn(this.directory, copy, store.durableApplied);
     } finally {
       await store.close();
     }

@@ -2,15 +2,15 @@
 import { expect, test } from "vitest";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
-import type { StoreImage } from "../../../src/core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../../src/core/ports/revision-store.js";
 import type { SnapshotMessage } from "../../../src/core/raft/message.js";
 import { emptyConfState } from "../../../src/core/raft/types.js";
 import { VirtualClock } from "../../../src/embedded/cluster-time.js";
 import { HeldBlocks } from "../../../src/gen/peer.js";
 import type { CallEvents, GrpcChannel } from "../../../src/http2/client.js";
 import { RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
-import { sendImage } from "../../../src/net/peer/images.js";
 import { PeerMetrics } from "../../../src/net/peer/peer-metrics.js";
+import { streamSnapshot } from "../../../src/net/peer/snapshots.js";
 
 const metadata = { index: 9, term: 2, confState: emptyConfState };
 const message: SnapshotMessage = {
@@ -38,16 +38,16 @@ async function transfer({ chunkMs, answerMs }: { readonly chunkMs: number; reado
       };
     },
   } as unknown as GrpcChannel;
-  const image = {
+  const snapshot = {
     async *chunks() {
       for (let at = 0; at < chunks; at++) {
         await new Promise<void>((resolve) => clock.after(chunkMs, resolve));
         yield new Uint8Array(10);
       }
     },
-  } as unknown as StoreImage;
+  } as unknown as StoreSnapshot;
   const sent = new PeerMetrics(1n, new MetricRegistry()).counter("etcd_network_peer_sent_bytes_total", 2n);
-  const outcome = sendImage(message, image, { channel, metadata: {}, clock, sent }).then(
+  const outcome = streamSnapshot(message, snapshot, { channel, metadata: {}, clock, sent }).then(
     () => "arrived",
     (error: Error) => error.message,
   );

@@ -20,7 +20,7 @@ import type {
   PeerHash,
 } from "../../../src/core/ports/peer-questions.js";
 import type { Peer } from "../../../src/core/ports/peer-transport.js";
-import type { ReceivedImage } from "../../../src/core/ports/snapshot-store.js";
+import type { ReceivedSnapshot } from "../../../src/core/ports/snapshot-store.js";
 import type { Message, SnapshotMessage } from "../../../src/core/raft/message.js";
 import { connectGrpc } from "../../../src/http2/client.js";
 import { GrpcService, noCalls } from "../../../src/http2/grpc-service.js";
@@ -155,12 +155,12 @@ export class Member {
         message: (message: Message) => this.messages.put(message),
         snapshot: (message: SnapshotMessage) => this.snapshots.put({ message, bytes: this.received }),
       },
-      images: {
+      snapshots: {
         held: async () => new Uint8Array(0),
-        receive: (chunks: AsyncIterable<Uint8Array>) => this.receiveImage(chunks),
+        receive: (chunks: AsyncIterable<Uint8Array>) => this.receiveSnapshot(chunks),
         receiveFromEtcd: async (body: AsyncIterable<Uint8Array>) => {
           const { message, store } = await readSnapshotHead(body);
-          return { message, image: await this.receiveImage(store) };
+          return { message, snapshot: await this.receiveSnapshot(store) };
         },
       },
       answers: this.answers(cluster),
@@ -332,7 +332,7 @@ export class Member {
     };
   }
 
-  private async receiveImage(chunks: AsyncIterable<Uint8Array>): Promise<ReceivedImage> {
+  private async receiveSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<ReceivedSnapshot> {
     const parts: Uint8Array[] = [];
     for await (const chunk of chunks) parts.push(chunk);
     this.received = Buffer.concat(parts);

@@ -8,7 +8,7 @@ import { limits } from "../../../src/base/limits.js";
 import { ownLevel } from "../../../src/core/apply/own-requests.js";
 import type { MemberChange } from "../../../src/core/membership/change.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
-import type { StoreImage } from "../../../src/core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../../src/core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../../src/core/raft/message.js";
 import { type Entry, EntryType, emptyConfState } from "../../../src/core/raft/types.js";
 import { answerTo, type OpenRequest } from "../../../src/net/etcd-peer/exchange.js";
@@ -126,9 +126,9 @@ const snapshotMessage: SnapshotMessage = {
 };
 
 /** `rest` comes after the first chunk, or after the head of etcd's database. */
-function storeImage(rest: () => AsyncIterable<never>, closed = (): void => {}): StoreImage {
+function storeImage(rest: () => AsyncIterable<never>, closed = (): void => {}): StoreSnapshot {
   const nothing = async function* (): AsyncGenerator<never> {};
-  const used: Partial<StoreImage> = {
+  const used: Partial<StoreSnapshot> = {
     applied: { index: 9, term: 2 },
     sizeBytes: 0,
     async *chunks() {
@@ -140,7 +140,7 @@ function storeImage(rest: () => AsyncIterable<never>, closed = (): void => {}): 
     revisions: rest,
     close: async () => closed(),
   };
-  return used as StoreImage;
+  return used as StoreSnapshot;
 }
 
 /** Member 2 opens another stream to `from`, which replaces the one before. Returns the function that stops reading it. */

@@ -97,9 +97,9 @@ describe.concurrent("a snapshot between members of both kinds", () => {
       const database = await databaseOf(release);
       const sent = messageOf(database);
       await withDirectory(async (directory) => {
-        const { message, image } = await receiveEtcdSnapshot(directory, bodyOf(database, sent), deps);
+        const { message, snapshot } = await receiveEtcdSnapshot(directory, bodyOf(database, sent), deps);
         expect(message.snapshot.metadata).toEqual(sent.snapshot.metadata);
-        await image.install();
+        await snapshot.install();
         const store = await openIn(directory);
         const view = await store.openView();
         const chunks: Uint8Array[] = [];

@@ -42,7 +42,7 @@ async function resultOf(body: Buffer, broken?: Error): Promise<string> {
     }
     await mkdir(directory);
     try {
-      await (await receiveEtcdSnapshot(directory, chunks(), deps)).image.discard();
+      await (await receiveEtcdSnapshot(directory, chunks(), deps)).snapshot.discard();
     } catch (error) {
       result = (error as Error).message;
     }

@@ -183,13 +183,13 @@ describe("a file of blocks", () => {
     const store = await openOn(ordered);
     for (let main = 2; main <= 21; main++) await fill(store, main, main, 40_000);
     const before = ordered.blockDisk.files.size;
-    const image = await store.openImage();
+    const snapshot = await store.openSnapshot();
     await store.compact(21, () => false);
     expect(ordered.blockDisk.files.size).toBe(before);
     let bytes = 0;
-    for await (const chunk of image.chunks()) bytes += chunk.length;
+    for await (const chunk of snapshot.chunks()) bytes += chunk.length;
     expect(bytes).toBeGreaterThan(20 * 40_000);
-    await image.close();
+    await snapshot.close();
     expect(ordered.blockDisk.files.size).toBeLessThan(2);
   });
 

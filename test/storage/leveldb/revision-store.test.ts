@@ -135,7 +135,7 @@ describe("a disk that fails", () => {
     expect(() => store.seal({ index: 13, term: 1 })).toThrow("no space left");
     await expect(store.flush()).rejects.toThrow("no space left");
     await expect(store.compact(5, () => true)).rejects.toThrow("no space left");
-    await expect(store.openImage()).rejects.toThrow("no space left");
+    await expect(store.openSnapshot()).rejects.toThrow("no space left");
     expect((await storedRecords(await openOn(ordered))).length).toBe(9);
   });
 });
@@ -321,17 +321,17 @@ describe("the observer", () => {
         compacted: (durationMs) => calls.push(`compacted ${durationMs}`),
         defragmenting: (isUnderWay) => calls.push(`defragmenting ${isUnderWay}`),
         defragmented: (durationMs) => calls.push(`defragmented ${durationMs}`),
-        imageClosed: (durationMs) => calls.push(`image closed ${durationMs}`),
+        snapshotClosed: (durationMs) => calls.push(`image closed ${durationMs}`),
       },
     });
     ordered.beforeBatch = () => {
       nowMs += 5;
     };
     await fill(store, 2, 1_001, 100);
-    const image = await store.openImage();
+    const snapshot = await store.openSnapshot();
     nowMs += 7;
-    await image.close();
-    await image.close();
+    await snapshot.close();
+    await snapshot.close();
     await store.compact(801, ({ main }) => main % 2 === 0);
     expect(calls).toEqual(["flushed 5", "image closed 7", "slice compacted 5", "compacted 5"]);
     expect(dropped).toBe(400);

@@ -6,20 +6,20 @@ import { DamageError, isStoreError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { BegunImages } from "../../../src/storage/snapshot/begun-images.js";
-import { receiveImage } from "../../../src/storage/snapshot/receive-image.js";
+import { PartialSnapshots } from "../../../src/storage/snapshot/partial-snapshots.js";
+import { receiveSnapshot } from "../../../src/storage/snapshot/receive-snapshot.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { runs } from "../../support/runs.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { bytesOf, fill, openIn, openOn, withDirectory } from "../leveldb/fixture.js";
 
 async function imageOf(store: LevelRevisionStore): Promise<Buffer> {
-  const image = await store.openImage();
+  const snapshot = await store.openSnapshot();
   const parts: Uint8Array[] = [];
-  for await (const chunk of image.chunks()) parts.push(chunk);
-  await image.close();
+  for await (const chunk of snapshot.chunks()) parts.push(chunk);
+  await snapshot.close();
   const whole = Buffer.concat(parts);
-  expect(image.sizeBytes).toBe(whole.length);
+  expect(snapshot.sizeBytes).toBe(whole.length);
   return whole;
 }
 
@@ -54,7 +54,7 @@ describe("an image", () => {
       await withDirectory(async (directory) => {
         const old = await openIn(directory);
         await fill(old, 2, 3);
-        const received = await receiveImage(
+        const received = await receiveSnapshot(
           directory,
           inChunks(await imageOf(await sender(700)), chunkBytes),
         );
@@ -78,9 +78,9 @@ describe("an image", () => {
       sent.append(2, 0, false, value);
       sent.seal({ index: 2, term: 1 });
       await sent.flush();
-      const image = await sent.openImage();
-      const received = await receiveImage(directory, image.chunks());
-      await image.close();
+      const snapshot = await sent.openSnapshot();
+      const received = await receiveSnapshot(directory, snapshot.chunks());
+      await snapshot.close();
       await received.install();
       const store = await openIn(directory);
       expect(Buffer.compare(store.read(2, 0), value)).toBe(0);
@@ -91,9 +91,9 @@ describe("an image", () => {
   it("is received if it is larger than LevelDB's write buffer, or without a revision", async () => {
     for (const last of [1, 1_500]) {
       await withDirectory(async (directory) => {
-        const received = await receiveImage(
+        const received = await receiveSnapshot(
           directory,
-          (await (await sender(last, 20_000)).openImage()).chunks(),
+          (await (await sender(last, 20_000)).openSnapshot()).chunks(),
         );
         await received.install();
         const store = await openIn(directory);
@@ -105,29 +105,29 @@ describe("an image", () => {
 
   it("has chunks of the size in the limits, and estimates its total size", async () => {
     const store = await sender(3_000);
-    const image = await store.openImage();
-    const estimate = image.sizeBytes;
+    const snapshot = await store.openSnapshot();
+    const estimate = snapshot.sizeBytes;
     const sizes: number[] = [];
-    for await (const chunk of image.chunks()) sizes.push(chunk.length);
+    for await (const chunk of snapshot.chunks()) sizes.push(chunk.length);
     expect(Math.max(...sizes)).toBe(limits.snapshotChunkBytes);
-    expect(Math.abs(image.sizeBytes - estimate)).toBeLessThan(estimate / 50);
-    await image.close();
-    await image.close();
+    expect(Math.abs(snapshot.sizeBytes - estimate)).toBeLessThan(estimate / 50);
+    await snapshot.close();
+    await snapshot.close();
   });
 
   it("does not change when flushes and compactions run while it is read", async () => {
     await withDirectory(async (directory) => {
       const store = await sender(900, 3_000);
-      const image = await store.openImage();
+      const snapshot = await store.openSnapshot();
       async function* meanwhile(): AsyncGenerator<Uint8Array> {
-        for await (const chunk of image.chunks()) {
+        for await (const chunk of snapshot.chunks()) {
           yield chunk;
           const next = store.durableApplied.index + 1;
           await fill(store, next, next, 3_000);
           await store.compact(next, ({ main }) => main > 500);
         }
       }
-      const received = await receiveImage(directory, meanwhile());
+      const received = await receiveSnapshot(directory, meanwhile());
       await received.install();
       const copy = await openIn(directory);
       await expectContent(copy, 900);
@@ -157,7 +157,7 @@ describe("an image", () => {
 describe("an incomplete or altered stream", () => {
   async function expectRefused(directory: string, stream: AsyncIterable<Uint8Array>): Promise<void> {
     const before = await readdir(directory).catch(() => []);
-    const refusal = await receiveImage(directory, stream).catch((error: unknown) => error);
+    const refusal = await receiveSnapshot(directory, stream).catch((error: unknown) => error);
     expect(isStoreError(refusal, "Other")).toBe(true);
     expect((refusal as Error).message).toContain("snapshot refused");
     expect(await readdir(directory)).toEqual(before);
@@ -210,7 +210,7 @@ describe("an incomplete or altered stream", () => {
         yield bytes.subarray(0, 5_000);
         throw new Error("connection reset");
       }
-      await expect(receiveImage(directory, broken())).rejects.toThrow("connection reset");
+      await expect(receiveSnapshot(directory, broken())).rejects.toThrow("connection reset");
       expect(await readdir(directory)).toEqual([]);
     });
   });
@@ -239,7 +239,7 @@ describe("installing an image", () => {
     old.setState("raft/confState", bytesOf(1, 1, 0));
     await fill(old, 2, 3);
     await old.close();
-    return receiveImage(directory, inChunks(await imageOf(await sender(40)), 4_096));
+    return receiveSnapshot(directory, inChunks(await imageOf(await sender(40)), 4_096));
   }
 
   async function expectOpens(directory: string, last: number, name: string): Promise<void> {
@@ -284,7 +284,7 @@ describe("installing an image", () => {
   it("keeps the later one if two were received", async () => {
     await withDirectory(async (directory) => {
       const first = await prepared(directory);
-      const second = await receiveImage(directory, inChunks(await imageOf(await sender(60)), 4_096));
+      const second = await receiveSnapshot(directory, inChunks(await imageOf(await sender(60)), 4_096));
       await first.install();
       await second.install();
       await expectOpens(directory, 60, "db-3");
@@ -294,7 +294,7 @@ describe("installing an image", () => {
   it("creates the store of a member that has none", async () => {
     await withDirectory(async (directory) => {
       await mkdir(directory, { recursive: true });
-      const received = await receiveImage(directory, inChunks(await imageOf(await sender(60)), 4_096));
+      const received = await receiveSnapshot(directory, inChunks(await imageOf(await sender(60)), 4_096));
       await received.install();
       await expectOpens(directory, 60, "db-1");
     });
@@ -307,35 +307,35 @@ describe("the next image for a member", () => {
 
   async function sent(
     from: LevelRevisionStore,
-    begun: BegunImages,
+    begun: PartialSnapshots,
     use: LevelRevisionStore,
     breakAt = Number.POSITIVE_INFINITY,
   ) {
-    const image = await from.openImage();
+    const snapshot = await from.openSnapshot();
     const count = { bytes: 0 };
     const held = await begun.held((target) => use.shareBlocks(target));
     async function* chunks(): AsyncGenerator<Uint8Array> {
-      for await (const chunk of image.chunks(held)) {
+      for await (const chunk of snapshot.chunks(held)) {
         count.bytes += chunk.length;
         if (count.bytes > breakAt) throw new Error("the connection broke");
         yield chunk;
       }
     }
-    return { chunks: chunks(), count, close: () => image.close() };
+    return { chunks: chunks(), count, close: () => snapshot.close() };
   }
 
   it("goes on where the last one broke off, although the store has changed meanwhile", async () => {
     await withDirectory(async (directory) => {
       const use = await openIn(directory);
-      const begun = new BegunImages(directory, clock);
+      const begun = new PartialSnapshots(directory, clock);
       const from = await sender(101, large);
       const first = await sent(from, begun, use, 9_500_000);
-      await expect(receiveImage(directory, first.chunks, begun)).rejects.toThrow("broke");
+      await expect(receiveSnapshot(directory, first.chunks, begun)).rejects.toThrow("broke");
       await first.close();
       await from.compact(101, ({ main }) => main > 5);
       await fill(from, 102, 103, large);
       const second = await sent(from, begun, use);
-      const received = await receiveImage(directory, second.chunks, begun);
+      const received = await receiveSnapshot(directory, second.chunks, begun);
       await second.close();
       expect(second.count.bytes).toBeLessThan(3_000_000);
       await received.install();
@@ -355,13 +355,13 @@ describe("the next image for a member", () => {
       const length = 10_000;
       const use = await openIn(directory);
       for (let main = 2; main <= 61; main += 4) await fill(use, main, main + 3, length);
-      const begun = new BegunImages(directory, clock);
+      const begun = new PartialSnapshots(directory, clock);
       const from = await sender(301, length);
       const first = await sent(from, begun, use, 1_500_000);
-      await expect(receiveImage(directory, first.chunks, begun)).rejects.toThrow("broke");
+      await expect(receiveSnapshot(directory, first.chunks, begun)).rejects.toThrow("broke");
       await first.close();
       const second = await sent(from, begun, use);
-      const received = await receiveImage(directory, second.chunks, begun);
+      const received = await receiveSnapshot(directory, second.chunks, begun);
       await second.close();
       await received.install();
       await use.close();
@@ -374,13 +374,13 @@ describe("the next image for a member", () => {
   it("has only what is new, if the member had one before", async () => {
     await withDirectory(async (directory) => {
       const from = await sender(51, large);
-      const whole = await receiveImage(directory, inChunks(await imageOf(from), 100_000));
+      const whole = await receiveSnapshot(directory, inChunks(await imageOf(from), 100_000));
       await whole.install();
       const use = await openIn(directory);
       await fill(from, 52, 53, large);
-      const begun = new BegunImages(directory, clock);
+      const begun = new PartialSnapshots(directory, clock);
       const next = await sent(from, begun, use);
-      const received = await receiveImage(directory, next.chunks, begun);
+      const received = await receiveSnapshot(directory, next.chunks, begun);
       await next.close();
       expect(next.count.bytes).toBeLessThan(300_000);
       // The store in use goes on until then, and changes nothing in the next one.

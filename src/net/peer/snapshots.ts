@@ -2,8 +2,8 @@
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { StoreImage } from "../../core/ports/revision-store.js";
-import type { ImageReceiver, ReceivedImage } from "../../core/ports/snapshot-store.js";
+import type { StoreSnapshot } from "../../core/ports/revision-store.js";
+import type { ReceivedSnapshot, SnapshotReceiver } from "../../core/ports/snapshot-store.js";
 import type { SnapshotMessage } from "../../core/raft/message.js";
 import { decodeMessage, encodeParts, type MessageParts } from "../../core/raft/message-codec.js";
 import { HeldBlocks, PeersDefinition } from "../../gen/peer.js";
@@ -13,9 +13,9 @@ import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { chunkParts, readChunk } from "./reply.js";
 
-export const imagePath = pathOf(PeersDefinition, "image");
+export const snapshotPath = pathOf(PeersDefinition, "image");
 
-export interface ImageSending {
+export interface SnapshotSending {
   readonly channel: GrpcChannel;
   readonly metadata: CallMetadata;
   readonly clock: Pick<Clock, "after">;
@@ -26,10 +26,10 @@ export interface ImageSending {
  * Resolves when the peer works on the store. Rejects if it refuses the image or leaves, if nothing moves for too long, and with
  * DamageError.
  */
-export function sendImage(
+export function streamSnapshot(
   message: SnapshotMessage,
-  image: StoreImage,
-  { channel, metadata, clock, sent }: ImageSending,
+  snapshot: StoreSnapshot,
+  { channel, metadata, clock, sent }: SnapshotSending,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     let resume = (): void => {};
@@ -49,13 +49,13 @@ export function sendImage(
         });
       };
       await write(chunkParts.message(encodeParts(message)), 0);
-      for await (const chunk of image.chunks(held)) {
+      for await (const chunk of snapshot.chunks(held)) {
         if (isOver) return;
-        await write(chunkParts.image(chunk), chunk.length);
+        await write(chunkParts.snapshot(chunk), chunk.length);
       }
       stream.end();
     };
-    const stream = channel.openStream(imagePath, metadata, {
+    const stream = channel.openStream(snapshotPath, metadata, {
       // The peer can refuse the image, or leave, while the next chunk is still being read here.
       onMessage: (bytes) => {
         progressed();
@@ -83,33 +83,33 @@ export function sendImage(
 /**
  * Stores the image in `chunks`, the messages of the call. Errors: DamageError if it is incomplete or altered, ProtoError, SnapshotError.
  */
-export async function takeImage(
+export async function takeSnapshot(
   chunks: AsyncIterable<Uint8Array>,
-  images: Pick<ImageReceiver, "receive">,
+  snapshots: Pick<SnapshotReceiver, "receive">,
   received: Counter,
-): Promise<{ readonly message: SnapshotMessage; readonly image: ReceivedImage }> {
+): Promise<{ readonly message: SnapshotMessage; readonly snapshot: ReceivedSnapshot }> {
   const rest = chunks[Symbol.asyncIterator]();
   const first = await rest.next();
   const encoded = first.done === true ? undefined : readChunk(first.value).message;
   const message = encoded && decodeMessage(encoded);
   if (message?.type !== "MsgSnap")
     throw new RpcStatus(StatusCode.InvalidArgument, "a snapshot must start with its Raft message");
-  return { message, image: await matching(message, await images.receive(storeIn(rest, received))) };
+  return { message, snapshot: await matching(message, await snapshots.receive(storeIn(rest, received))) };
 }
 
 /** Rejects with SnapshotError if the image is not that of the message, and discards it. */
-async function matching(message: SnapshotMessage, image: ReceivedImage): Promise<ReceivedImage> {
+async function matching(message: SnapshotMessage, snapshot: ReceivedSnapshot): Promise<ReceivedSnapshot> {
   const { index, term } = message.snapshot.metadata;
-  if (image.applied.index === index && image.applied.term === term) return image;
-  await image.discard();
+  if (snapshot.applied.index === index && snapshot.applied.term === term) return snapshot;
+  await snapshot.discard();
   throw new SnapshotError("the snapshot and its Raft message disagree");
 }
 
 async function* storeIn(chunks: AsyncIterator<Uint8Array>, received: Counter): AsyncGenerator<Uint8Array> {
   for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
-    const { image } = readChunk(next.value);
-    if (image === undefined) continue;
-    received.add(image.length);
-    yield image;
+    const { snapshot } = readChunk(next.value);
+    if (snapshot === undefined) continue;
+    received.add(snapshot.length);
+    yield snapshot;
   }
 }

@@ -2,24 +2,24 @@
 import type { Index } from "../base/brand.js";
 import { utf8Text } from "../base/bytes.js";
 import type { Effects } from "../core/member/events.js";
-import type { ReceivedImage } from "../core/ports/snapshot-store.js";
+import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import type { SnapshotMessage } from "../core/raft/message.js";
 import type { Ground } from "./ground.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
-interface ArrivedImage {
-  readonly image: ReceivedImage;
+interface ArrivedSnapshot {
+  readonly snapshot: ReceivedSnapshot;
   readonly settled: () => void;
   /** Raft has asked to install it. */
   isWanted: boolean;
 }
 
-export class ArrivedImages {
-  private readonly images = new Map<Index, ArrivedImage>();
+export class ArrivedSnapshots {
+  private readonly snapshots = new Map<Index, ArrivedSnapshot>();
 
   constructor(private readonly deps: Ground<"core" | "driver"> & { readonly keeper: StoreKeeper }) {
     deps.driver.on("behind", (effects) => {
-      if (this.images.size > 0) this.discardUnwanted(effects);
+      if (this.snapshots.size > 0) this.discardUnwanted(effects);
     });
   }
 
@@ -27,27 +27,27 @@ export class ArrivedImages {
    * A snapshot message and its image, which arrived whole. Resolves when this member works on the image, or does not need it. An image with
    * an id is for later (switch-store.ts).
    */
-  take(message: SnapshotMessage, image: ReceivedImage): Promise<void> {
+  take(message: SnapshotMessage, snapshot: ReceivedSnapshot): Promise<void> {
     const { data, metadata } = message.snapshot;
-    if (data.length > 0) return image.keep(utf8Text(data));
+    if (data.length > 0) return snapshot.keep(utf8Text(data));
     const { index } = metadata;
     return new Promise((settled) => {
       // A leader sends an image again when it did not hear that the first one arrived.
-      const isWanted = this.images.get(index)?.isWanted ?? false;
+      const isWanted = this.snapshots.get(index)?.isWanted ?? false;
       void this.discard(index);
-      this.images.set(index, { image, settled, isWanted });
+      this.snapshots.set(index, { snapshot, settled, isWanted });
       this.deps.driver.push({ type: "message", message });
     });
   }
 
   async install(index: Index): Promise<void> {
-    const arrived = this.images.get(index);
+    const arrived = this.snapshots.get(index);
     if (arrived === undefined) throw new Error(`the received snapshot at index ${index} is gone`);
-    this.images.delete(index);
-    const { image, settled } = arrived;
+    this.snapshots.delete(index);
+    const { snapshot, settled } = arrived;
     const { core, driver, keeper } = this.deps;
-    await keeper.install(image, (state) =>
-      core.adopt(state, { ...image.applied, confState: state.confState }),
+    await keeper.install(snapshot, (state) =>
+      core.adopt(state, { ...snapshot.applied, confState: state.confState }),
     );
     // The next turn reports the new state.
     driver.schedule();
@@ -55,12 +55,12 @@ export class ArrivedImages {
   }
 
   async discardAll(): Promise<void> {
-    for (const index of this.images.keys()) await this.discard(index);
+    for (const index of this.snapshots.keys()) await this.discard(index);
   }
 
   /** Drops images whose snapshot message raft ignored because it was old. */
   private discardUnwanted({ appends, more }: Effects): void {
-    for (const [index, arrived] of this.images) {
+    for (const [index, arrived] of this.snapshots) {
       arrived.isWanted ||= appends.some(({ snapshot }) => snapshot?.metadata.index === index);
       // If the turn ran out of time, raft may not have seen the message yet.
       if (!arrived.isWanted && !more) void this.discard(index);
@@ -68,8 +68,8 @@ export class ArrivedImages {
   }
 
   private async discard(index: Index): Promise<void> {
-    const arrived = this.images.get(index);
-    this.images.delete(index);
-    await arrived?.image.discard().finally(arrived.settled);
+    const arrived = this.snapshots.get(index);
+    this.snapshots.delete(index);
+    await arrived?.snapshot.discard().finally(arrived.settled);
   }
 }

@@ -1,8 +1,8 @@
-/** Sends an image: the durable store at one moment, in the format of image-format.ts. */
+/** Sends an image: the durable store at one moment, in the format of snapshot-format.ts. */
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { nextTurn } from "../../base/next-turn.js";
-import type { StoreImage } from "../../core/ports/revision-store.js";
+import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import { Chunks, withHash } from "../chunks.js";
 import { ContentView } from "../leveldb/content-view.js";
 import { damagedStore } from "../leveldb/damage.js";
@@ -12,19 +12,19 @@ import { decodeHeld, type HeldBlocks } from "./held-blocks.js";
 import {
   checkRecord,
   digestBytes,
-  encodeImageHeader,
   encodeRecordLengths,
+  encodeSnapshotHeader,
   encodeTrailerCount,
   heldValue,
-  imageMagic,
-  imageVersions,
-} from "./image-format.js";
+  snapshotMagic,
+  snapshotVersions,
+} from "./snapshot-format.js";
 
 /** Blocks and state records. The mark is in the header. */
-const imageRange = { from: startOfKind(recordKinds.block), to: startOfKind(recordKinds.mark) };
+const snapshotRange = { from: startOfKind(recordKinds.block), to: startOfKind(recordKinds.mark) };
 
-export class LevelImage extends ContentView implements StoreImage {
-  private bytes = this.content.blocks.index.sizeBytes + imageMagic.length + digestBytes;
+export class LevelSnapshot extends ContentView implements StoreSnapshot {
+  private bytes = this.content.blocks.index.sizeBytes + snapshotMagic.length + digestBytes;
 
   get sizeBytes(): number {
     return this.bytes;
@@ -46,9 +46,9 @@ export class LevelImage extends ContentView implements StoreImage {
     const { location } = this.content.ordered;
     const content = new ContentSummary();
     let count = 0;
-    const version = held.isEmpty ? imageVersions.whole : imageVersions.partial;
-    chunks.add(encodeImageHeader(encodeMark(this.mark), version));
-    for await (const slice of this.view.entries(imageRange, (key) => !held.has(key))) {
+    const version = held.isEmpty ? snapshotVersions.whole : snapshotVersions.partial;
+    chunks.add(encodeSnapshotHeader(encodeMark(this.mark), version));
+    for await (const slice of this.view.entries(snapshotRange, (key) => !held.has(key))) {
       for (const [storedKey, value] of slice) {
         count++;
         const stored = storedKey[0] === recordKinds.block ? decodeStoredKey(storedKey) : undefined;

@@ -16,9 +16,9 @@ import { decodeBlockKey, recordKinds } from "../leveldb/keys.js";
 import type { ContentSummary } from "../leveldb/mark.js";
 import { decodeState } from "../leveldb/state-table.js";
 
-export const imageMagic: Uint8Array = latin1ToBytes("quorate store image\n");
+export const snapshotMagic: Uint8Array = latin1ToBytes("quorate store image\n");
 /** The release before this one knows only the first. Only an image that leaves out blocks has the second. */
-export const imageVersions = { whole: 1, partial: 2 } as const;
+export const snapshotVersions = { whole: 1, partial: 2 } as const;
 /** In place of the length of a value that is left out. */
 export const heldValue = 0xffff_ffff;
 /** In place of a key length, this starts the trailer. */
@@ -27,8 +27,8 @@ export const digestBytes = 32;
 /** Marks of all versions are shorter. */
 export const markBytesMax = 4_096;
 
-export function encodeImageHeader(mark: Uint8Array, version: number): Uint8Array {
-  return concatBytes([imageMagic, uint32(version), uint32(mark.length), mark]);
+export function encodeSnapshotHeader(mark: Uint8Array, version: number): Uint8Array {
+  return concatBytes([snapshotMagic, uint32(version), uint32(mark.length), mark]);
 }
 
 /** The part of the trailer before the digest. */

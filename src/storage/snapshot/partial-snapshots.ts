@@ -14,7 +14,7 @@ import { encodeHeld } from "./held-blocks.js";
 /** An image comes soon after the question for its blocks, or it is sent again soon after a break. */
 const keptMsMax = 600_000;
 
-export class BegunImages {
+export class PartialSnapshots {
   private next: Incoming | undefined;
 
   constructor(

@@ -11,39 +11,39 @@ import {
   checkRecord,
   digestBytes,
   heldValue,
-  imageMagic,
-  imageVersions,
   markBytesMax,
   readUint32,
+  snapshotMagic,
+  snapshotVersions,
   trailerStart,
-} from "./image-format.js";
+} from "./snapshot-format.js";
 
 /** The error for an incomplete or altered image. The sender may try again. */
-export function refusedImage(what: string): StoreError {
+export function refusedSnapshot(what: string): StoreError {
   return new StoreError({ code: "Other", status: "DataLoss", text: `snapshot refused: ${what}` });
 }
 
-export class ImageReader {
+export class SnapshotReader {
   private readonly source: ByteSource;
   private readonly hash = createHash("sha256");
   private mark: StoreMark | undefined;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
-    this.source = new ByteSource(chunks, () => refusedImage("it ends too early"));
+    this.source = new ByteSource(chunks, () => refusedSnapshot("it ends too early"));
   }
 
   /** Must be called first. */
   async readMark(): Promise<StoreMark> {
     assert(this.mark === undefined, "the mark is read once");
-    if (!equalBytes(await this.take(imageMagic.length), imageMagic))
-      throw refusedImage("it is not a snapshot of quorate");
+    if (!equalBytes(await this.take(snapshotMagic.length), snapshotMagic))
+      throw refusedSnapshot("it is not a snapshot of quorate");
     const version = await this.takeUint32();
-    if (version !== imageVersions.whole && version !== imageVersions.partial)
-      throw refusedImage(`this version does not know format ${version}`);
+    if (version !== snapshotVersions.whole && version !== snapshotVersions.partial)
+      throw refusedSnapshot(`this version does not know format ${version}`);
     const length = await this.takeUint32();
-    if (length > markBytesMax) throw refusedImage("its header is damaged");
+    if (length > markBytesMax) throw refusedSnapshot("its header is damaged");
     const mark = decodeMark(await this.take(length));
-    if (typeof mark === "string") throw refusedImage(`its mark ${mark}`);
+    if (typeof mark === "string") throw refusedSnapshot(`its mark ${mark}`);
     this.mark = mark;
     return mark;
   }
@@ -61,23 +61,23 @@ export class ImageReader {
       if (
         keyBytes === 0 ||
         keyBytes > limits.stateKeyBytesMax + 1 ||
-        (valueBytes > limits.imageRecordBytesMax && !isHeld)
+        (valueBytes > limits.snapshotRecordBytesMax && !isHeld)
       ) {
-        throw refusedImage(`record ${count} has a length out of bounds`);
+        throw refusedSnapshot(`record ${count} has a length out of bounds`);
       }
       const key = await this.take(keyBytes);
       const value = isHeld ? undefined : await this.take(valueBytes);
       const wrong = value === undefined ? undefined : checkRecord(key, value, content);
-      if (wrong !== undefined) throw refusedImage(wrong);
+      if (wrong !== undefined) throw refusedSnapshot(wrong);
       if (value === undefined) content.addBlock(key);
       count++;
       yield [key, value];
     }
     const expected = (await this.takeUint32()) * 2 ** 32 + (await this.takeUint32());
-    if (expected !== count) throw refusedImage(`it holds ${count} records instead of ${expected}`);
+    if (expected !== count) throw refusedSnapshot(`it holds ${count} records instead of ${expected}`);
     await this.verifyEnd();
     if (this.mark === undefined || !this.mark.content.equals(content)) {
-      throw refusedImage(`it holds ${content} instead of ${this.mark?.content}`);
+      throw refusedSnapshot(`it holds ${content} instead of ${this.mark?.content}`);
     }
   }
 
@@ -99,8 +99,8 @@ export class ImageReader {
   /** The digest must be right, and the end of the stream. */
   private async verifyEnd(): Promise<void> {
     if (!equalBytes(this.hash.digest(), await this.source.take(digestBytes)))
-      throw refusedImage("it fails its digest");
+      throw refusedSnapshot("it fails its digest");
     for await (const { length } of this.source.rest())
-      if (length > 0) throw refusedImage("bytes follow its end");
+      if (length > 0) throw refusedSnapshot("bytes follow its end");
   }
 }

@@ -5,31 +5,31 @@ import type { Clock } from "../../core/ports/clock.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type {
   EtcdSnapshotReceiver,
-  ImageReceiver,
   NextStores,
-  ReceivedImage,
+  ReceivedSnapshot,
+  SnapshotReceiver,
 } from "../../core/ports/snapshot-store.js";
 import { receiveEtcdSnapshot } from "../../storage/etcd/receive-etcd-snapshot.js";
 import type { RevisionStoreDeps } from "../../storage/leveldb/store-deps.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
-import { BegunImages } from "../../storage/snapshot/begun-images.js";
 import { NextStoresOnDisk } from "../../storage/snapshot/next-stores.js";
-import { type ImageOnDisk, receiveImage } from "../../storage/snapshot/receive-image.js";
+import { PartialSnapshots } from "../../storage/snapshot/partial-snapshots.js";
+import { receiveSnapshot, type SnapshotOnDisk } from "../../storage/snapshot/receive-snapshot.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { reopenStore, storeDirectory } from "./open-storage.js";
 
-export interface ImageReceiverDeps {
+export interface SnapshotReceiverDeps {
   readonly storeDeps: RevisionStoreDeps;
   readonly clock: Clock;
   readonly registry: MetricRegistry;
 }
 
 /** `keeper` shows how much has arrived. */
-export function imageReceiver(
+export function snapshotReceiver(
   config: ServerConfig,
   keeper: { incomingBytes: number; readonly store: Pick<RevisionStore, "shareBlocks"> },
-  { storeDeps, clock, registry }: ImageReceiverDeps,
-): ImageReceiver & EtcdSnapshotReceiver {
+  { storeDeps, clock, registry }: SnapshotReceiverDeps,
+): SnapshotReceiver & EtcdSnapshotReceiver {
   const seconds = registry.histogram("etcd_snap_db_save_total_duration_seconds");
   const directory = storeDirectory(config);
   const timed = async <Result>(
@@ -43,18 +43,19 @@ export function imageReceiver(
     seconds.observe((clock.monotonicMs() - startedMs) / 1_000);
     return result;
   };
-  const installable = (image: ImageOnDisk): ReceivedImage => installableOn(config, storeDeps, image);
-  const begun = new BegunImages(directory, clock);
+  const installable = (snapshot: SnapshotOnDisk): ReceivedSnapshot =>
+    installableOn(config, storeDeps, snapshot);
+  const begun = new PartialSnapshots(directory, clock);
   return {
     held: () => begun.held((target) => keeper.store.shareBlocks(target)),
     receive: async (chunks) =>
-      installable(await timed(chunks, (arriving) => receiveImage(directory, arriving, begun))),
+      installable(await timed(chunks, (arriving) => receiveSnapshot(directory, arriving, begun))),
     receiveFromEtcd: async (body) => {
       const silentDeps = { ...storeDeps, observer: silentStoreObserver };
-      const { message, image } = await timed(body, (arriving) =>
+      const { message, snapshot } = await timed(body, (arriving) =>
         receiveEtcdSnapshot(directory, arriving, silentDeps),
       );
-      return { message, image: installable(image) };
+      return { message, snapshot: installable(snapshot) };
     },
   };
 }
@@ -69,8 +70,8 @@ export function nextStores(config: ServerConfig, storeDeps: RevisionStoreDeps): 
     make: (id, fill) => stores.make(id, fill),
     open: (id) => stores.open(id),
     copy: async (id, finish) => {
-      const image = await stores.copy(id, finish);
-      return image && installableOn(config, storeDeps, image);
+      const snapshot = await stores.copy(id, finish);
+      return snapshot && installableOn(config, storeDeps, snapshot);
     },
     removeUpTo: (id) => stores.removeUpTo(id),
   };
@@ -79,16 +80,16 @@ export function nextStores(config: ServerConfig, storeDeps: RevisionStoreDeps): 
 function installableOn(
   config: ServerConfig,
   storeDeps: RevisionStoreDeps,
-  image: ImageOnDisk,
-): ReceivedImage {
+  snapshot: SnapshotOnDisk,
+): ReceivedSnapshot {
   return {
-    applied: image.applied,
+    applied: snapshot.applied,
     install: async () => {
-      await image.install();
+      await snapshot.install();
       return reopenStore(config, storeDeps);
     },
-    discard: () => image.discard(),
-    keep: (id) => image.keep(id),
+    discard: () => snapshot.discard(),
+    keep: (id) => snapshot.keep(id),
   };
 }
 

@@ -20,10 +20,10 @@ import {
 import { encodeMark, type StoreMark } from "../leveldb/mark.js";
 import type { OrderedStore, StoreOperation } from "../leveldb/ordered-store.js";
 import { HeldBlocks, isSame } from "./held-blocks.js";
-import { type ImageReader, refusedImage } from "./image-reader.js";
+import { refusedSnapshot, type SnapshotReader } from "./snapshot-reader.js";
 
 /** The mark is written last. Returns it. */
-export async function writeImage(ordered: OrderedStore, reader: ImageReader): Promise<StoreMark> {
+export async function writeSnapshot(ordered: OrderedStore, reader: SnapshotReader): Promise<StoreMark> {
   const mark = await reader.readMark();
   const files = await BlockFiles.open(ordered.blockDisk);
   // The store in use may share the files that are there. So none of them takes a block.
@@ -37,7 +37,7 @@ export async function writeImage(ordered: OrderedStore, reader: ImageReader): Pr
     const blockKey = decodeBlockKey(key);
     const before = blockKey && held.take(blockKey);
     if (blockKey !== undefined && isSame(blockKey, before)) continue;
-    if (value === undefined) throw refusedImage("it leaves out a block that is not here");
+    if (value === undefined) throw refusedSnapshot("it leaves out a block that is not here");
     if (before !== undefined)
       operations.push({ key: encodeStoredKey(before, before.location), value: undefined });
     operations.push({ key, value });

@@ -16,11 +16,11 @@ import type { StoreMark } from "../leveldb/mark.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";
 import type { RevisionStoreDeps } from "../leveldb/store-deps.js";
 import { activateIncoming, type Incoming, keepAsNext, makeIncoming } from "../leveldb/store-directory.js";
-import type { BegunImages } from "./begun-images.js";
-import { ImageReader, refusedImage } from "./image-reader.js";
-import { writeImage } from "./write-image.js";
+import type { PartialSnapshots } from "./partial-snapshots.js";
+import { refusedSnapshot, SnapshotReader } from "./snapshot-reader.js";
+import { writeSnapshot } from "./write-snapshot.js";
 
-export interface ImageOnDisk {
+export interface SnapshotOnDisk {
   readonly applied: AppliedMark;
   /**
    * Makes the image the active database, which the next `openRevisionStore` or `openInstalledStore` opens. The caller
@@ -39,17 +39,18 @@ export interface ImageOnDisk {
  * Do not call this while `openRevisionStore` of the same directory is running: that call deletes every unused
  * database. `openInstalledStore` does not.
  */
-export function receiveImage(
+export function receiveSnapshot(
   directory: string,
   chunks: AsyncIterable<Uint8Array>,
-  begun?: BegunImages,
-): Promise<ImageOnDisk> {
+  begun?: PartialSnapshots,
+): Promise<SnapshotOnDisk> {
   const write = async (path: string): Promise<AppliedMark> => {
-    const reader = new ImageReader(chunks);
+    const reader = new SnapshotReader(chunks);
     try {
       const mark = await writeDatabase(path, reader);
       const { content } = await markOnDisk(path);
-      if (!content.equals(mark.content)) throw refusedImage("the database on disk differs from the snapshot");
+      if (!content.equals(mark.content))
+        throw refusedSnapshot("the database on disk differs from the snapshot");
       return mark.applied;
     } catch (error) {
       await reader.stop();
@@ -67,7 +68,7 @@ export function receiveStore(
   directory: string,
   deps: RevisionStoreDeps,
   fill: (store: RevisionStore, temporaryFile: string) => Promise<void>,
-): Promise<ImageOnDisk> {
+): Promise<SnapshotOnDisk> {
   return receive(directory, async (path) => {
     const file = join(path, "received");
     const ordered = await openLevelStore(path, { create: true, isReceived: true });
@@ -85,8 +86,8 @@ export function receiveStore(
 async function receive(
   directory: string,
   write: (path: string) => Promise<AppliedMark>,
-  begun?: BegunImages,
-): Promise<ImageOnDisk> {
+  begun?: PartialSnapshots,
+): Promise<SnapshotOnDisk> {
   makeDirectory(directory);
   const incoming = begun?.take() ?? (await makeIncoming(directory));
   let applied: AppliedMark;
@@ -99,11 +100,11 @@ async function receive(
     else await begun.keep(incoming);
     throw error;
   }
-  return imageIn(directory, incoming, applied);
+  return snapshotIn(directory, incoming, applied);
 }
 
 /** `incoming` is complete. */
-export function imageIn(directory: string, incoming: Incoming, applied: AppliedMark): ImageOnDisk {
+export function snapshotIn(directory: string, incoming: Incoming, applied: AppliedMark): SnapshotOnDisk {
   let state: "received" | "used" | "discarded" = "received";
   const use = (): void => {
     assert(state === "received", "an image is used once");
@@ -127,10 +128,10 @@ export function imageIn(directory: string, incoming: Incoming, applied: AppliedM
   };
 }
 
-async function writeDatabase(path: string, reader: ImageReader): Promise<StoreMark> {
+async function writeDatabase(path: string, reader: SnapshotReader): Promise<StoreMark> {
   const ordered = await openLevelStore(path, { create: true, isReceived: true });
   try {
-    return await writeImage(ordered, reader);
+    return await writeSnapshot(ordered, reader);
   } finally {
     await ordered.close();
   }
