@@ -7,7 +7,7 @@ export interface ServerFlags {
   readonly name?: string | undefined;
   /** Data directory. Default: <name>.etcd. */
   readonly dataDir?: string | undefined;
-  /** Directory of the Raft log. Default: inside the data directory. */
+  /** Directory of the write-ahead log (WAL). Default: inside the data directory. */
   readonly walDir?: string | undefined;
   /** Number of applied entries after which the Raft log is truncated; 0: the default. Default: 10000 */
   readonly snapshotCount?: number | undefined;
@@ -25,7 +25,7 @@ export interface ServerFlags {
   readonly listenClientHttpUrls?: string | readonly string[] | undefined;
   /** Refuse writes above this many bytes of live data; 0: 2 GiB; negative: no limit. Default: 0 */
   readonly quotaBackendBytes?: number | undefined;
-  /** End the alarm NOSPACE when there is room again. Not in etcd. Default: true */
+  /** Disarm the NOSPACE alarm once there is free space again. Not in etcd. Default: true */
   readonly quotaAutoDisarm?: boolean | undefined;
   /** Maximum number of operations in a transaction. Default: 128 */
   readonly maxTxnOps?: number | undefined;
@@ -39,7 +39,7 @@ export interface ServerFlags {
   readonly grpcKeepaliveInterval?: string | undefined;
   /** Close a connection if a ping is not answered within this time; 0: send no pings. A duration: "1m30s". Default: 20s */
   readonly grpcKeepaliveTimeout?: string | undefined;
-  /** Serve the JSON form of the API under /v3/. Default: true */
+  /** Serve the JSON API under /v3/. Default: true */
   readonly enableGrpcGateway?: boolean | undefined;
   /** Features to enable or disable: Name=true|false, comma-separated. Known names: */
   readonly featureGates?: string | undefined;
@@ -55,31 +55,31 @@ export interface ServerFlags {
   readonly advertiseClientUrls?: string | readonly string[] | undefined;
   /** Discovery service of etcd 2. Not supported; must be empty. */
   readonly discovery?: string | undefined;
-  /** Name of the new cluster in the etcd cluster that gathers its members. */
+  /** Token under which the new cluster registers with the v3 discovery service. */
   readonly discoveryToken?: string | undefined;
-  /** Addresses of that etcd cluster. */
+  /** Endpoints of the v3 discovery service. */
   readonly discoveryEndpoints?: string | readonly string[] | undefined;
-  /** Time limit for connecting to it. A duration: "1m30s". Default: 2s */
+  /** Dial timeout for the discovery service. A duration: "1m30s". Default: 2s */
   readonly discoveryDialTimeout?: string | undefined;
-  /** Time limit for one request to it. A duration: "1m30s". Default: 5s */
+  /** Request timeout for the discovery service. A duration: "1m30s". Default: 5s */
   readonly discoveryRequestTimeout?: string | undefined;
-  /** Silence after which the connection to it is checked. A duration: "1m30s". Default: 2s */
+  /** Idle time before a keepalive ping to the discovery service. A duration: "1m30s". Default: 2s */
   readonly discoveryKeepaliveTime?: string | undefined;
-  /** Time limit for the answer to that check. A duration: "1m30s". Default: 6s */
+  /** Timeout for a keepalive ping to the discovery service. A duration: "1m30s". Default: 6s */
   readonly discoveryKeepaliveTimeout?: string | undefined;
-  /** Connect to it without TLS, unless a certificate is given. Default: true */
+  /** Connect to the discovery service without TLS, unless a certificate is given. Default: true */
   readonly discoveryInsecureTransport?: boolean | undefined;
-  /** Use TLS, but accept any certificate. For tests only. Default: false */
+  /** Do not verify the discovery service's certificate. For tests only. Default: false */
   readonly discoveryInsecureSkipTlsVerify?: boolean | undefined;
-  /** Certificate for the connection to it. */
+  /** Client certificate for the discovery service. */
   readonly discoveryCert?: string | undefined;
-  /** Key of that certificate. */
+  /** Private key of --discovery-cert. */
   readonly discoveryKey?: string | undefined;
-  /** Authorities that sign its certificates. */
+  /** CA bundle that verifies the discovery service. */
   readonly discoveryCacert?: string | undefined;
-  /** User of that cluster: name or name:password. */
+  /** User at the discovery service: name or name:password. */
   readonly discoveryUser?: string | undefined;
-  /** Password of that user. */
+  /** Password of --discovery-user. */
   readonly discoveryPassword?: string | undefined;
   /** What to do if discovery fails. Only exit is supported. Default: exit */
   readonly discoveryFallback?: "exit" | "proxy" | undefined;
@@ -89,7 +89,7 @@ export interface ServerFlags {
   readonly discoverySrv?: string | undefined;
   /** Suffix of the service name in the DNS query. */
   readonly discoverySrvName?: string | undefined;
-  /** Refuse changes of the members that endanger the quorum. Default: true */
+  /** Reject membership changes that would lose the quorum. Default: true */
   readonly strictReconfigCheck?: boolean | undefined;
   /** Keep the cluster at this version, so that etcd members of that release can still join. Not in etcd. Default: 3.7 */
   readonly clusterVersionMax?: "3.5" | "3.6" | "3.7" | undefined;
@@ -97,31 +97,31 @@ export interface ServerFlags {
   readonly allowUntestedEtcd?: boolean | undefined;
   /** While this member is degraded, move its leadership and its clients' calls to healthy members. Not in etcd. Default: true */
   readonly degradedMitigation?: boolean | undefined;
-  /** Ask for votes before increasing the term (Raft thesis, section 9.6). Default: true */
+  /** Run a pre-vote before increasing the term (Raft thesis, section 9.6). Default: true */
   readonly preVote?: boolean | undefined;
-  /** History to keep: a duration or a number of revisions; 0: all. Default: 0 */
+  /** History that auto-compaction keeps: a duration or a number of revisions; 0: no auto-compaction. Default: 0 */
   readonly autoCompactionRetention?: string | undefined;
   /** periodic: keep a duration (hours if no unit is given); revision: keep a number of revisions. Default: periodic */
   readonly autoCompactionMode?: string | undefined;
-  /** Certificate that clients see. */
+  /** Server certificate for client connections. */
   readonly certFile?: string | undefined;
   /** Private key of --cert-file. */
   readonly keyFile?: string | undefined;
-  /** Require a certificate from every client. Default: false */
+  /** Require a certificate from every client (mutual TLS). Default: false */
   readonly clientCertAuth?: boolean | undefined;
   /** Certificate for this member's calls to itself. Default: --cert-file. */
   readonly clientCertFile?: string | undefined;
   /** Private key of --client-cert-file. */
   readonly clientKeyFile?: string | undefined;
-  /** File with revoked client certificates. */
+  /** Revocation list (CRL) for client certificates. */
   readonly clientCrlFile?: string | undefined;
   /** Allowed host names in client certificates. */
   readonly clientCertAllowedHostname?: string | readonly string[] | undefined;
-  /** Certificate authorities of client certificates. */
+  /** CA bundle that verifies client certificates. */
   readonly trustedCaFile?: string | undefined;
   /** Use TLS for clients, with a certificate created at start. Default: false */
   readonly autoTls?: boolean | undefined;
-  /** Certificate that other members see. */
+  /** Server certificate for peer connections. */
   readonly peerCertFile?: string | undefined;
   /** Private key of --peer-cert-file. */
   readonly peerKeyFile?: string | undefined;
@@ -131,17 +131,17 @@ export interface ServerFlags {
   readonly peerClientCertFile?: string | undefined;
   /** Private key of --peer-client-cert-file. */
   readonly peerClientKeyFile?: string | undefined;
-  /** Certificate authorities of member certificates. */
+  /** CA bundle that verifies peer certificates. */
   readonly peerTrustedCaFile?: string | undefined;
-  /** Allowed common names in member certificates. */
+  /** Allowed common names in peer certificates. */
   readonly peerCertAllowedCn?: string | readonly string[] | undefined;
-  /** Allowed host names in member certificates. */
+  /** Allowed host names in peer certificates. */
   readonly peerCertAllowedHostname?: string | readonly string[] | undefined;
   /** Use TLS between members, with certificates created at start. Default: false */
   readonly peerAutoTls?: boolean | undefined;
   /** Validity in years of certificates created at start. Default: 1 */
   readonly selfSignedCertValidity?: number | undefined;
-  /** File with revoked member certificates. */
+  /** Revocation list (CRL) for peer certificates. */
   readonly peerCrlFile?: string | undefined;
   /** TLS 1.2 cipher suites by IANA name. Default: those of Node.js. */
   readonly cipherSuites?: string | readonly string[] | undefined;
@@ -165,15 +165,15 @@ export interface ServerFlags {
   readonly metrics?: string | undefined;
   /** Additional URLs for /metrics and the health endpoints. */
   readonly listenMetricsUrls?: string | readonly string[] | undefined;
-  /** Send a trace of calls to an OpenTelemetry collector. Default: false */
+  /** Export traces of calls to an OpenTelemetry collector. Default: false */
   readonly enableDistributedTracing?: boolean | undefined;
-  /** The collector, for OTLP over gRPC. Default: localhost:4317 */
+  /** Address of the collector (OTLP over gRPC). Default: localhost:4317 */
   readonly distributedTracingAddress?: string | undefined;
   /** Service name in the traces; the same for all members. Default: etcd */
   readonly distributedTracingServiceName?: string | undefined;
   /** Name of this member in the traces. */
   readonly distributedTracingInstanceId?: string | undefined;
-  /** Calls in a million that are traced, besides those whose client asks for it. Default: 0 */
+  /** Calls to sample per million, in addition to those that the client has sampled. Default: 0 */
   readonly distributedTracingSamplingRate?: number | undefined;
   /** Interval at which the leader compares the data of all members; 0: never. A duration: "1m30s". Default: 0s */
   readonly corruptCheckTime?: string | undefined;
@@ -187,31 +187,31 @@ export interface ServerFlags {
   readonly watchProgressNotifyInterval?: string | undefined;
   /** Warn if applying an entry takes longer. A duration: "1m30s". Default: 100ms */
   readonly warningApplyDuration?: string | undefined;
-  /** Defragment at the start if that frees at least this much space; 0: never. Default: 0 */
+  /** Defragment at startup if that frees at least this much space; 0: never. Default: 0 */
   readonly bootstrapDefragThresholdMegabytes?: number | undefined;
   /** Maximum number of learners in the cluster. Default: 1 */
   readonly maxLearners?: number | undefined;
-  /** Makes compactions slower, so that they take less of the disk. Requests are served between their steps anyway. A duration: "1m30s". Default: 0s */
+  /** Pause between compaction batches, to reduce disk load. Requests are served between batches anyway. A duration: "1m30s". Default: 0s */
   readonly compactionSleepInterval?: string | undefined;
   /** Interval at which the leader checks whether a downgrade of the cluster is complete. A duration: "1m30s". Default: 5s */
   readonly downgradeCheckTime?: string | undefined;
   /** Number of entries kept in memory for slow followers when the log is truncated. Default: 5000 */
   readonly snapshotCatchupEntries?: number | undefined;
-  /** Start a new cluster with this member's data. It is then the only member. Default: false */
+  /** Start a new one-member cluster from this member's data, to recover from a lost quorum. Default: false */
   readonly forceNewCluster?: boolean | undefined;
-  /** Do not wait for the disk: an acknowledged write can be lost. Default: false */
+  /** Skip fsync: an acknowledged write can be lost. Default: false */
   readonly unsafeNoFsync?: boolean | undefined;
   /** File that gets a line for each change and each refused call. Empty: none. */
   readonly auditLog?: string | undefined;
   /** changes, or all to log reads too. Default: changes */
   readonly auditLogCalls?: "changes" | "all" | undefined;
-  /** Bytes of a key in a line. Longer keys are cut; 0: no keys. Default: 1024 */
+  /** Maximum logged bytes per key. Longer keys are truncated; 0: log no keys. Default: 1024 */
   readonly auditLogKeyBytes?: number | undefined;
-  /** Size at which a new file begins. Default: 104857600 */
+  /** Size at which the file is rotated. Default: 104857600 */
   readonly auditLogFileBytes?: number | undefined;
-  /** Number of older files to keep. Default: 10 */
+  /** Number of rotated files to keep. Default: 10 */
   readonly auditLogKeep?: number | undefined;
-  /** Directory for snapshots and the log of the cluster. Empty: none. */
+  /** Directory for snapshots and the log archive (point-in-time recovery). Empty: no backups. */
   readonly backupDir?: string | undefined;
   /** Time between two snapshots. A duration: "1m30s". Default: 24h */
   readonly backupInterval?: string | undefined;
@@ -225,7 +225,7 @@ export interface ServerFlags {
   readonly standbyTrustedCaFile?: string | undefined;
   /** Client certificate for the other site. */
   readonly standbyCertFile?: string | undefined;
-  /** Key of that certificate. */
+  /** Private key of --standby-cert-file. */
   readonly standbyKeyFile?: string | undefined;
   /** While this cluster is not the primary, forward to it the calls that only it can answer. Default: false */
   readonly standbyForward?: boolean | undefined;
@@ -235,7 +235,7 @@ export interface ServerFlags {
   readonly fleetlockGroups?: string | readonly string[] | undefined;
   /** The user whose permissions FleetLock requests have. They are refused without one while authentication is on. */
   readonly fleetlockUser?: string | undefined;
-  /** The id that this machine sends in FleetLock requests. Default: as Zincati makes it of /etc/machine-id. */
+  /** The id that this machine sends in FleetLock requests. Default: derived from /etc/machine-id, as in Zincati. */
   readonly fleetlockMachineId?: string | undefined;
   /** Additional URLs for FleetLock alone. The client URLs serve it under /fleetlock/. */
   readonly listenFleetlockUrls?: string | readonly string[] | undefined;
@@ -245,8 +245,8 @@ export interface ServerFlags {
   readonly dnsZones?: string | readonly string[] | undefined;
   /** Prefix of the keys with the records, in SkyDNS's schema. Default: /skydns */
   readonly dnsPrefix?: string | undefined;
-  /** Serve a page for people at /dashboard/. Not in etcd. Default: false */
+  /** Serve the web dashboard at /dashboard/. Not in etcd. Default: false */
   readonly enableDashboard?: boolean | undefined;
-  /** The same; read-only: without anything that changes the cluster. Not in etcd. Default: off */
+  /** Like --enable-dashboard; read-only hides everything that changes the cluster. Not in etcd. Default: off */
   readonly dashboard?: "off" | "full" | "read-only" | undefined;
 }
