@@ -23,9 +23,7 @@ test("the page adds a fourth member, and removes the first one", async () => {
     await Promise.all(running.map((member) => member.healthy()));
     await client.kv.put("a", "1");
     const env = { ...process.env, ETCDCTL_ENDPOINTS: clientUrl(plan.members[1]!) };
-    for (const command of commandsOf("operate/members.md", "Change the members")) {
-      // The next part of the section is about a member that moves.
-      if (command.text.includes("member update")) break;
+    for (const command of commandsOf("operate/members.md", "Add and remove members")) {
       const text = onPlan(command, plan);
       if (command.text.startsWith("bin/etcd ")) {
         processes.push(new TestProcess("bash", ["-c", `exec ${text}`]));
