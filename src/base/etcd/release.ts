@@ -11,7 +11,7 @@ export function quorateCommit(): string | undefined {
   return known.commit;
 }
 
-/** "0.1.0 (4efd198f3b21)" */
+/** "0.2.0 (4efd198f3b21)" */
 export function quorateRelease(): string {
   return releaseText(quorateVersion, quorateCommit());
 }
