@@ -68,7 +68,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: etcd
-          image: registry.example.com/quorate/etcd:0.1.0
+          image: registry.example.com/quorate/etcd:0.2.0
           command:
             - etcd
             - --name=$(NAME)
@@ -78,6 +78,8 @@ spec:
             - --listen-peer-urls=http://0.0.0.0:2380
             - --initial-advertise-peer-urls=http://$(NAME).quorate-members:2380
             - --initial-cluster=quorate-0=http://quorate-0.quorate-members:2380,quorate-1=http://quorate-1.quorate-members:2380,quorate-2=http://quorate-2.quorate-members:2380
+            # Without compaction, the history grows until the cluster rejects writes (NOSPACE).
+            - --auto-compaction-retention=1h
           env:
             - name: NAME
               valueFrom:

@@ -1,6 +1,6 @@
 /** What `npm run package` makes, as an operator uses it on a machine without Node.js. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -161,6 +161,13 @@ else {
       for (const name of ["etcd", "etcdctl", "etcdutl"])
         expect(existsSync(join(root, "usr/bin", name))).toBe(false);
 
+      const retention = (): string | undefined => serviceIn(root)[1].ETCD_AUTO_COMPACTION_RETENTION;
+      expect(retention()).toBe("1h");
+      // Without this file, the installation is one of 0.1.0: unedited settings, and no data yet.
+      rmSync(join(root, "etc/default/quorate-compaction"));
+      await dpkg("--install", "/quorate.deb");
+      expect(retention(), "after an upgrade").toBeUndefined();
+
       const start = (): Promise<Started> => startIn(root, ...serviceIn(root));
       const first = await start();
       await runIn(root, ["quorate", `--endpoints=${first.url}`, "put", "a", "1"]);
@@ -186,6 +193,9 @@ else {
       expect(existsSync(join(root, "usr/lib/quorate"))).toBe(false);
       await dpkg("--install", "/quorate.deb");
       expect(readFileSync(settings, "utf8")).toContain("ETCD_LOG_LEVEL=info\n");
+      expect(retention(), "after a removal and a new installation").toBeUndefined();
+      await runIn(root, ["/var/lib/dpkg/info/quorate.postinst", "configure"]);
+      expect(retention(), "after a first installation that finds data").toBeUndefined();
       const second = await start();
       expect(await runIn(root, ["quorate", `--endpoints=${second.url}`, "get", "a"])).toBe("a\n1");
       await second.stop();
@@ -231,7 +241,11 @@ function serviceIn(root: string): [readonly string[], Readonly<Record<string, st
     [...unit.matchAll(new RegExp(`^${name}=(.*)$`, "gm"))].map(([, value]) => value!);
   const user = valuesOf("User")[0]!;
   const [program] = valuesOf("ExecStart")[0]!.split(" ");
-  const environment = valuesOf("Environment").map((entry) => entry.split("="));
+  const fromFiles = valuesOf("EnvironmentFile")
+    .map((path) => join(root, path.replace(/^-/, "")))
+    .filter((file) => existsSync(file))
+    .flatMap((file) => readFileSync(file, "utf8").match(/^\w+=.*$/gm) ?? []);
+  const environment = [...valuesOf("Environment"), ...fromFiles].map((entry) => entry.split("="));
   return [[program!], Object.fromEntries(environment), { user: `${user}:${user}` }];
 }
 

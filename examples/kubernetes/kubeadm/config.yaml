@@ -8,7 +8,8 @@ patches:
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 etcd:
+  # No auto-compaction here: the API server compacts the history itself, every five minutes.
   local:
     # kubeadm adds the name "etcd". `kubeadm upgrade` compares the tags, so this one begins with the version of etcd.
     imageRepository: registry.example.com/quorate
-    imageTag: 3.7.1-quorate-0.1.0
+    imageTag: 3.7.1-quorate-0.2.0
