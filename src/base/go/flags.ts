@@ -208,21 +208,27 @@ function assign(flags: FlagValues, spec: FlagSpec, text: string): void {
   }
 }
 
-function defaultText(spec: FlagSpec): string {
+/** The default as the help text shows it. Empty for the zero value of the flag's type. */
+export function defaultValueText(spec: FlagSpec): string {
   switch (spec.kind) {
     case "string":
-      return spec.default === "" ? "" : ` (default ${JSON.stringify(spec.default)})`;
+      return spec.default === "" ? "" : JSON.stringify(spec.default);
     case "bool":
-      return spec.default ? " (default true)" : "";
+      return spec.default ? "true" : "";
     case "int":
     case "uint":
     case "uint32":
-      return spec.default === 0n ? "" : ` (default ${spec.default})`;
+      return spec.default === 0n ? "" : String(spec.default);
     case "duration":
-      return spec.default === 0 ? "" : ` (default ${formatDurationMs(spec.default)})`;
+      return spec.default === 0 ? "" : formatDurationMs(spec.default);
     case "strings":
-      return spec.default.length === 0 ? "" : ` (default [${spec.default.join(",")}])`;
+      return spec.default.length === 0 ? "" : `[${spec.default.join(",")}]`;
   }
+}
+
+function defaultText(spec: FlagSpec): string {
+  const text = defaultValueText(spec);
+  return text === "" ? "" : ` (default ${text})`;
 }
 
 /** Lists the flags by name, one per line, with their descriptions in one column. */

@@ -21,7 +21,7 @@ import { type LongText, TextSender } from "./text-sender.js";
 const contentType = "application/json";
 
 /** HTTP statuses as in grpc-gateway. nginx logs 499 for a client that closed the connection. */
-const httpStatuses: Readonly<Record<StatusCode, number>> = {
+export const httpStatuses: Readonly<Record<StatusCode, number>> = {
   [StatusCode.Ok]: 200,
   [StatusCode.Canceled]: 499,
   [StatusCode.Unknown]: 500,

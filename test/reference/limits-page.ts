@@ -1,24 +1,22 @@
-/** Writes docs/reference/limits.md from the constants of the code. After a change of a limit, run this file with -u. */
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
-import { expect, test } from "vitest";
-import { failures, type PlainErrorCode } from "../src/base/etcd/errors.js";
-import { limits } from "../src/base/limits.js";
-import { clientLimits } from "../src/client/limits.js";
-import { auditLimits } from "../src/extras/audit/limits.js";
-import { dnsLimits } from "../src/extras/dns/limits.js";
-import { keyListLimits } from "../src/extras/keys/limits.js";
-import { rebootLimits } from "../src/extras/reboots/limits.js";
-import { http2Limits } from "../src/http2/limits.js";
-import { configOf } from "./server/flags/loaded.js";
+/** docs/reference/limits.md, from the constants of the code. */
+import { failures, type PlainErrorCode } from "../../src/base/etcd/errors.js";
+import { limits } from "../../src/base/limits.js";
+import { clientLimits } from "../../src/client/limits.js";
+import { auditLimits } from "../../src/extras/audit/limits.js";
+import { dnsLimits } from "../../src/extras/dns/limits.js";
+import { keyListLimits } from "../../src/extras/keys/limits.js";
+import { rebootLimits } from "../../src/extras/reboots/limits.js";
+import { http2Limits } from "../../src/http2/limits.js";
+import { configOf } from "../server/flags/loaded.js";
+import { page, table } from "./markdown.js";
 
-const shown = new Set<string | symbol>();
+export const shownLimits = new Set<string | symbol>();
 
 /** Notes which constants the page shows. */
 function noted<Limits extends object>(constants: Limits): Limits {
   return new Proxy(constants, {
     get: (target, name) => {
-      shown.add(name);
+      shownLimits.add(name);
       return Reflect.get(target, name);
     },
   });
@@ -40,13 +38,7 @@ function size(bytes: number): string {
 
 type Row = readonly [limit: string, value: string, beyond: string];
 
-function table(rows: readonly Row[]): string {
-  return [
-    "| limit | value | beyond it |",
-    "|---|--:|---|",
-    ...rows.map((row) => `| ${row.join(" | ")} |`),
-  ].join("\n");
-}
+const limitTable = (rows: readonly Row[]): string => table(["Limit", "Value", "Beyond it"], rows);
 
 const tooMany = error("RequestTooManyRequests");
 const { requestBytesMax, quotaBytes, requestTimeoutMs } = config.member;
@@ -185,21 +177,19 @@ const extensions: readonly Row[] = [
   ["a live copy of that client, by default", size(clientLimits.clientLiveBytesMax), "ResourceExhausted"],
 ];
 
-const page = `# Limits
-
-<!-- Written by test/limits-page.test.ts from the constants of the code. -->
-
-Each limit that a client or an operator can reach, with its default and its error. The JSON API answers ResourceExhausted with status 429.
+export const limitsPage = page(
+  "Limits",
+  `Each limit that a client or an operator can reach, with its default and its error. The JSON API answers ResourceExhausted with status 429.
 
 ## Requests
 
-${table(requests)}
+${limitTable(requests)}
 
 ## Data
 
-${table(data)}
+${limitTable(data)}
 
-[Space](../operate/space.md) says how to make room.
+[Space](../operate/space.md) says how to free space.
 
 ## The memory budget
 
@@ -207,7 +197,7 @@ One budget covers what clients can make a member hold: connections, requests, an
 ${percent(member.memoryHeapPart)} of the JavaScript heap, whose limit is 60 % of the memory of the host or container. For a larger budget, give the member more memory,
 or set \`NODE_OPTIONS=--max-old-space-size=<MiB>\`. Members that are embedded in one program share one budget.
 
-${table([
+${limitTable([
   [
     "answers that wait for their clients",
     `${percent(member.answersKeptPart)} of the budget, at most ${size(member.answersKeptBytesMax)}`,
@@ -242,27 +232,9 @@ The metrics \`quorate_client_memory_budget_bytes\` and \`quorate_client_memory_u
 
 ## Connections
 
-${table(connections)}
+${limitTable(connections)}
 
 ## Extensions and the client
 
-${table(extensions)}
-`;
-
-test("docs/reference/limits.md has the values of the code", async () => {
-  await expect(page).toMatchFileSnapshot("../docs/reference/limits.md");
-});
-
-test("the page has every limit for which the path of a request throws an error", () => {
-  const sources = ["core/mvcc", "core/lease", "core/auth", "member/requests", "http2"].flatMap((name) => {
-    const folder = join(import.meta.dirname, "../src", name);
-    const files = readdirSync(folder, { recursive: true, encoding: "utf8" });
-    return files
-      .filter((file) => file.endsWith(".ts"))
-      .map((file) => readFileSync(join(folder, file), "utf8"));
-  });
-  const conditions = sources.flatMap((text) => text.match(/\bif \([^;{]*\)\s*(?:\{\s*)?throw /g) ?? []);
-  const names = conditions.flatMap((condition) => condition.match(/(?<=[lL]imits\.)\w+/g) ?? []);
-  expect(names).toContain("leaseTtlSecondsMax");
-  expect(names.filter((name) => !shown.has(name))).toEqual([]);
-});
+${limitTable(extensions)}`,
+);

@@ -1,0 +1,44 @@
+/** Keeps the generated reference and the copies of the release number current. With -u, it rewrites them. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { apiPage } from "./api-page.js";
+import { commandsPage } from "./commands-page.js";
+import { errorsPage } from "./errors-page.js";
+import { flagsPage } from "./flags-page.js";
+import { limitsPage } from "./limits-page.js";
+import { rewriteCommand } from "./markdown.js";
+import { metricsPage } from "./metrics-page.js";
+
+const root = join(import.meta.dirname, "../..");
+const read = (file: string): string => readFileSync(join(root, file), "utf8");
+
+function expectCurrent(file: string, text: string): Promise<void> {
+  return expect(text).toMatchFileSnapshot(join(root, file), `if it is stale, run: ${rewriteCommand} #`);
+}
+
+test.each([
+  ["docs/reference/api.md", apiPage],
+  ["docs/reference/commands.md", commandsPage],
+  ["docs/reference/errors.md", errorsPage],
+  ["docs/reference/flags.md", flagsPage],
+  ["docs/reference/limits.md", limitsPage],
+  ["docs/reference/metrics.md", metricsPage],
+])("%s agrees with the code", expectCurrent);
+
+const { version } = JSON.parse(read("package.json")) as { readonly version: string };
+
+test.each([
+  "src/base/etcd/version.ts",
+  "examples/compose.yaml",
+  "examples/kubernetes/quorate.yaml",
+  "examples/kubernetes/kubeadm/config.yaml",
+])("%s has the release number of package.json", async (file) => {
+  const release = /(?<=quorateVersion = "|quorate\/etcd:|-quorate-)\d[\w.-]*/g;
+  expect(read(file)).toMatch(release);
+  await expectCurrent(file, read(file).replace(release, version));
+});
+
+test("the changelog begins with the release of package.json", () => {
+  expect(/^## (.*)$/m.exec(read("CHANGELOG.md"))?.[1]).toBe(version);
+});
