@@ -40,7 +40,7 @@ export interface UpgradeReport extends LoadCounts {
 const cutLogsArgs = ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"];
 /**
  * A leader keeps entries for a member that answered within the last election timeout
- * (core/member/log-cuts.ts). This is three times the default timeout, because the machine may be slow.
+ * (core/member/log-compaction.ts). This is three times the default timeout, because the machine may be slow.
  */
 const forgottenAfterMs = 3_000;
 

@@ -48,7 +48,7 @@ async function measure(directory: string, batch: number): Promise<(Figure | Timi
   const used = process.cpuUsage(cpu);
   await log.close();
   const openedAt = performance.now();
-  const opened = await openWal(directory, { fromMark: 0, segmentBytes }, deps);
+  const opened = await openWal(directory, { fromIndex: 0, segmentBytes }, deps);
   const openMs = performance.now() - openedAt;
   await opened.log.close();
   return [

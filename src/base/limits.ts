@@ -189,7 +189,7 @@ export const limits = {
    * Bytes of applied entries after which the log is cut, if they are fewer than --snapshot-count. The log on disk then has
    * about 100 MiB, and a start reads it in half a second.
    */
-  logCutBytes: 64 * mib,
+  logCompactionBytes: 64 * mib,
   /** Bytes of the entries that stay in memory after a cut: 5,000 entries (--snapshot-catchup-entries) of 13 KB. */
   catchUpBytesMax: 64 * mib,
   /**

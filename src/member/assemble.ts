@@ -33,7 +33,7 @@ import { LeaseRouter } from "./leases/lease-router.js";
 import { LocalAccess } from "./local-access.js";
 import { LocalKeys } from "./local-keys.js";
 import { LogBacklog } from "./log-backlog.js";
-import { LogCutter } from "./log-cutter.js";
+import { LogCompactor } from "./log-compactor.js";
 import { type MemberParts, RunningMember } from "./member.js";
 import { peerAnswers } from "./peer-answers.js";
 import type { MemberPorts, OpenedLog, SavedMember } from "./ports.js";
@@ -119,7 +119,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const hashes = new Hashes({ ...ground, keeper, requests });
   const checks = new CorruptionChecks(own, { ...ground, hashes, requests });
   const backups = openBackups(identity, ports, { ...ground, keeper, requests, cluster });
-  new LogCutter({ ...ground, keeper, output, archive: backups });
+  new LogCompactor({ ...ground, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...ground, keeper, cluster, compactor, hashes, requests, backups });
   const answers = peerAnswers(own, { ...ground, leases, decisions, hashes, backups, stores, monitor });
 
@@ -165,7 +165,8 @@ function connect<Peers extends MemberPeers>(
     acquaintances,
     logLevel: () => core.logLevel,
     hasQuorum: () => core.raft.state.leader !== noMember,
-    feedsEtcd: (id) => core.cuts.feedsEtcd && (core.cuts.isOpen || core.state.membership.runsEtcd(id)),
+    feedsEtcd: (id) =>
+      core.logCompaction.feedsEtcd && (core.logCompaction.isOpen || core.state.membership.runsEtcd(id)),
     events: {
       message: (message) => driver.push({ type: "message", message }),
       unreachable: (peer) => driver.push({ type: "unreachable", peer }),

@@ -98,7 +98,7 @@ export class LogBacklog {
 }
 
 function isStateOnly({ append }: PendingAppend): boolean {
-  return append.entries.length === 0 && append.mark === undefined;
+  return append.entries.length === 0 && append.snapshotRecord === undefined;
 }
 
 /** Keeps the newest response of each type for each member. It repeats the older ones, and Raft tolerates their loss. */

@@ -77,7 +77,7 @@ export const noBackups: MemberBackups = {
   stop: async () => {},
   applied: () => {},
   archivedIndex: Number.POSITIVE_INFINITY,
-  beforeCut: async () => {},
+  beforeLogCompaction: async () => {},
   report: () => undefined,
   status: () => undefined,
 };

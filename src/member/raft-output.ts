@@ -7,7 +7,7 @@
 import { assert } from "../base/assert.js";
 import type { Index } from "../base/brand.js";
 import type { PendingAppend } from "../core/member/events.js";
-import type { DurableLog, LogMark } from "../core/ports/durable-log.js";
+import type { DurableLog, SnapshotRecord } from "../core/ports/durable-log.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { Message } from "../core/raft/message.js";
 import type { Ground } from "./ground.js";
@@ -59,9 +59,9 @@ export class RaftOutput {
   }
 
   /** Resolves when the log has the mark durably. */
-  writeMark(mark: LogMark): Promise<void> {
+  writeSnapshotRecord(snapshotRecord: SnapshotRecord): Promise<void> {
     return new Promise((durable) => {
-      const append = { entries: [], mark };
+      const append = { entries: [], snapshotRecord };
       this.deps.backlog.add({ append, mustSync: true, snapshot: undefined, responses: [], durable });
       this.pump({ idle: false });
     });

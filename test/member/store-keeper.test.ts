@@ -9,7 +9,7 @@ import { ampleRoom } from "../../src/core/ports/disk-room.js";
 import type { PeerTransport } from "../../src/core/ports/peer-transport.js";
 import type { RevisionStore, StoreSnapshot } from "../../src/core/ports/revision-store.js";
 import type { Message } from "../../src/core/raft/message.js";
-import { LogCutter } from "../../src/member/log-cutter.js";
+import { LogCompactor } from "../../src/member/log-compactor.js";
 import { noBackups } from "../../src/member/ports.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../src/member/store-keeper.js";
 import { LocalUpkeep } from "../../src/member/upkeep/local-upkeep.js";
@@ -45,7 +45,7 @@ function keeperOf(
     check: async () => {},
   };
   const keeper = new StoreKeeper({ ...idle, ...store } as RevisionStore, deps as StoreKeeperDeps);
-  new LogCutter({ ...(deps as Parts), keeper, archive: noBackups });
+  new LogCompactor({ ...(deps as Parts), keeper, archive: noBackups });
   return { keeper, driver, failures };
 }
 
@@ -53,7 +53,7 @@ const snapshot = { type: "MsgSnap", to: 2n, snapshot: { metadata: { index: 1, te
 const triggers: Readonly<Record<string, (keeper: StoreKeeper, driver: FakeDriver) => void>> = {
   "an image must be sent": (_, driver) => driver.report({ snapshotMessages: [snapshot] }),
   "a caller waits for the flush": (keeper) => void keeper.flushTo(1),
-  "the log must be cut": (_, driver) => driver.report({ cutDue: true }),
+  "the log must be cut": (_, driver) => driver.report({ logCompactionDue: true }),
   "changes have waited for a long time": (keeper) => {
     for (let tick = 0; tick < 100; tick++) keeper.tick();
   },

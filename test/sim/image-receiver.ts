@@ -3,7 +3,7 @@
  * storage/snapshot/receive-snapshot.ts with real files, and uses the real reader of the format, which verifies every byte.
  */
 
-import type { AppliedMark } from "../../src/core/ports/revision-store.js";
+import type { AppliedPosition } from "../../src/core/ports/revision-store.js";
 import type { ReceivedSnapshot } from "../../src/core/ports/snapshot-store.js";
 import { DurableContent } from "../../src/storage/leveldb/durable-content.js";
 import { refusedSnapshot, SnapshotReader } from "../../src/storage/snapshot/snapshot-reader.js";
@@ -33,7 +33,7 @@ export async function receiveSnapshot(
 export function installable(
   process: Process,
   incoming: SimulatedStore,
-  applied: AppliedMark,
+  applied: AppliedPosition,
   deps: { readonly coverage: Coverage },
 ): ReceivedSnapshot {
   const { disk } = process.machine;

@@ -40,7 +40,7 @@ class Terms {
     this.terms.push(term);
   }
 
-  mark(index: Index, term: Term): void {
+  snapshotRecord(index: Index, term: Term): void {
     const replaces = index > this.lastIndex || (index > this.base && this.at(index) !== term);
     if (replaces) this.reset(index);
   }
@@ -91,10 +91,10 @@ export class LogBook implements LogWatch {
 
   /** Call this when a start has read the log. Throws Violation if durable data is missing. */
   recovered(recovered: RecoveredLog): void {
-    const { mark, entries, hardState } = recovered;
+    const { snapshotRecord, entries, hardState } = recovered;
     this.check(recovered);
-    this.present.reset(mark.index);
-    this.durable.reset(mark.index);
+    this.present.reset(snapshotRecord.index);
+    this.durable.reset(snapshotRecord.index);
     for (const entry of entries) {
       this.present.put(entry.index, entry.term);
       this.durable.put(entry.index, entry.term);
@@ -112,10 +112,10 @@ export class LogBook implements LogWatch {
     throw new Violation("durable vote", text);
   }
 
-  private check({ mark, entries, hardState }: RecoveredLog): void {
+  private check({ snapshotRecord, entries, hardState }: RecoveredLog): void {
     const { durable, durableState, member } = this;
-    for (let index = Math.max(durable.base, mark.index) + 1; index <= durable.lastIndex; index++) {
-      const found = entries[index - mark.index - 1]?.term;
+    for (let index = Math.max(durable.base, snapshotRecord.index) + 1; index <= durable.lastIndex; index++) {
+      const found = entries[index - snapshotRecord.index - 1]?.term;
       if (found === durable.at(index)) continue;
       // An unsynced later record may have replaced the last entries, but only with entries of a newer term.
       if (found !== undefined && found > durable.at(index)!) return;
@@ -131,14 +131,15 @@ export class LogBook implements LogWatch {
 }
 
 /** Adds the entries, then the mark. A mark directly before the entries is added first, like in the real log. */
-function put(terms: Terms, { entries, mark }: LogAppend, watch: EntryWatch | undefined): void {
+function put(terms: Terms, { entries, snapshotRecord }: LogAppend, watch: EntryWatch | undefined): void {
   const first = entries[0];
-  const markLeads = mark !== undefined && first?.index === mark.index + 1;
-  if (markLeads) terms.mark(mark.index, mark.term);
+  const markLeads = snapshotRecord !== undefined && first?.index === snapshotRecord.index + 1;
+  if (markLeads) terms.snapshotRecord(snapshotRecord.index, snapshotRecord.term);
   if (first !== undefined && first.index <= terms.lastIndex && first.index > terms.base) watch?.truncated();
   for (const entry of entries) {
     watch?.entry(entry, terms.at(entry.index - 1));
     terms.put(entry.index, entry.term);
   }
-  if (mark !== undefined && !markLeads) terms.mark(mark.index, mark.term);
+  if (snapshotRecord !== undefined && !markLeads)
+    terms.snapshotRecord(snapshotRecord.index, snapshotRecord.term);
 }

@@ -247,7 +247,7 @@ export class MemberProcess implements Process {
       promotionRefused: () => {},
       restored: (store, state) => checks.restored(this, store, state),
       assembled: ({ core, hub, decisions, peers }) => {
-        const lastIndex = recovered.entries.at(-1)?.index ?? recovered.mark.index;
+        const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshotRecord.index;
         if (lastIndex > 0 && opened.durableApplied.index > lastIndex)
           coverage.hit("log/store ahead of log at start");
         checks.core(core);

@@ -86,21 +86,21 @@ export class SimulatedLog implements DurableLog {
       metadata,
       segmentBytes,
       segments: [first],
-      mark: { index: 0, segment: first },
+      snapshotRecord: { index: 0, segment: first },
       offsetBytes: bytes.length,
       filledBytes: segmentBytes,
       chain,
       hardState,
       lastIndex: 0,
     });
-    const mark = { index: 0, term: 0, confState: emptyConfState };
-    const recovered = { metadata, hardState, entries: [], mark };
+    const snapshotRecord = { index: 0, term: 0, confState: emptyConfState };
+    const recovered = { metadata, hardState, entries: [], snapshotRecord };
     return { log: new SimulatedLog(options, deps, writer, file, directory), recovered };
   }
 
   /** Errors: DamageError. */
   static open(
-    fromMark: Index,
+    fromIndex: Index,
     options: LogOptions,
     deps: LogDeps,
   ): { readonly log: SimulatedLog; readonly recovered: RecoveredLog } {
@@ -108,7 +108,7 @@ export class SimulatedLog implements DurableLog {
     const { names } = directory;
     const segments = sortedSegments([...names.keys()]);
     const run = newestRun(segments);
-    const replay = new LogReplay(fromMark);
+    const replay = new LogReplay(fromIndex);
     for (const ref of run) {
       replay.read({ ref, bytes: names.get(ref.name)!.pages, isLast: ref === run.at(-1) });
     }
@@ -265,7 +265,7 @@ function writerAt(
     metadata: recovered.metadata,
     segmentBytes: options.segmentBytes,
     segments,
-    mark: { index: recovered.mark.index, segment: end.markSegment },
+    snapshotRecord: { index: recovered.snapshotRecord.index, segment: end.snapshotSegment },
     offsetBytes: end.offsetBytes,
     filledBytes: end.torn ? end.offsetBytes : file.sizeBytes,
     chain: end.chain,

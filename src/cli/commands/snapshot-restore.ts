@@ -133,8 +133,8 @@ async function restoreFromDirectory(
   if (found.warning !== undefined) log(host, "warn", "the log ends early", { reason: found.warning });
   return await withSnapshotFile(found.snapshot, async (file) => {
     try {
-      return await restoreMember(file, member, async (store, mark) => {
-        const { wasPrimary } = await replayLog(store, found.batches(), { until, mark }, nodeClock);
+      return await restoreMember(file, member, async (store, snapshotRecord) => {
+        const { wasPrimary } = await replayLog(store, found.batches(), { until, snapshotRecord }, nodeClock);
         if (wasPrimary) return;
         const advice = "later writes are in the backups of the cluster that took over";
         log(host, "warn", "the cluster was no longer the primary in this state", { advice });

@@ -9,7 +9,7 @@ import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
 import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
-import type { LogMark } from "../../core/ports/durable-log.js";
+import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { encodeIdentity } from "../../member/start/log-identity.js";
@@ -23,7 +23,11 @@ import { parseServerUrls } from "../../server/flags/urls.js";
 import { nodeClock } from "../../server/process/node-clock.js";
 import { makeDirectory, renameDurably } from "../../storage/directory.js";
 import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
-import { type RestoredMark, restoreStore, startTimeline } from "../../storage/etcd/restore-store.js";
+import {
+  type RestoredSnapshotRecord,
+  restoreStore,
+  startTimeline,
+} from "../../storage/etcd/restore-store.js";
 import { createWal } from "../../storage/wal/open.js";
 import { withClosedStore } from "./closed-store.js";
 
@@ -42,7 +46,7 @@ export interface RestoreFlags {
 }
 
 /** Adds what came after the snapshot. `begin`: where the log of the new member begins. */
-export type AddLater = (store: RevisionStore, begin: LogMark) => Promise<void>;
+export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<void>;
 
 /**
  * Writes nothing before all flags and the SHA-256 of the file are checked. The directory `member` appears complete or not at all.
@@ -71,18 +75,18 @@ export async function restoreMember(
   const unfinished = await mkdtemp(join(dataDir, restoringFolder));
   try {
     const store = join(unfinished, "store");
-    const mark = await withClosedStore(store, silentLogger, async (opened) => {
+    const snapshotRecord = await withClosedStore(store, silentLogger, async (opened) => {
       const begin = await restoreStore(file, opened, founding.members);
       await addLater(opened, begin);
       return { ...begin, revision: decodeNumber(opened.getState(revisionKey), 1) };
     });
     const dataId = newDataId();
-    const backupId = backupIdOf(mark, flags);
+    const backupId = backupIdOf(snapshotRecord, flags);
     const timeline = { id: `restored-${backupId}`, bump: flags.revisionBump };
-    await withClosedStore(store, silentLogger, (opened) => startTimeline(opened, mark, timeline));
+    await withClosedStore(store, silentLogger, (opened) => startTimeline(opened, snapshotRecord, timeline));
     writeLineage({ memberDir: unfinished }, { dataId, backupId, inLog: true, known: {} });
     keepEtcdOut(unfinished);
-    await writeLog(walDir ?? join(unfinished, "wal"), encodeIdentity(founding, dataId), mark);
+    await writeLog(walDir ?? join(unfinished, "wal"), encodeIdentity(founding, dataId), snapshotRecord);
     await renameDurably(unfinished, member);
     return founding;
   } catch (error) {
@@ -120,7 +124,7 @@ async function resolveHost(host: string): Promise<readonly string[]> {
 
 /** The same for all members that are restored from one backup with the same command. */
 function backupIdOf(
-  { content, revision }: RestoredMark & { readonly revision: Revision },
+  { content, revision }: RestoredSnapshotRecord & { readonly revision: Revision },
   { revisionBump }: RestoreFlags,
 ): string {
   const parts = [content, revision, revisionBump].join(" ");
@@ -128,7 +132,11 @@ function backupIdOf(
 }
 
 /** The log of a member that has applied everything up to the mark. */
-async function writeLog(directory: string, metadata: Uint8Array, mark: LogMark): Promise<void> {
+async function writeLog(
+  directory: string,
+  metadata: Uint8Array,
+  snapshotRecord: SnapshotRecord,
+): Promise<void> {
   const { log } = await createWal(
     directory,
     { metadata, segmentBytes: limits.walSegmentBytes },
@@ -139,7 +147,7 @@ async function writeLog(directory: string, metadata: Uint8Array, mark: LogMark):
       makeRoom: () => false,
     },
   );
-  const hardState = { term: mark.term, vote: 0n, commit: mark.index };
-  await log.append([{ entries: [], hardState, mark }], { mustSync: true });
+  const hardState = { term: snapshotRecord.term, vote: 0n, commit: snapshotRecord.index };
+  await log.append([{ entries: [], hardState, snapshotRecord }], { mustSync: true });
   await log.close();
 }

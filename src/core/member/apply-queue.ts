@@ -12,7 +12,7 @@ import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
-import type { AppliedMark } from "../ports/revision-store.js";
+import type { AppliedPosition } from "../ports/revision-store.js";
 import type { StorageApplyMessage } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
@@ -52,7 +52,7 @@ export class ApplyQueue {
   appliedTerm: Term;
 
   constructor(
-    applied: AppliedMark,
+    applied: AppliedPosition,
     private readonly deps: ApplyQueueDeps,
   ) {
     this.appliedIndex = applied.index;
@@ -109,7 +109,7 @@ export class ApplyQueue {
   }
 
   /** Goes on after an installed snapshot. */
-  restart({ index, term }: AppliedMark): void {
+  restart({ index, term }: AppliedPosition): void {
     assert(index > this.appliedIndex, "a snapshot that is installed is ahead of what was applied");
     this.appliedIndex = index;
     this.appliedTerm = term;

@@ -16,7 +16,7 @@ import { takesLong } from "../apply/long-requests.js";
 import { ownRequest } from "../apply/own-requests.js";
 import { requestFieldOf } from "../apply/raft-request.js";
 import type { KeptSeconds } from "../lease/renewal.js";
-import type { LogMark } from "../ports/durable-log.js";
+import type { SnapshotRecord } from "../ports/durable-log.js";
 import type { MemoryLog } from "../raft/log-store.js";
 import { isLocalTarget, type Message, noMember, type StorageAppendMessage } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
@@ -25,13 +25,13 @@ import { ApplyQueue } from "./apply-queue.js";
 import { addMessage, type CoreEvent, type Effects, noEffects, type ReadTicket } from "./events.js";
 import { ForwardedProposals } from "./forwarded-proposals.js";
 import { LeaderLeases } from "./leader-leases.js";
-import { type LogCutOptions, LogCuts, type LogReaders } from "./log-cuts.js";
+import { LogCompaction, type LogCompactionOptions, type LogReaders } from "./log-compaction.js";
 import { isPrivate } from "./private-entries.js";
 import { ProposalQueue } from "./proposals.js";
 import { ReadTable } from "./reads.js";
 import type { ReplicatedState } from "./replicated-state.js";
 
-export interface CoreOptions extends LogCutOptions {
+export interface CoreOptions extends LogCompactionOptions {
   /** Another number at each start, so that answers to reads of an earlier process are recognised. */
   readonly incarnation: number;
   /** Ticks after which the question of linearizable reads is repeated. */
@@ -71,7 +71,7 @@ export class MemberCore {
   /** The entry for which `mayCommit` last returned false. */
   private heldIndex: Index = 0;
   private replicated: ReplicatedState;
-  readonly cuts: LogCuts;
+  readonly logCompaction: LogCompaction;
 
   constructor(
     options: CoreOptions,
@@ -98,13 +98,13 @@ export class MemberCore {
       awaited: deps.awaited,
       state: () => this.replicated,
       entryApplied: ({ data, term }) => {
-        this.cuts.noteApplied(data.length);
+        this.logCompaction.noteApplied(data.length);
         // Not at the end of its page: reads may be released before that, and renewals with them.
         this.leases.applied(term);
       },
     });
     this.forwarded = new ForwardedProposals(deps.raft, () => this.state.membership.hasEtcd);
-    this.cuts = new LogCuts(options, deps.log, durableApplied.index);
+    this.logCompaction = new LogCompaction(options, deps.log, durableApplied.index);
   }
 
   get raft(): RaftNode {
@@ -229,12 +229,12 @@ export class MemberCore {
       case "persisted":
         for (const response of event.responses) raft.step(response);
         return;
-      case "cut":
-        this.deps.log.createSnapshot(event.mark);
-        this.cuts.cut(event.mark.index, this.applied, this.logReaders(event));
+      case "logCompacted":
+        this.deps.log.createSnapshot(event.snapshotRecord);
+        this.logCompaction.afterCompaction(event.snapshotRecord.index, this.applied, this.logReaders(event));
         return;
       case "trim":
-        this.cuts.trim(this.applied, this.logReaders(event));
+        this.logCompaction.trim(this.applied, this.logReaders(event));
         return;
       case "unreachable":
         raft.reportUnreachable(event.peer);
@@ -299,18 +299,18 @@ export class MemberCore {
     this.releaseReads();
     this.effects.renewals = this.leases.takeAnswers();
     this.effects.more = this.leases.wantsTurn || raft.hasReady() || this.committed.wantsTurn;
-    this.effects.cutDue = this.cuts.isDue(this.applied, this.state.membership);
-    this.effects.trimDue = this.cuts.isGrown;
+    this.effects.logCompactionDue = this.logCompaction.isDue(this.applied, this.state.membership);
+    this.effects.trimDue = this.logCompaction.isGrown;
     const effects = this.effects;
     this.effects = noEffects();
     return effects;
   }
 
-  /** Goes on from an installed snapshot: `state` is the result of the log up to `mark`. */
-  adopt(state: ReplicatedState, mark: LogMark): void {
-    this.committed.restart(mark);
+  /** Goes on from an installed snapshot: `state` is the result of the log up to `snapshotRecord`. */
+  adopt(state: ReplicatedState, snapshotRecord: SnapshotRecord): void {
+    this.committed.restart(snapshotRecord);
     this.replace(state);
-    this.cuts.restart(mark.index);
+    this.logCompaction.restart(snapshotRecord.index);
     this.effects.entriesSkipped = true;
   }
 
@@ -378,12 +378,12 @@ export class MemberCore {
 
   private queueAppend(message: StorageAppendMessage, mustSync: boolean): void {
     const { snapshot, entries, hardState, responses } = message;
-    const mark = snapshot?.metadata;
+    const snapshotRecord = snapshot?.metadata;
     if (snapshot !== undefined) this.committed.drop();
     const dependent = responses.concat(this.voteRequests);
     this.voteRequests = [];
     this.effects.appends.push({
-      append: { entries, hardState, mark },
+      append: { entries, hardState, snapshotRecord },
       mustSync: mustSync || snapshot !== undefined,
       snapshot,
       responses: dependent,

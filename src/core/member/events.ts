@@ -8,7 +8,7 @@ import type { AppliedRequest } from "../apply/applier.js";
 import type { Replacement } from "../apply/standby.js";
 import type { RenewalTicket } from "../lease/lease.js";
 import type { RenewalAnswer } from "../lease/lease-countdowns.js";
-import type { LogAppend, LogMark } from "../ports/durable-log.js";
+import type { LogAppend, SnapshotRecord } from "../ports/durable-log.js";
 import type { ConfChange, ConfChangeV2 } from "../raft/changes/conf-change.js";
 import type { Message } from "../raft/message.js";
 import type { Snapshot } from "../raft/types.js";
@@ -29,8 +29,8 @@ export type CoreEvent =
   | { readonly type: "message"; readonly message: Message }
   /** An append is durable. `responses` are its messages to this member. The others were sent. */
   | { readonly type: "persisted"; readonly responses: readonly Message[] }
-  /** The store is durable up to `mark`, and the log has the mark: earlier entries may leave memory. */
-  | { readonly type: "cut"; readonly mark: LogMark; readonly archivedIndex: Index }
+  /** The store is durable up to `snapshotRecord`, and the log has the mark: earlier entries may leave memory. */
+  | { readonly type: "logCompacted"; readonly snapshotRecord: SnapshotRecord; readonly archivedIndex: Index }
   /** The answer to `Effects.trimDue`. `archivedIndex`: as in ports/backups.ts. */
   | { readonly type: "trim"; readonly archivedIndex: Index }
   | { readonly type: "unreachable"; readonly peer: MemberId }
@@ -100,7 +100,7 @@ export interface Effects {
   /** Set when the leader, or this member's role, changed. */
   leaderChanged: boolean;
   /** Set when so many entries were applied that the log should be cut. */
-  cutDue: boolean;
+  logCompactionDue: boolean;
   /** Set when the entries in memory have grown so much that old ones should go before the next cut. */
   trimDue: boolean;
   /** Set when a compaction was decided, or the state is new and may have one that is not finished. */
@@ -126,7 +126,7 @@ export function noEffects(): Effects {
     renewals: [],
     membershipChanged: false,
     leaderChanged: false,
-    cutDue: false,
+    logCompactionDue: false,
     trimDue: false,
     compactionDue: false,
     replacement: undefined,

@@ -11,7 +11,7 @@
 import type { Index, MemberId, Term } from "../../base/brand.js";
 import { equalBytes } from "../../base/bytes.js";
 import { ProtoWriter } from "../../base/protowire.js";
-import type { AppliedMark } from "../ports/revision-store.js";
+import type { AppliedPosition } from "../ports/revision-store.js";
 import type { ReadTicket } from "./events.js";
 
 interface Question {
@@ -94,7 +94,7 @@ export class ReadTable {
    * Moves reads whose index is applied to `ready`. An announced index (raft/early-commit.ts) can be lost with its leader, and the log may
    * never get so long again. So an entry of a later term releases a read too: all that the old leader committed stands before it.
    */
-  release(applied: AppliedMark, ready: ReadTicket[]): void {
+  release(applied: AppliedPosition, ready: ReadTicket[]): void {
     if (this.confirmed.length === 0) return;
     const still: typeof this.confirmed = [];
     for (const group of this.confirmed) {

@@ -16,7 +16,7 @@ import type { AuthStore } from "../auth/auth-store.js";
 import type { LeaseTable } from "../lease/lease-table.js";
 import { Membership } from "../membership/membership.js";
 import type { MvccStore } from "../mvcc/store.js";
-import type { AppliedMark } from "../ports/revision-store.js";
+import type { AppliedPosition } from "../ports/revision-store.js";
 import { decodeConfState, encodeConfState } from "../raft/codec.js";
 import { type ConfState, emptyConfState } from "../raft/types.js";
 import { commonPosition } from "../timeline/history.js";
@@ -30,9 +30,9 @@ export const finishedCompactionKey = "mvcc/finishedCompaction";
 
 /** What the core needs of the durable store: see ports/revision-store.ts. */
 export interface StateStore extends StateRecords {
-  readonly durableApplied: AppliedMark;
+  readonly durableApplied: AppliedPosition;
   readonly pendingBytes: number;
-  seal(applied: AppliedMark): void;
+  seal(applied: AppliedPosition): void;
 }
 
 export interface ReplicatedStateDeps {
@@ -131,7 +131,7 @@ export class ReplicatedState {
   }
 
   /** Ends a unit of applied entries. The unit becomes durable as a whole, with the store's revision. */
-  seal(applied: AppliedMark): void {
+  seal(applied: AppliedPosition): void {
     const { records, mvcc } = this;
     if (mvcc.revision !== this.sealedRevision) {
       this.sealedRevision = mvcc.revision;

@@ -19,7 +19,7 @@ export interface LogArchive {
    * Called before the log on disk loses the entries up to `index`, because a crash would then lose them for the archive.
    * Resolves when they are archived, at the latest after some seconds. Never rejects.
    */
-  beforeCut(index: Index): Promise<void>;
+  beforeLogCompaction(index: Index): Promise<void>;
 }
 
 export interface MemberBackups extends LogArchive {

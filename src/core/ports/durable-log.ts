@@ -3,7 +3,7 @@ import type { Index, Term } from "../../base/brand.js";
 import type { ConfState, Entry, HardState } from "../raft/types.js";
 
 /** The log position of a snapshot of the store (walpb.Snapshot). The store has the effects of the entries up to it durably. */
-export interface LogMark {
+export interface SnapshotRecord {
   readonly index: Index;
   readonly term: Term;
   readonly confState: ConfState;
@@ -17,7 +17,7 @@ export interface LogAppend {
    */
   readonly entries: readonly Entry[];
   readonly hardState?: HardState | undefined;
-  readonly mark?: LogMark | undefined;
+  readonly snapshotRecord?: SnapshotRecord | undefined;
 }
 
 /** The content of the log at start, after the chosen mark. */
@@ -25,10 +25,10 @@ export interface RecoveredLog {
   /** The bytes given when the log was created (etcdserverpb.Metadata: node id and cluster id). */
   readonly metadata: Uint8Array;
   readonly hardState: HardState;
-  /** Entries after `mark`, consecutive. Where an index was written twice, this is the later entry. */
+  /** Entries after `snapshotRecord`, consecutive. Where an index was written twice, this is the later entry. */
   readonly entries: readonly Entry[];
   /** The newest mark at or below the requested index; index 0 for a log that was never cut. */
-  readonly mark: LogMark;
+  readonly snapshotRecord: SnapshotRecord;
 }
 
 export interface AppendOptions {

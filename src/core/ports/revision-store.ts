@@ -6,7 +6,7 @@ import type { Index, Revision, Term } from "../../base/brand.js";
 import type { RevisionHistory, RevisionLog, RevisionRecord, RevisionSlice } from "../mvcc/contract.js";
 
 /** The last log entry whose effects the store contains. */
-export interface AppliedMark {
+export interface AppliedPosition {
   readonly index: Index;
   readonly term: Term;
 }
@@ -16,7 +16,7 @@ export type RevisionAlive = (record: RevisionRecord) => boolean;
 
 /** Everything that was durable at one moment, for any number of passes. Later changes do not show. */
 export interface StoreView {
-  readonly applied: AppliedMark;
+  readonly applied: AppliedPosition;
   /** All revisions in order, in slices of about one block. Errors: DamageError. */
   revisions(): AsyncIterable<RevisionSlice>;
   /** The same with the heads of long pairs in place of the pairs, which takes much less time. Errors: DamageError. */
@@ -47,7 +47,7 @@ export interface BlockTaker {
 
 export interface RevisionStore extends RevisionLog, RevisionHistory {
   /** The applied mark in the newest durable batch; index 0 for a new store. */
-  readonly durableApplied: AppliedMark;
+  readonly durableApplied: AppliedPosition;
   /** Bytes appended or set that are not durable yet. Above limits.pendingRevisionBytesMax the driver stops applying. */
   readonly pendingBytes: number;
   /** Bytes on disk, and the part of them in live blocks and state records. */
@@ -75,7 +75,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
    * Ends a unit: everything appended and set since the last `seal` is the effect of the log entries up to `applied`. Units become
    * durable in order, each one completely.
    */
-  seal(applied: AppliedMark): void;
+  seal(applied: AppliedPosition): void;
   /**
    * Writes all sealed units to stable storage. A large flush takes several atomic batches of whole units.
    * Only one flush may run at a time. A rejection means that the disk failed and the process must stop.

@@ -1,9 +1,9 @@
 /** Receives a store image. It is written next to the store in use, verified completely, and then takes its place. */
 import type { SnapshotMessage } from "../raft/message.js";
-import type { AppliedMark, RevisionStore, StoreSnapshot } from "./revision-store.js";
+import type { AppliedPosition, RevisionStore, StoreSnapshot } from "./revision-store.js";
 
 export interface ReceivedSnapshot {
-  readonly applied: AppliedMark;
+  readonly applied: AppliedPosition;
   /**
    * Replaces the store by the image, atomically and durably, and opens it. The caller must close the old store first.
    * After a crash at any step the directory holds either the complete old store or the complete new one.

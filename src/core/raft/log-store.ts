@@ -32,12 +32,12 @@ export class MemoryLog {
   /** A received snapshot, until it is installed. The entries follow it already. */
   installing: Snapshot | undefined;
   private isInstallHandedOut = false;
-  /** Entry `index` has position `index - cutIndex - 1`. Positions count through `packed`, then through `list`. */
+  /** Entry `index` has position `index - compactedIndex - 1`. Positions count through `packed`, then through `list`. */
   private readonly packed = new PackedEntries();
   private list: Entry[] = [];
   /** Index and term of the last entry that was removed from the start of the log. */
-  private cutIndex: Index = 0;
-  private cutTerm: Term = 0;
+  private compactedIndex: Index = 0;
+  private compactedTerm: Term = 0;
   /** Only this class writes it. */
   durableIndex: Index = 0;
   private handedOutIndex: Index = 0;
@@ -55,12 +55,12 @@ export class MemoryLog {
 
   /** Index of the first entry; lastIndex + 1 when the log is empty. */
   firstIndex(): Index {
-    return this.cutIndex + 1;
+    return this.compactedIndex + 1;
   }
 
   /** Index of the last packed entry, or where the log was cut. */
   private get packedIndex(): Index {
-    return this.cutIndex + this.packed.length;
+    return this.compactedIndex + this.packed.length;
   }
 
   lastIndex(): Index {
@@ -69,25 +69,25 @@ export class MemoryLog {
 
   /** The term at `index`, from firstIndex − 1 to lastIndex; undefined outside. */
   term(index: Index): Term | undefined {
-    if (index === this.cutIndex) return this.cutTerm;
+    if (index === this.compactedIndex) return this.compactedTerm;
     const position = index - this.packedIndex - 1;
     if (position >= 0) return this.list[position]?.term;
-    return index < this.cutIndex ? undefined : this.packed.termAt(index - this.cutIndex - 1);
+    return index < this.compactedIndex ? undefined : this.packed.termAt(index - this.compactedIndex - 1);
   }
 
   /** The entry at `index`, from firstIndex to lastIndex. */
   entry(index: Index): Entry {
-    assert(index > this.cutIndex && index <= this.lastIndex(), "the requested entry is in the log");
+    assert(index > this.compactedIndex && index <= this.lastIndex(), "the requested entry is in the log");
     const position = index - this.packedIndex - 1;
-    return position < 0 ? this.packed.entryAt(index - this.cutIndex - 1, index) : this.list[position]!;
+    return position < 0 ? this.packed.entryAt(index - this.compactedIndex - 1, index) : this.list[position]!;
   }
 
   /** Bytes of the data of the entries above `after`, up to `last`. Entries that were cut count as 0. */
   dataBytes(after: Index, last: Index): number {
     assert(last <= this.lastIndex(), "the entries to measure are in the log");
-    const { packed, list, cutIndex } = this;
-    const from = Math.max(after - cutIndex, 0);
-    let bytes = packed.dataBytes(from, Math.min(last - cutIndex, packed.length));
+    const { packed, list, compactedIndex } = this;
+    const from = Math.max(after - compactedIndex, 0);
+    let bytes = packed.dataBytes(from, Math.min(last - compactedIndex, packed.length));
     for (let at = Math.max(from - packed.length, 0); at < last - this.packedIndex; at++)
       bytes += list[at]!.data.length;
     return bytes;
@@ -96,7 +96,7 @@ export class MemoryLog {
   /** A new list of the entries from `low` to `high` − 1, up to `bytesMax` bytes but at least one entry. */
   entries(low: Index, high: Index, bytesMax: number): Entry[] {
     assert(
-      low > this.cutIndex && low <= high && high <= this.lastIndex() + 1,
+      low > this.compactedIndex && low <= high && high <= this.lastIndex() + 1,
       "the requested entries are in the log",
     );
     const start = low - this.packedIndex - 1;
@@ -195,8 +195,8 @@ export class MemoryLog {
     this.packed.dropFirst(this.packed.length);
     this.list = [];
     this.unsyncedBytes = 0;
-    this.cutIndex = index;
-    this.cutTerm = term;
+    this.compactedIndex = index;
+    this.compactedTerm = term;
     this.durableIndex = index;
     this.handedOutIndex = index;
   }
@@ -223,15 +223,15 @@ export class MemoryLog {
 
   /** Removes the entries up to `index`, which must be applied. Returns false if they were removed before. */
   compact(index: Index): boolean {
-    if (index <= this.cutIndex) return false;
+    if (index <= this.compactedIndex) return false;
     assert(index <= this.durableIndex, "only durable entries can be removed");
-    this.cutTerm = this.term(index)!;
-    const count = index - this.cutIndex;
+    this.compactedTerm = this.term(index)!;
+    const count = index - this.compactedIndex;
     const packed = Math.min(count, this.packed.length);
     this.packed.dropFirst(packed);
     for (const entry of this.list.splice(0, count - packed))
       if (staysInPlace(entry)) reusedMemory.giveBack(entry.data);
-    this.cutIndex = index;
+    this.compactedIndex = index;
     return true;
   }
 }

@@ -150,8 +150,8 @@ export class Backups implements MemberBackups {
     } else if (this.saves) this.standDown();
   }
 
-  beforeCut(index: Index): Promise<void> {
-    return this.archiver.beforeCut(index);
+  beforeLogCompaction(index: Index): Promise<void> {
+    return this.archiver.beforeLogCompaction(index);
   }
 
   private get hasNewTimeline(): boolean {

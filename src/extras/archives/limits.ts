@@ -10,5 +10,5 @@ export const archiveLimits = {
   /** A file of the archived log that has reached this size takes no more, so that it can be copied elsewhere. */
   pieceBytes: 64 * mib,
   /** Times that wait for the backup disk: those of half a minute under load, 1 MB. Then the newest ones are joined. */
-  marksMax: 30_000,
+  timePointsMax: 30_000,
 } as const;

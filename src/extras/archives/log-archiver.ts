@@ -1,6 +1,6 @@
 /**
  * Writes the log to the backup directory while this member saves the backups. Each turn with a write only notes the time. The
- * entries are read later from the log in memory, where they stay for a while (core/member/log-cuts.ts). So no request ever
+ * entries are read later from the log in memory, where they stay for a while (core/member/log-compaction.ts). So no request ever
  * waits for this disk. If it is too slow, the log no longer has the next entry, and the archive needs a new snapshot.
  */
 
@@ -42,7 +42,7 @@ export interface LogArchiverDeps {
   readonly failed: (error: unknown) => void;
 }
 
-interface Mark {
+interface TimePoint {
   readonly index: Index;
   readonly revision: Revision;
   readonly timeMs: EpochMs;
@@ -61,14 +61,14 @@ interface Chunk {
   readonly bytes: readonly Uint8Array[];
   /** The newest entry after this write. */
   readonly last: EntryId;
-  readonly markCount: number;
+  readonly timePointCount: number;
 }
 
 const writeMs = 100;
 /** Without requests, the archive says about this often that nothing was written. It syncs its file as often. */
 const idleMs = 10_000;
 /** Longest delay of a cut of the Raft log. */
-const cutDelayMsMax = 5_000;
+const compactionDelayMsMax = 5_000;
 
 export class LogArchiver {
   /** The backup that the log follows, and the newest entry that is written. Undefined while this member does not archive. */
@@ -76,10 +76,10 @@ export class LogArchiver {
   private piece: Piece | undefined;
   private work: Promise<void> = Promise.resolve();
   /** Times that are not written yet. A member that does not archive notes them too, because it may have to go on. */
-  private readonly marks: Mark[] = [];
+  private readonly timePoints: TimePoint[] = [];
   /** The first of them, which are being written. */
-  private marksTaken = 0;
-  private noted: Mark;
+  private timePointsTaken = 0;
+  private noted: TimePoint;
   private confirming = false;
   private syncedMs = Number.NEGATIVE_INFINITY;
   private readonly stopWrites: () => void;
@@ -88,8 +88,8 @@ export class LogArchiver {
     private readonly directory: string,
     private readonly deps: LogArchiverDeps,
   ) {
-    this.noted = this.markNow();
-    this.marks.push(this.noted);
+    this.noted = this.timePointNow();
+    this.timePoints.push(this.noted);
     this.stopWrites = deps.clock.every(writeMs, () => this.writeSoon());
   }
 
@@ -109,19 +109,19 @@ export class LogArchiver {
 
   /** How long the oldest entries have waited for the disk. */
   get behindMs(): number {
-    const [oldest] = this.marks;
+    const [oldest] = this.timePoints;
     return oldest === undefined || !this.isActive ? 0 : this.deps.clock.monotonicMs() - oldest.notedMs;
   }
 
   /** See ports/backups.ts. */
   applied(): void {
-    this.noted = this.markNow();
-    const { marks, noted } = this;
-    const isFull = marks.length >= archiveLimits.marksMax;
-    const mayJoin = marks.length > this.marksTaken;
+    this.noted = this.timePointNow();
+    const { timePoints, noted } = this;
+    const isFull = timePoints.length >= archiveLimits.timePointsMax;
+    const mayJoin = timePoints.length > this.timePointsTaken;
     // While the disk is slow, the newest marks are joined.
-    if (mayJoin && (isFull || marks.at(-1)!.timeMs === noted.timeMs)) marks.pop();
-    marks.push(noted);
+    if (mayJoin && (isFull || timePoints.at(-1)!.timeMs === noted.timeMs)) timePoints.pop();
+    timePoints.push(noted);
   }
 
   /**
@@ -129,24 +129,24 @@ export class LogArchiver {
    * `branchPoint`: as in PieceHead. Never rejects.
    */
   begin(backup: string, last: EntryId, branchPoint: string): Promise<void> {
-    const now = this.markNow();
+    const now = this.timePointNow();
     return this.enqueue(async () => {
       const repeats = this.isActive;
-      await this.writeMarks(now.index);
+      await this.writeTimePoints(now.index);
       await this.closePiece();
       this.position = { backup, last, branchPoint };
       // A restarted member finds its place by this file, even if nothing is written until then.
       await this.openPiece();
-      if (repeats) this.marks.unshift(now);
-      await this.writeMarks();
+      if (repeats) this.timePoints.unshift(now);
+      await this.writeTimePoints();
     });
   }
 
   /** Another member has archived the log up to `index`. */
   leaveTo(index: Index): void {
     if (this.isActive) void this.end();
-    const needed = this.marks.findIndex((mark) => mark.index > index);
-    if (!this.isActive) this.marks.splice(0, needed < 0 ? this.marks.length : needed);
+    const needed = this.timePoints.findIndex((timePoint) => timePoint.index > index);
+    if (!this.isActive) this.timePoints.splice(0, needed < 0 ? this.timePoints.length : needed);
   }
 
   /** Writes what is applied now, and ends. Never rejects. */
@@ -157,16 +157,16 @@ export class LogArchiver {
   }
 
   /** See ports/backups.ts. */
-  async beforeCut(index: Index): Promise<void> {
+  async beforeLogCompaction(index: Index): Promise<void> {
     if (this.position === undefined || this.position.last.index >= index) return;
     if (this.noted.index < index) this.applied();
-    const written = this.enqueue(() => this.writeMarks());
-    await atMost(cutDelayMsMax, written, this.deps.clock);
+    const written = this.enqueue(() => this.writeTimePoints());
+    await atMost(compactionDelayMsMax, written, this.deps.clock);
   }
 
   private end(): Promise<void> {
     return this.enqueue(async () => {
-      await this.writeMarks();
+      await this.writeTimePoints();
       this.position = undefined;
       await this.closePiece();
     });
@@ -178,18 +178,19 @@ export class LogArchiver {
     // A new leader's first entry has no answer.
     if (log.applied > this.noted.index) this.applied();
     else if (clock.monotonicMs() - this.noted.notedMs >= idleMs && !this.confirming) void this.noteSilence();
-    if (this.marks.length > 0 && this.marksTaken === 0) void this.enqueue(() => this.writeMarks());
+    if (this.timePoints.length > 0 && this.timePointsTaken === 0)
+      void this.enqueue(() => this.writeTimePoints());
   }
 
   /** Notes that nothing was written until now. A member that is cut off from the others cannot know that. */
   private async noteSilence(): Promise<void> {
-    const now = this.markNow();
+    const now = this.timePointNow();
     this.confirming = true;
     try {
       await this.deps.log.catchUp();
       if (this.deps.log.applied > now.index) return;
       this.noted = now;
-      this.marks.push({ ...now, isQuiet: true });
+      this.timePoints.push({ ...now, isQuiet: true });
     } catch {
       // The next look asks again.
     } finally {
@@ -197,7 +198,7 @@ export class LogArchiver {
     }
   }
 
-  private markNow(): Mark {
+  private timePointNow(): TimePoint {
     const { log, clock } = this.deps;
     return {
       index: log.applied,
@@ -218,17 +219,17 @@ export class LogArchiver {
   }
 
   /** Writes the marks up to `last` with the entries before them. Later marks wait for the next write: few writes cost less. */
-  private async writeMarks(last = this.noted.index): Promise<void> {
-    while (this.position !== undefined && this.marks.length > 0 && this.marks[0]!.index <= last) {
+  private async writeTimePoints(last = this.noted.index): Promise<void> {
+    while (this.position !== undefined && this.timePoints.length > 0 && this.timePoints[0]!.index <= last) {
       const { position } = this;
       const chunk = this.nextChunk(position.last, last);
-      this.marksTaken = chunk.markCount;
+      this.timePointsTaken = chunk.timePointCount;
       try {
         await this.write(chunk.bytes);
         position.last = chunk.last;
-        this.marks.splice(0, chunk.markCount);
+        this.timePoints.splice(0, chunk.timePointCount);
       } finally {
-        this.marksTaken = 0;
+        this.timePointsTaken = 0;
       }
     }
   }
@@ -238,8 +239,8 @@ export class LogArchiver {
     let newest: Entry | undefined;
     let after = from.index;
     let room: number = archiveLimits.chunkBytes;
-    let markCount = 0;
-    for (const { index, revision, timeMs, isQuiet } of this.marks) {
+    let timePointCount = 0;
+    for (const { index, revision, timeMs, isQuiet } of this.timePoints) {
       if (room <= 0 || index > lastIndex) break;
       const entries = index > after ? this.entriesAfter(after, index, room) : [];
       newest = entries.at(-1) ?? newest;
@@ -251,9 +252,9 @@ export class LogArchiver {
         room -= batch.length;
       }
       if (!isComplete) break;
-      markCount++;
+      timePointCount++;
     }
-    return { bytes, last: newest === undefined ? from : idOf(newest), markCount };
+    return { bytes, last: newest === undefined ? from : idOf(newest), timePointCount };
   }
 
   private entriesAfter(after: Index, last: Index, bytesMax: number): readonly Entry[] {

@@ -15,7 +15,7 @@ import { SessionTable } from "../../core/auth/sessions.js";
 import { leaseMetrics } from "../../core/lease/lease-metrics.js";
 import type { ReplicatedState } from "../../core/member/replicated-state.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { LogMark } from "../../core/ports/durable-log.js";
+import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { Entry } from "../../core/raft/types.js";
 import { StandbyState } from "../../gen/quorate.js";
@@ -27,7 +27,7 @@ import type { RestoreTarget } from "./find-state.js";
 export interface ReplayOptions {
   readonly until: RestoreTarget;
   /** Where the log of the new member begins. */
-  readonly mark: LogMark;
+  readonly snapshotRecord: SnapshotRecord;
 }
 
 export interface Replayed {
@@ -45,7 +45,7 @@ const flags = { learnersMax: 0, leaseTtlSecondsMin: 0, hashPassword: () => "" };
 export async function replayLog(
   store: RevisionStore,
   batches: AsyncIterable<Batch>,
-  { until, mark }: ReplayOptions,
+  { until, snapshotRecord }: ReplayOptions,
   clock: Clock,
 ): Promise<Replayed> {
   const state = await restoreState(store, flags, {
@@ -56,7 +56,7 @@ export async function replayLog(
   });
   const replay = new Replay(
     state,
-    mark,
+    snapshotRecord,
     until.kind === "revision" ? until.revision : Number.POSITIVE_INFINITY,
   );
   for await (const batch of batches) {
@@ -82,7 +82,7 @@ class Replay {
   /** `last`: the revision to stop at. */
   constructor(
     private readonly state: ReplicatedState,
-    private readonly mark: LogMark,
+    private readonly snapshotRecord: SnapshotRecord,
     private readonly last: Revision,
   ) {
     this.verified = state.mvcc.revision;
@@ -122,7 +122,7 @@ class Replay {
   }
 
   private seal(): void {
-    this.state.seal(this.mark);
+    this.state.seal(this.snapshotRecord);
     this.sealedRole = this.state.records.getState(standbyKey);
   }
 }

@@ -42,9 +42,9 @@ export class MemberPrograms {
     const needsIt = mayCome && !this.hasOwnQuorum();
     this.obstacle = mayCome ? this.findObstacle(needsIt) : undefined;
     const comes = mayCome && this.obstacle === undefined;
-    if (!arrives) core.cuts.close();
-    else if (comes && needsIt) core.cuts.openAfter(core.applied);
-    core.forwarded.expectsEtcd = comes || core.cuts.isOpen;
+    if (!arrives) core.logCompaction.close();
+    else if (comes && needsIt) core.logCompaction.openAfter(core.applied);
+    core.forwarded.expectsEtcd = comes || core.logCompaction.isOpen;
     for (const { member, program } of programs) {
       if (program === undefined || (program === "etcd") === membership.runsEtcd(member.id)) continue;
       if (program === "etcd" && !comes) continue;

@@ -1,5 +1,5 @@
 import type { ReplicatedState } from "../../core/member/replicated-state.js";
-import type { DurableLog, LogMark, RecoveredLog } from "../../core/ports/durable-log.js";
+import type { DurableLog, RecoveredLog, SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { MemoryLog } from "../../core/raft/log-store.js";
 import type { MemberPorts, OpenedLog } from "../ports.js";
@@ -19,8 +19,8 @@ export interface Loaded extends OpenedLog {
  * Deletes the part of the log on disk that the store has. A start on a nearly full disk needs that room for its first
  * flush. The whole log stays in memory.
  */
-async function cutLog(log: DurableLog, mark: LogMark): Promise<void> {
-  await log.append([{ entries: [], mark }], { mustSync: true });
+async function compactLog(log: DurableLog, snapshotRecord: SnapshotRecord): Promise<void> {
+  await log.append([{ entries: [], snapshotRecord }], { mustSync: true });
   await log.release();
 }
 
@@ -41,7 +41,7 @@ export async function load(
     const { confState } = state;
     const { memoryLog, append } = reconcile(recovered, { applied: store.durableApplied, confState });
     if (append !== undefined) await opened.log.append([append], { mustSync: true });
-    else if (ports.room.logIsLarge) await cutLog(opened.log, { ...store.durableApplied, confState });
+    else if (ports.room.logIsLarge) await compactLog(opened.log, { ...store.durableApplied, confState });
     if (forceNewCluster && memoryLog.lastIndex() > 0) {
       const applied = store.durableApplied.index;
       const timeline = { hasId: state.standby.histories.length > 0, nextId: randomId(ports.random) };
@@ -63,8 +63,8 @@ async function foundIfEmpty(
   { log, recovered, identity }: OpenedLog,
   ports: MemberPorts,
 ): Promise<RecoveredLog> {
-  const { hardState, entries, mark } = recovered;
-  const isEmpty = hardState.commit === 0 && entries.length === 0 && mark.index === 0;
+  const { hardState, entries, snapshotRecord } = recovered;
+  const isEmpty = hardState.commit === 0 && entries.length === 0 && snapshotRecord.index === 0;
   if (!isEmpty || ports.store.durableApplied.index > 0) return recovered;
   const founders = await ports.founders(identity);
   if (founders === undefined) return recovered;

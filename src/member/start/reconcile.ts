@@ -10,13 +10,13 @@ import type { Index, Term } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { DamageError } from "../../base/etcd/errors.js";
 import type { LogAppend, RecoveredLog } from "../../core/ports/durable-log.js";
-import type { AppliedMark } from "../../core/ports/revision-store.js";
+import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import { MemoryLog } from "../../core/raft/log-store.js";
 import type { ConfState, HardState } from "../../core/raft/types.js";
 
 /** The store's content is the result of the log up to `applied`. */
 export interface StoredPosition {
-  readonly applied: AppliedMark;
+  readonly applied: AppliedPosition;
   readonly confState: ConfState;
 }
 
@@ -29,23 +29,23 @@ export interface Reconciled {
 
 /** Errors: DamageError where the log was cut at an index that the store does not hold. */
 export function reconcile(recovered: RecoveredLog, { applied, confState }: StoredPosition): Reconciled {
-  if (recovered.mark.index > applied.index) {
+  if (recovered.snapshotRecord.index > applied.index) {
     throw new DamageError(
-      `the store holds the log up to index ${applied.index} only, but the log was compacted at ${recovered.mark.index}: ` +
+      `the store holds the log up to index ${applied.index} only, but the log was compacted at ${recovered.snapshotRecord.index}: ` +
         "the store has lost what was durable",
     );
   }
   const memoryLog = new MemoryLog();
   const hardState = atLeast(recovered.hardState, applied.index, applied.term);
   memoryLog.setHardState(hardState);
-  const lastIndex = recovered.entries.at(-1)?.index ?? recovered.mark.index;
+  const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshotRecord.index;
   const storeLeads = applied.index > lastIndex || termAt(recovered, applied.index) !== applied.term;
   if (storeLeads) {
-    const mark = { ...applied, confState };
-    memoryLog.applySnapshot({ data: emptyBytes, metadata: mark });
-    return { memoryLog, append: { entries: [], hardState, mark } };
+    const snapshotRecord = { ...applied, confState };
+    memoryLog.applySnapshot({ data: emptyBytes, metadata: snapshotRecord });
+    return { memoryLog, append: { entries: [], hardState, snapshotRecord } };
   }
-  const { index, term } = recovered.mark;
+  const { index, term } = recovered.snapshotRecord;
   // Raft goes on from the store's applied index, so it needs the configuration of that index.
   memoryLog.applySnapshot({ data: emptyBytes, metadata: { index, term, confState } });
   memoryLog.append(recovered.entries);
@@ -60,6 +60,6 @@ function atLeast(hardState: HardState, appliedIndex: Index, appliedTerm: Term): 
 }
 
 function termAt(recovered: RecoveredLog, index: Index): Term | undefined {
-  if (index === recovered.mark.index) return recovered.mark.term;
-  return recovered.entries[index - recovered.mark.index - 1]?.term;
+  if (index === recovered.snapshotRecord.index) return recovered.snapshotRecord.term;
+  return recovered.entries[index - recovered.snapshotRecord.index - 1]?.term;
 }

@@ -64,8 +64,8 @@ export async function clusterInLog(walDir: string): Promise<KnownCluster> {
   }
 }
 
-function countMembers({ mark, entries, hardState }: RecoveredLog): number {
-  const members = new Set([...mark.confState.voters, ...mark.confState.learners]);
+function countMembers({ snapshotRecord, entries, hardState }: RecoveredLog): number {
+  const members = new Set([...snapshotRecord.confState.voters, ...snapshotRecord.confState.learners]);
   for (const entry of entries) {
     const change = entry.index <= hardState.commit ? entryConfChange(entry) : undefined;
     if (change === undefined) continue;

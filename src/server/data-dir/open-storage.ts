@@ -101,15 +101,15 @@ async function openOrCreateLog(
   const location = { memberDir: join(config.dataDir, "member") };
   const exists = await walExists(config.walDir);
   // Do not change the log before the store is open: only the store's lock keeps a second process out.
-  const fromMark = storeOpening.then(({ durableApplied }) => durableApplied.index);
-  fromMark.catch(() => {});
+  const fromIndex = storeOpening.then(({ durableApplied }) => durableApplied.index);
+  fromIndex.catch(() => {});
   if (exists) {
-    const opened = await openWal(config.walDir, { fromMark, segmentBytes }, wal);
+    const opened = await openWal(config.walDir, { fromIndex, segmentBytes }, wal);
     const { dataId: loggedId, ...identity } = decodeIdentity(opened.recovered.metadata);
     const acquaintances = existingLineage(location, { walDir: config.walDir, loggedId });
     return { ...opened, identity, acquaintances };
   }
-  if ((await fromMark) > 0) {
+  if ((await fromIndex) > 0) {
     throw new ConfigError(
       `${config.dataDir} has a store, but there is no Raft log in ${config.walDir}; set --wal-dir to the directory used before`,
     );

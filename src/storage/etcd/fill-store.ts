@@ -7,7 +7,7 @@ import {
   revisionKey,
   scheduledCompactionKey,
 } from "../../core/member/replicated-state.js";
-import type { AppliedMark, RevisionStore } from "../../core/ports/revision-store.js";
+import type { AppliedPosition, RevisionStore } from "../../core/ports/revision-store.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { type ImportChoices, type ImportedRevisions, importSnapshot } from "./import-snapshot.js";
 
@@ -18,7 +18,7 @@ import { type ImportChoices, type ImportedRevisions, importSnapshot } from "./im
 export async function fillStore(
   file: FileBytes,
   store: RevisionStore,
-  applied: AppliedMark,
+  applied: AppliedPosition,
   choices: ImportChoices,
 ): Promise<ImportedRevisions> {
   const steps = importSnapshot(file, store, choices);
@@ -31,7 +31,7 @@ export async function fillStore(
   return step.value;
 }
 
-export async function flushStore(store: RevisionStore, applied: AppliedMark): Promise<void> {
+export async function flushStore(store: RevisionStore, applied: AppliedPosition): Promise<void> {
   store.seal(applied);
   await store.flush();
 }

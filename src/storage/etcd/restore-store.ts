@@ -15,7 +15,7 @@ import {
 } from "../../core/member/replicated-state.js";
 import { encodeMember, type MemberRecord } from "../../core/membership/member-record.js";
 import { idKey, levelKey, memberPrefix } from "../../core/membership/membership.js";
-import type { LogMark } from "../../core/ports/durable-log.js";
+import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";
 import { emptyConfState } from "../../core/raft/types.js";
@@ -27,7 +27,7 @@ import type { ImportChoices } from "./import-snapshot.js";
 import { positionOf } from "./snapshot-position.js";
 
 /** Where the log of the restored member begins. */
-export interface RestoredMark extends LogMark {
+export interface RestoredSnapshotRecord extends SnapshotRecord {
   /** The same for two files with the same keys and history. */
   readonly content: string;
 }
@@ -40,22 +40,22 @@ export async function restoreStore(
   file: FileBytes,
   store: RevisionStore,
   members: readonly MemberRecord[],
-): Promise<RestoredMark> {
+): Promise<RestoredSnapshotRecord> {
   const voters = members.map(({ id }) => id).sort((a, b) => (a < b ? -1 : 1));
-  const mark = { index: members.length, term: 1, confState: { ...emptyConfState, voters } };
+  const snapshotRecord = { index: members.length, term: 1, confState: { ...emptyConfState, voters } };
   const importOther: ImportChoices["importOther"] = (bucket, pair, target) => {
     if (bucket === "quorateStandby")
       target.setState(standbyKey, StandbyState.encode(StandbyState.decode(pair.value)).finish());
     else importLimits(bucket, pair, target);
   };
   const choices = { keepsEmptyRecords: false, importOther };
-  const { contentHash } = await fillStore(file, store, mark, choices);
+  const { contentHash } = await fillStore(file, store, snapshotRecord, choices);
   const { revision } = positionOf(file);
   store.setState(revisionKey, encodeNumber(revision));
   for (const member of members) store.setState(idKey(memberPrefix, member.id), encodeMember(member));
-  store.setState(confStateKey, encodeConfState(mark.confState));
-  await flushStore(store, mark);
-  return { ...mark, content: `${revision} ${contentHash}` };
+  store.setState(confStateKey, encodeConfState(snapshotRecord.confState));
+  await flushStore(store, snapshotRecord);
+  return { ...snapshotRecord, content: `${revision} ${contentHash}` };
 }
 
 /** The members are those of the old cluster, so they are left out. */
@@ -73,7 +73,7 @@ export const importLimits: ImportChoices["importOther"] = (bucket, { value }, ta
  */
 export async function startTimeline(
   store: RevisionStore,
-  mark: LogMark,
+  snapshotRecord: SnapshotRecord,
   { id, bump }: { readonly id: string; readonly bump: number },
 ): Promise<void> {
   const revision = decodeNumber(store.getState(revisionKey), 1);
@@ -93,5 +93,5 @@ export async function startTimeline(
     store.setState(revisionKey, encodeNumber(revision + bump));
     store.setState(scheduledCompactionKey, encodeNumber(revision + bump));
   }
-  await flushStore(store, mark);
+  await flushStore(store, snapshotRecord);
 }

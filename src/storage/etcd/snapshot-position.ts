@@ -1,7 +1,7 @@
 /** The position of a snapshot: its history, and where the log continues after it. Reads only a few pages of the file. */
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { readRevisionKey } from "../../core/mvcc/revision-key.js";
-import type { AppliedMark } from "../../core/ports/revision-store.js";
+import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import type { History } from "../../core/timeline/history.js";
 import { StandbyState } from "../../gen/quorate.js";
 import { DatabaseReader, type FileBytes } from "./bbolt/reader.js";
@@ -10,7 +10,7 @@ import { SnapshotError } from "./snapshot-error.js";
 
 export interface SnapshotPosition extends History {
   /** The last log entry whose effects the snapshot has. */
-  readonly applied: AppliedMark;
+  readonly applied: AppliedPosition;
 }
 
 /** Errors: SnapshotError. */

@@ -4,7 +4,7 @@ import { latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
-import type { AppliedMark } from "../../core/ports/revision-store.js";
+import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
 import { BlockFiles } from "./block-files.js";
 import { headsOf } from "./block-heads.js";
@@ -19,7 +19,7 @@ import { type NeedsBlock, storedEntries } from "./stored-entries.js";
 
 /** The content of one atomic batch. */
 export interface ContentChange {
-  readonly applied: AppliedMark;
+  readonly applied: AppliedPosition;
   /** In ascending order, without overlap. */
   readonly splices: readonly BlockSplice[];
   readonly state: StateChanges;

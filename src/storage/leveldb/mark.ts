@@ -23,7 +23,7 @@
 import { assert } from "../../base/assert.js";
 import { allocateBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
-import type { AppliedMark } from "../../core/ports/revision-store.js";
+import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import { unknownFormat } from "./damage.js";
 
 /** Counts and digest of all records in a store. */
@@ -108,7 +108,7 @@ export class ContentSummary {
 }
 
 export interface StoreMark {
-  readonly applied: AppliedMark;
+  readonly applied: AppliedPosition;
   /** Number of batches since the store was created; only for error texts and debugging. */
   readonly batches: number;
   readonly content: ContentSummary;

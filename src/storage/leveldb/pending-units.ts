@@ -8,7 +8,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
-import type { AppliedMark } from "../../core/ports/revision-store.js";
+import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import { blockHeaderBytes, directoryEntryBytes } from "./block-codec.js";
 import { RevisionColumns, type ValueMemory } from "./revision-columns.js";
 
@@ -17,7 +17,7 @@ export type StateChanges = ReadonlyMap<string, string | undefined>;
 
 export class PendingBatch {
   /** The last log entry whose effects are in the batch. */
-  applied: AppliedMark = { index: 0, term: 0 };
+  applied: AppliedPosition = { index: 0, term: 0 };
   recordCount = 0;
   /** Bytes of the records in blocks, without the block headers. */
   recordBytes = 0;
@@ -82,7 +82,7 @@ export class PendingUnits {
   }
 
   /** See `RevisionStore.seal`. A batch has at most limits.storeBatchBytesMax, or what was sealed at once. */
-  seal(applied: AppliedMark): void {
+  seal(applied: AppliedPosition): void {
     const { open, sealed } = this;
     const newest = sealed.at(-1);
     assert(applied.index >= (newest?.applied.index ?? 0), "batches are sealed in the order of the log");

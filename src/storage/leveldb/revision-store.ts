@@ -19,7 +19,7 @@ import { bytesToLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import type { RevisionId, RevisionRecord, RevisionSlice } from "../../core/mvcc/contract.js";
 import type {
-  AppliedMark,
+  AppliedPosition,
   BlockTaker,
   RevisionAlive,
   RevisionStore,
@@ -79,7 +79,7 @@ export class LevelRevisionStore implements RevisionStore {
     return new LevelRevisionStore(await DurableContent.open(options, deps), deps);
   }
 
-  get durableApplied(): AppliedMark {
+  get durableApplied(): AppliedPosition {
     return this.content.mark.applied;
   }
 
@@ -159,7 +159,7 @@ export class LevelRevisionStore implements RevisionStore {
     return this.content.state.all();
   }
 
-  seal(applied: AppliedMark): void {
+  seal(applied: AppliedPosition): void {
     this.turns.check();
     assert(applied.index >= this.durableApplied.index, "units are sealed in the order of the log");
     this.pending.seal(applied);

@@ -8,7 +8,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { assert } from "../../base/assert.js";
 import { StoreError } from "../../base/etcd/errors.js";
-import type { AppliedMark, RevisionStore } from "../../core/ports/revision-store.js";
+import type { AppliedPosition, RevisionStore } from "../../core/ports/revision-store.js";
 import { makeDirectory } from "../directory.js";
 import { DurableContent } from "../leveldb/durable-content.js";
 import { openLevelStore } from "../leveldb/level-store.js";
@@ -21,7 +21,7 @@ import { refusedSnapshot, SnapshotReader } from "./snapshot-reader.js";
 import { writeSnapshot } from "./write-snapshot.js";
 
 export interface SnapshotOnDisk {
-  readonly applied: AppliedMark;
+  readonly applied: AppliedPosition;
   /**
    * Makes the image the active database, which the next `openRevisionStore` or `openInstalledStore` opens. The caller
    * must close the old store and open the new one: later writes to the old store are lost.
@@ -44,7 +44,7 @@ export function receiveSnapshot(
   chunks: AsyncIterable<Uint8Array>,
   begun?: PartialSnapshots,
 ): Promise<SnapshotOnDisk> {
-  const write = async (path: string): Promise<AppliedMark> => {
+  const write = async (path: string): Promise<AppliedPosition> => {
     const reader = new SnapshotReader(chunks);
     try {
       const mark = await writeDatabase(path, reader);
@@ -85,12 +85,12 @@ export function receiveStore(
 /** `write` makes a database in a new directory, and returns what it contains. */
 async function receive(
   directory: string,
-  write: (path: string) => Promise<AppliedMark>,
+  write: (path: string) => Promise<AppliedPosition>,
   begun?: PartialSnapshots,
 ): Promise<SnapshotOnDisk> {
   makeDirectory(directory);
   const incoming = begun?.take() ?? (await makeIncoming(directory));
-  let applied: AppliedMark;
+  let applied: AppliedPosition;
   try {
     applied = await write(incoming.path);
   } catch (error) {
@@ -104,7 +104,7 @@ async function receive(
 }
 
 /** `incoming` is complete. */
-export function snapshotIn(directory: string, incoming: Incoming, applied: AppliedMark): SnapshotOnDisk {
+export function snapshotIn(directory: string, incoming: Incoming, applied: AppliedPosition): SnapshotOnDisk {
   let state: "received" | "used" | "discarded" = "received";
   const use = (): void => {
     assert(state === "received", "an image is used once");

@@ -7,11 +7,11 @@ import { crc32c } from "../../base/crc32c.js";
 import { limits } from "../../base/limits.js";
 import { PartWriter } from "../../base/part-writer.js";
 import { varintSize } from "../../base/protowire.js";
-import type { LogMark } from "../../core/ports/durable-log.js";
+import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import { encodeHardState, entrySizeBytes, writeEntryStart } from "../../core/raft/codec.js";
 import type { Entry, HardState } from "../../core/raft/types.js";
-import { encodeMark } from "./mark-codec.js";
 import { crcVarintBytes, frameHeaderBytes, RecordType } from "./record.js";
+import { encodeSnapshotRecord } from "./snapshot-record.js";
 
 /** The fixed start of every frame: length, tag and type, tag and crc. */
 const headBytes = frameHeaderBytes + 3 + crcVarintBytes;
@@ -74,8 +74,8 @@ export class BatchEncoder {
     this.record(RecordType.State, encodeHardState(state));
   }
 
-  mark(mark: LogMark): void {
-    this.record(RecordType.Mark, encodeMark(mark));
+  snapshotRecord(snapshotRecord: SnapshotRecord): void {
+    this.record(RecordType.Snapshot, encodeSnapshotRecord(snapshotRecord));
   }
 
   metadata(metadata: Uint8Array): void {

@@ -11,7 +11,7 @@ import type { Index } from "../../base/brand.js";
 import { concatBytes } from "../../base/bytes.js";
 import { failpoints } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
-import type { LogAppend, LogMark } from "../../core/ports/durable-log.js";
+import type { LogAppend, SnapshotRecord } from "../../core/ports/durable-log.js";
 import { entrySizeBytes } from "../../core/raft/codec.js";
 import { emptyConfState, type HardState } from "../../core/raft/types.js";
 import { BatchEncoder, frameOverheadBytesMax, referredBytes } from "./batch-encoder.js";
@@ -24,7 +24,7 @@ export interface WriterStart {
   /** Oldest first; the last one is in use. */
   readonly segments: readonly SegmentRef[];
   /** The newest durable mark. */
-  readonly mark: MarkLocation;
+  readonly snapshotRecord: SnapshotRecordLocation;
   readonly offsetBytes: number;
   /** The space of the last segment is allocated on disk up to here. The rest of the file is sparse. */
   readonly filledBytes: number;
@@ -42,7 +42,7 @@ export interface PlannedWrite {
   readonly opens: SegmentRef | undefined;
 }
 
-export interface MarkLocation {
+export interface SnapshotRecordLocation {
   readonly index: Index;
   /** The segment that has the mark. */
   readonly segment: SegmentRef;
@@ -57,15 +57,15 @@ export class LogWriter {
   private lastIndex: Index;
   /** True if all planned writes are durable. */
   synced = true;
-  private durableMark: MarkLocation;
+  private durableSnapshot: SnapshotRecordLocation;
   /** It may not be durable yet. */
-  private newestMark: MarkLocation;
+  private newestSnapshot: SnapshotRecordLocation;
 
   constructor(private readonly start: WriterStart) {
     this.encoder = new BatchEncoder(start.chain);
     this.segments = [...start.segments];
-    this.durableMark = start.mark;
-    this.newestMark = start.mark;
+    this.durableSnapshot = start.snapshotRecord;
+    this.newestSnapshot = start.snapshotRecord;
     this.offsetBytes = start.offsetBytes;
     this.filledBytes = start.filledBytes;
     this.hardState = start.hardState;
@@ -77,7 +77,7 @@ export class LogWriter {
     const encoder = new BatchEncoder(0);
     encoder.chainRecord();
     encoder.metadata(metadata);
-    encoder.mark({ index: 0, term: 0, confState: emptyConfState });
+    encoder.snapshotRecord({ index: 0, term: 0, confState: emptyConfState });
     return { bytes: concatBytes(encoder.parts()), chain: encoder.crc };
   }
 
@@ -104,18 +104,18 @@ export class LogWriter {
   /** Call when everything planned was written and synced. */
   markSynced(): void {
     this.synced = true;
-    this.durableMark = this.newestMark;
+    this.durableSnapshot = this.newestSnapshot;
   }
 
   /** Index of the newest durable mark. */
-  get markIndex(): Index {
-    return this.durableMark.index;
+  get snapshotIndex(): Index {
+    return this.durableSnapshot.index;
   }
 
   /** Removes and returns the oldest segments. The newest durable mark stays, and every entry after it. */
   release(): SegmentRef[] {
     const { segments } = this;
-    const { index, segment } = this.durableMark;
+    const { index, segment } = this.durableSnapshot;
     let keep = segments.indexOf(segment);
     assert(keep >= 0, "the segment of the newest mark is kept");
     while (keep > 0 && segments[keep]!.firstIndex > index + 1) keep--;
@@ -138,10 +138,10 @@ export class LogWriter {
 
   private encode(append: LogAppend): void {
     const { encoder } = this;
-    const { entries, hardState, mark } = append;
+    const { entries, hardState, snapshotRecord } = append;
     // Entries that directly follow a mark belong to the log after a received snapshot, so the mark is written first.
-    const markFirst = mark !== undefined && entries[0]?.index === mark.index + 1;
-    if (markFirst) this.encodeMark(mark);
+    const isSnapshotFirst = snapshotRecord !== undefined && entries[0]?.index === snapshotRecord.index + 1;
+    if (isSnapshotFirst) this.encodeSnapshotRecord(snapshotRecord);
     for (const entry of entries) {
       assert(entry.index <= this.lastIndex + 1, "entries are appended without a gap");
       encoder.entry(entry);
@@ -151,14 +151,14 @@ export class LogWriter {
       encoder.hardState(hardState);
       this.hardState = hardState;
     }
-    if (mark !== undefined && !markFirst) this.encodeMark(mark);
+    if (snapshotRecord !== undefined && !isSnapshotFirst) this.encodeSnapshotRecord(snapshotRecord);
   }
 
-  private encodeMark(mark: LogMark): void {
+  private encodeSnapshotRecord(snapshotRecord: SnapshotRecord): void {
     failpoints.raftBeforeWALSaveSnaphot?.();
-    this.encoder.mark(mark);
-    this.lastIndex = Math.max(this.lastIndex, mark.index);
-    this.newestMark = { index: mark.index, segment: this.segments.at(-1)! };
+    this.encoder.snapshotRecord(snapshotRecord);
+    this.lastIndex = Math.max(this.lastIndex, snapshotRecord.index);
+    this.newestSnapshot = { index: snapshotRecord.index, segment: this.segments.at(-1)! };
   }
 
   /**
@@ -190,11 +190,11 @@ function bytesLeftInPlace(appends: readonly LogAppend[]): number {
 /** An upper bound for the bytes of `appends` in the log; 0 if they are empty. */
 function sizeBoundBytes(appends: readonly LogAppend[]): number {
   let bytes = 0;
-  for (const { entries, hardState, mark } of appends) {
+  for (const { entries, hardState, snapshotRecord } of appends) {
     for (const entry of entries) bytes += entrySizeBytes(entry) + frameOverheadBytesMax;
     if (hardState !== undefined) bytes += 33 + frameOverheadBytesMax;
-    if (mark !== undefined) {
-      const { voters, learners, votersOutgoing, learnersNext } = mark.confState;
+    if (snapshotRecord !== undefined) {
+      const { voters, learners, votersOutgoing, learnersNext } = snapshotRecord.confState;
       const ids = voters.length + learners.length + votersOutgoing.length + learnersNext.length;
       bytes += 40 + 11 * ids + frameOverheadBytesMax;
     }

@@ -26,7 +26,7 @@ export interface OpenOptions {
    * The store holds everything up to this index durably. If it is still a promise, the files are already read, but
    * nothing is changed before it resolves.
    */
-  readonly fromMark: Index | Promise<Index>;
+  readonly fromIndex: Index | Promise<Index>;
   readonly segmentBytes: number;
 }
 
@@ -90,7 +90,7 @@ async function buildWal(
     metadata,
     segmentBytes,
     segments: [first],
-    mark: { index: 0, segment: first },
+    snapshotRecord: { index: 0, segment: first },
     offsetBytes: bytes.length,
     filledBytes,
     chain,
@@ -101,7 +101,7 @@ async function buildWal(
     metadata,
     hardState,
     entries: [],
-    mark: { index: 0, term: 0, confState: emptyConfState },
+    snapshotRecord: { index: 0, term: 0, confState: emptyConfState },
   };
   return { recovered, log: new Wal({ directory: path, segmentBytes, writer, file }, deps) };
 }
@@ -112,12 +112,12 @@ async function buildWal(
  * nothing was changed.
  */
 export async function openWal(directory: string, options: OpenOptions, deps: WalDeps): Promise<OpenedWal> {
-  const { fromMark, segmentBytes } = options;
+  const { fromIndex, segmentBytes } = options;
   const path = resolve(directory);
   const names = await readdir(path);
   const segments = sortedSegments(names);
   const run = newestRun(segments);
-  const { recovered, end } = await replayFiles(path, run, fromMark);
+  const { recovered, end } = await replayFiles(path, run, fromIndex);
   for (const name of names) if (/^[0-9]+\.tmp$/.test(name)) await rm(join(path, name), { force: true });
   const last = run.at(-1)!;
   const file = await SegmentFile.open(join(path, last.name));
@@ -127,7 +127,7 @@ export async function openWal(directory: string, options: OpenOptions, deps: Wal
     metadata: recovered.metadata,
     segmentBytes,
     segments,
-    mark: { index: recovered.mark.index, segment: end.markSegment },
+    snapshotRecord: { index: recovered.snapshotRecord.index, segment: end.snapshotSegment },
     offsetBytes: end.offsetBytes,
     filledBytes,
     chain: end.chain,
@@ -147,13 +147,13 @@ export async function readWal(directory: string): Promise<RecoveredLog> {
   return (await replayFiles(path, run, Number.MAX_SAFE_INTEGER)).recovered;
 }
 
-async function replayFiles(path: string, run: readonly SegmentRef[], fromMark: Index | Promise<Index>) {
+async function replayFiles(path: string, run: readonly SegmentRef[], fromIndex: Index | Promise<Index>) {
   if (run.length === 0) throw unusableLog(`no segment in ${path}`);
   let replay: LogReplay | undefined;
   try {
     for (const ref of run) {
       const bytes = await readSegment(join(path, ref.name));
-      replay ??= new LogReplay(await fromMark);
+      replay ??= new LogReplay(await fromIndex);
       replay.read({ ref, bytes, isLast: ref === run.at(-1) });
     }
     return replay!.finish();

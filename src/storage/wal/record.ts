@@ -17,7 +17,7 @@
 import { equalBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 
-export const RecordType = { Metadata: 1, Entry: 2, State: 3, Crc: 4, Mark: 5 } as const;
+export const RecordType = { Metadata: 1, Entry: 2, State: 3, Crc: 4, Snapshot: 5 } as const;
 export type RecordType = (typeof RecordType)[keyof typeof RecordType];
 
 /** Bytes of the length before a record. */

@@ -14,13 +14,13 @@
 import type { Index, Term } from "../../base/brand.js";
 import { copyBytes, equalBytes } from "../../base/bytes.js";
 import { ProtoError, ProtoReader } from "../../base/protowire.js";
-import type { LogMark, RecoveredLog } from "../../core/ports/durable-log.js";
+import type { RecoveredLog, SnapshotRecord } from "../../core/ports/durable-log.js";
 import { decodeHardState, readEntry } from "../../core/raft/codec.js";
 import { type Entry, EntryType, type HardState } from "../../core/raft/types.js";
 import { damagedSegment, unusableLog } from "./damage.js";
-import { decodeMark } from "./mark-codec.js";
 import { type FrameRead, frameChecksum, RecordType, readFrame, usedEnd } from "./record.js";
 import type { SegmentRef } from "./segment-name.js";
+import { decodeSnapshotRecord } from "./snapshot-record.js";
 import { judgeTail } from "./tail.js";
 
 export interface SegmentBytes {
@@ -38,7 +38,7 @@ export interface LogEnd {
   readonly lastIndex: Index;
   readonly hardState: HardState;
   /** The segment that has the recovered mark. */
-  readonly markSegment: SegmentRef;
+  readonly snapshotSegment: SegmentRef;
   /** True if an incomplete write follows `offsetBytes`. It must be overwritten with zeros before the next write. */
   readonly torn: boolean;
 }
@@ -51,16 +51,16 @@ export class LogReplay {
   /** The entries from index `base` + 1 on. */
   private readonly entries: Entry[] = [];
   private base: Index = 0;
-  private mark: LogMark | undefined;
-  /** The index of a snapshot beyond `fromMark` that replaced the log. */
+  private snapshotRecord: SnapshotRecord | undefined;
+  /** The index of a snapshot beyond `fromIndex` that replaced the log. */
   private replacedBy: Index | undefined;
   private chain: number | undefined;
-  private markSegment: SegmentRef | undefined;
+  private snapshotSegment: SegmentRef | undefined;
   private offsetBytes = 0;
   private torn = false;
 
-  /** The caller's store holds everything up to `fromMark` durably. */
-  constructor(private readonly fromMark: Index) {}
+  /** The caller's store holds everything up to `fromIndex` durably. */
+  constructor(private readonly fromIndex: Index) {}
 
   /** Reads the next segment. Errors: DamageError. */
   read(segment: SegmentBytes): void {
@@ -78,30 +78,30 @@ export class LogReplay {
     }
   }
 
-  /** Call after the last segment. Errors: DamageError if the log lacks entries after `fromMark`. */
+  /** Call after the last segment. Errors: DamageError if the log lacks entries after `fromIndex`. */
   finish(): { recovered: RecoveredLog; end: LogEnd } {
-    const { mark, fromMark } = this;
+    const { snapshotRecord, fromIndex } = this;
     if (this.metadata === undefined) throw unusableLog("it has no segments");
     const lastIndex = this.base + this.entries.length;
     if (this.replacedBy !== undefined) {
       throw unusableLog(
-        `a snapshot at index ${this.replacedBy} replaced its entries, but the store ends at ${fromMark}`,
+        `a snapshot at index ${this.replacedBy} replaced its entries, but the store ends at ${fromIndex}`,
       );
     }
-    if (mark === undefined || mark.index !== this.base) {
-      throw unusableLog(`it begins after index ${this.base}, but the store ends at ${fromMark}`);
+    if (snapshotRecord === undefined || snapshotRecord.index !== this.base) {
+      throw unusableLog(`it begins after index ${this.base}, but the store ends at ${fromIndex}`);
     }
     // A crash can keep the commit index of a received image but lose the mark from the same write. The store then has
     // the entries that the log lacks, and the member starts a new log (member/start/reconcile.ts).
-    if (this.hardState.commit > Math.max(lastIndex, fromMark)) {
+    if (this.hardState.commit > Math.max(lastIndex, fromIndex)) {
       throw unusableLog(`entries up to ${this.hardState.commit} were committed, but it ends at ${lastIndex}`);
     }
-    const hardState = consistentHardState(this.hardState, mark, this.entries.at(-1)?.term);
+    const hardState = consistentHardState(this.hardState, snapshotRecord, this.entries.at(-1)?.term);
     const { offsetBytes, torn } = this;
-    const markSegment = this.markSegment!;
+    const snapshotSegment = this.snapshotSegment!;
     return {
-      recovered: { metadata: copyBytes(this.metadata), hardState, entries: this.entries, mark },
-      end: { offsetBytes, chain: this.chain ?? 0, lastIndex, hardState, markSegment, torn },
+      recovered: { metadata: copyBytes(this.metadata), hardState, entries: this.entries, snapshotRecord },
+      end: { offsetBytes, chain: this.chain ?? 0, lastIndex, hardState, snapshotSegment, torn },
     };
   }
 
@@ -168,9 +168,9 @@ export class LogReplay {
       }
       case RecordType.State:
         return this.takeHardState(decodeHardState(data));
-      case RecordType.Mark:
+      case RecordType.Snapshot:
         if (data.length === 0) return "a snapshot record has no index";
-        return this.takeMark(ref, decodeMark(data));
+        return this.takeSnapshotRecord(ref, decodeSnapshotRecord(data));
       default:
         return `a record has the unknown type ${type}`;
     }
@@ -187,7 +187,7 @@ export class LogReplay {
     if (entry.index > last + 1) return `entry ${entry.index} follows entry ${last}`;
     if (entry.index <= this.base) {
       // Only possible for the first entries of a log whose older segments were deleted.
-      if (this.mark !== undefined && this.mark.index >= entry.index)
+      if (this.snapshotRecord !== undefined && this.snapshotRecord.index >= entry.index)
         return `entry ${entry.index} is repeated after a snapshot record`;
       this.base = entry.index - 1;
     }
@@ -204,20 +204,21 @@ export class LogReplay {
     return undefined;
   }
 
-  private takeMark(ref: SegmentRef, mark: LogMark): string | undefined {
-    const { index } = mark;
+  private takeSnapshotRecord(ref: SegmentRef, snapshotRecord: SnapshotRecord): string | undefined {
+    const { index } = snapshotRecord;
     const known = this.entries[index - this.base - 1]?.term;
-    const replaces = index > this.base + this.entries.length || (known !== undefined && known !== mark.term);
+    const replaces =
+      index > this.base + this.entries.length || (known !== undefined && known !== snapshotRecord.term);
     if (replaces) {
       this.entries.length = 0;
       this.base = index;
-      this.replacedBy = index > this.fromMark ? index : undefined;
+      this.replacedBy = index > this.fromIndex ? index : undefined;
     }
-    if (index > this.fromMark || index < this.base) return undefined;
+    if (index > this.fromIndex || index < this.base) return undefined;
     this.entries.splice(0, index - this.base);
     this.base = index;
-    this.mark = mark;
-    this.markSegment = ref;
+    this.snapshotRecord = snapshotRecord;
+    this.snapshotSegment = ref;
     return undefined;
   }
 }
@@ -227,7 +228,15 @@ export class LogReplay {
  * belongs to its first records. Raising it is safe: no vote in the higher term was acknowledged, because its record
  * would still exist, and marks are made of committed entries only.
  */
-function consistentHardState(state: HardState, mark: LogMark, lastTerm: Term | undefined): HardState {
-  const term = Math.max(state.term, mark.term, lastTerm ?? 0);
-  return { term, vote: term === state.term ? state.vote : 0n, commit: Math.max(state.commit, mark.index) };
+function consistentHardState(
+  state: HardState,
+  snapshotRecord: SnapshotRecord,
+  lastTerm: Term | undefined,
+): HardState {
+  const term = Math.max(state.term, snapshotRecord.term, lastTerm ?? 0);
+  return {
+    term,
+    vote: term === state.term ? state.vote : 0n,
+    commit: Math.max(state.commit, snapshotRecord.index),
+  };
 }

@@ -110,7 +110,7 @@ export class Wal implements DurableLog {
     for (const { name } of segments) await rm(join(this.parts.directory, name), { force: true });
     if (segments.length === 0) return;
     await syncDirectory(this.parts.directory);
-    const fields = { count: segments.length, index: this.writer.markIndex };
+    const fields = { count: segments.length, index: this.writer.snapshotIndex };
     this.deps.logger.info(logCaller, "released log segments", fields);
   }
 

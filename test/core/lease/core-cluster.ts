@@ -21,7 +21,7 @@ import type { RenewalOutcome } from "../../../src/core/lease/renewal.js";
 import { MemberCore } from "../../../src/core/member/core.js";
 import type { Effects } from "../../../src/core/member/events.js";
 import { ReplicatedState, type StateStore } from "../../../src/core/member/replicated-state.js";
-import type { AppliedMark } from "../../../src/core/ports/revision-store.js";
+import type { AppliedPosition } from "../../../src/core/ports/revision-store.js";
 import { MemoryLog } from "../../../src/core/raft/log-store.js";
 import type { Message } from "../../../src/core/raft/message.js";
 import { RaftNode } from "../../../src/core/raft/node.js";
@@ -37,7 +37,7 @@ export const electionTimeoutMs = electionTicks * tickMs;
 
 /** State records in a map. After a restart, the member reads them again. */
 export class MemoryRecords implements StateStore {
-  readonly durableApplied: AppliedMark = { index: 0, term: 0 };
+  readonly durableApplied: AppliedPosition = { index: 0, term: 0 };
   readonly pendingBytes = 0;
   private readonly records = new Map<string, Uint8Array>();
 

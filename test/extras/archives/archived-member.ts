@@ -167,8 +167,8 @@ export async function restored(
   try {
     const store = await openOn(disk);
     const member = { id: 9n, name: "m", peerUrls: ["http://a:1"], clientUrls: [], isLearner: false };
-    const mark = await restoreStore(file, store, [member]);
-    await replayLog(store, found.batches(), { until, mark }, nodeClock);
+    const snapshotRecord = await restoreStore(file, store, [member]);
+    await replayLog(store, found.batches(), { until, snapshotRecord }, nodeClock);
   } finally {
     file.close();
   }

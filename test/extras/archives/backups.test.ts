@@ -166,7 +166,7 @@ describe("one member", () => {
     const backups = start(1n, { of: [1n] });
     await backups.look();
     put();
-    await backups.beforeCut(1);
+    await backups.beforeLogCompaction(1);
     const away = `${directory.path}-away`;
     await rename(directory.path, away);
     // A file in the place of the directory.
@@ -203,7 +203,7 @@ test("after a correction of the clock, the newest backup is never one that was m
   const saveAndPut = async (): Promise<void> => {
     await backups.look();
     put();
-    await backups.beforeCut(log.applied);
+    await backups.beforeLogCompaction(log.applied);
   };
   await saveAndPut();
   aheadMs = 3 * hourMs;

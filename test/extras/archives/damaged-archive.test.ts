@@ -200,7 +200,7 @@ test("the archive stops if the log is dropped before it was written, and no rest
   await member.snapshot();
   put(member, 4);
   member.droppedIndex = 2;
-  await member.archiver.beforeCut(4);
+  await member.archiver.beforeLogCompaction(4);
   expect(String(member.failures)).toContain("the log after entry 0 was dropped before it was archived");
   expect(member.archiver.isActive).toBe(false);
   await member.snapshot();

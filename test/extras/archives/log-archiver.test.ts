@@ -33,14 +33,14 @@ test("a cut of the log waits for the entries before it, and not for those that c
     if (member.applied < 100) put();
     return read(after, last);
   };
-  await member.archiver.beforeCut(1);
+  await member.archiver.beforeLogCompaction(1);
   expect(member.archiver.archivedIndex).toBe(1);
 });
 
 test("a quiet time can be restored if a quorum confirmed that nothing was written, and not otherwise", async () => {
   await member.snapshot();
   put();
-  await member.archiver.beforeCut(1);
+  await member.archiver.beforeLogCompaction(1);
   const timeMs = member.nowMs + 30_000;
   const restoreQuiet = () => restored(directory.path, { kind: "time", timeMs });
   member.catchUp = () => Promise.reject(new Error("no quorum"));

@@ -75,7 +75,7 @@ class CopiedBackups {
   async put(count: number, value = "of the first"): Promise<void> {
     const request = newMessage(PutRequest, { key: utf8Bytes("k"), value: utf8Bytes(value) });
     for (let at = 0; at < count; at++) this.member.apply("Put", PutRequest.encode(request).finish());
-    await this.member.archiver.beforeCut(this.member.applied);
+    await this.member.archiver.beforeLogCompaction(this.member.applied);
   }
 
   async files(ending: string): Promise<string[]> {

@@ -4,7 +4,7 @@ import { silentLogger } from "../../../src/base/logger.js";
 import { finish } from "../../../src/base/steps.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
 import type { ReplicatedState } from "../../../src/core/member/replicated-state.js";
-import type { LogMark } from "../../../src/core/ports/durable-log.js";
+import type { SnapshotRecord } from "../../../src/core/ports/durable-log.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
 import { positionOf } from "../../../src/core/timeline/history.js";
 import { findState, type RestoreTarget } from "../../../src/extras/archives/find-state.js";
@@ -116,8 +116,8 @@ export class Restores {
     const disk = simulatedBackupDisk(new Map(world.clusters[site].backupFiles), async () => {});
     try {
       const found = await findState(backupDirectory, until, world.nowMs, disk);
-      const state = await this.restore(disk.openSnapshot(found.snapshot), (store, mark) =>
-        replayLog(store, found.batches(), { until, mark }, nodeClock),
+      const state = await this.restore(disk.openSnapshot(found.snapshot), (store, snapshotRecord) =>
+        replayLog(store, found.batches(), { until, snapshotRecord }, nodeClock),
       );
       const { revision } = state.mvcc;
       const isOther = until.kind === "revision" && revision !== until.revision;
@@ -134,7 +134,7 @@ export class Restores {
 
   private async restore(
     file: FileBytes,
-    addLater: (store: RevisionStore, mark: LogMark) => Promise<unknown>,
+    addLater: (store: RevisionStore, snapshotRecord: SnapshotRecord) => Promise<unknown>,
   ): Promise<ReplicatedState> {
     const yieldTurn = (): Promise<void> => this.deps.world.pause(0);
     const deps = {

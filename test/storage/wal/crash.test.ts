@@ -137,14 +137,19 @@ describe("one flipped bit in a log of acknowledged writes", () => {
     learnersNext: [],
     autoLeave: false,
   };
-  log.append([{ entries: [], mark: { index: 2, term: 1, confState } }], { sync: true });
+  log.append([{ entries: [], snapshotRecord: { index: 2, term: 1, confState } }], { sync: true });
   for (let index = 4; index < 24; index++) log.append([batch(index, index, prose)], { sync: true });
   log.append([{ entries: [entry(2, 24, "")], hardState: { term: 2, vote: me, commit: 23 } }], { sync: true });
   log.append([{ entries: [entry(2, 25, "x")] }], { sync: true });
   const asText = (images: readonly Image[]) => {
     const { recovered } = replay(images);
     const hardState = { ...recovered.hardState, vote: String(recovered.hardState.vote) };
-    return JSON.stringify([contents(recovered), hardState, recovered.mark.index, [...recovered.metadata]]);
+    return JSON.stringify([
+      contents(recovered),
+      hardState,
+      recovered.snapshotRecord.index,
+      [...recovered.metadata],
+    ]);
   };
   const whole = asText(images(log));
 

@@ -95,7 +95,7 @@ describe("a log that this server wrote", () => {
       types.push(frame.type);
       at = frame.end;
     }
-    const { Crc, Entry, Mark, Metadata: Head, State } = RecordType;
-    expect(types).toEqual([Crc, Head, Mark, Crc, Entry, Crc, State, Entry]);
+    const { Crc, Entry, Snapshot, Metadata: Head, State } = RecordType;
+    expect(types).toEqual([Crc, Head, Snapshot, Crc, Entry, Crc, State, Entry]);
   });
 });

@@ -59,7 +59,7 @@ test("a write that finds the disk full is repeated with the space of the reserve
   await log.append(put(2), synced);
   await log.append(put(3), synced);
   await log.close();
-  const reopened = await openWal(directory, { fromMark: 0, segmentBytes }, deps);
+  const reopened = await openWal(directory, { fromIndex: 0, segmentBytes }, deps);
   expect(reopened.recovered.entries.map(({ index }) => index)).toEqual([1, 2, 3]);
   await reopened.log.close();
 });

@@ -30,7 +30,7 @@ export class MemoryLog {
       metadata,
       segmentBytes,
       segments: [ref],
-      mark: { index: 0, segment: ref },
+      snapshotRecord: { index: 0, segment: ref },
       offsetBytes: bytes.length,
       filledBytes: segmentBytes,
       chain,
@@ -68,8 +68,8 @@ export interface Image {
   readonly bytes: Uint8Array;
 }
 
-export function replay(images: readonly Image[], fromMark = 0) {
-  const reader = new LogReplay(fromMark);
+export function replay(images: readonly Image[], fromIndex = 0) {
+  const reader = new LogReplay(fromIndex);
   images.forEach(({ ref, bytes }, at) => {
     reader.read({ ref, bytes, isLast: at === images.length - 1 });
   });

@@ -24,7 +24,7 @@ describe("reading a log", () => {
     expect(recovered).toMatchObject({
       entries: [],
       hardState: { term: 0, vote: 0n, commit: 0 },
-      mark: { index: 0, term: 0 },
+      snapshotRecord: { index: 0, term: 0 },
     });
     expect([...recovered.metadata]).toEqual([...metadata]);
   });
@@ -61,12 +61,12 @@ describe("reading a log", () => {
 
   it("starts after the newest mark at or below the store's index", () => {
     const log = filled();
-    log.append([{ entries: [], mark: { index: 1, term: 1, confState: voters } }], { sync: true });
+    log.append([{ entries: [], snapshotRecord: { index: 1, term: 1, confState: voters } }], { sync: true });
     log.append([{ entries: [entry(1, 4)], hardState: state(1, 4) }], { sync: true });
-    log.append([{ entries: [], mark: { index: 4, term: 1, confState: voters } }], { sync: true });
+    log.append([{ entries: [], snapshotRecord: { index: 4, term: 1, confState: voters } }], { sync: true });
     const marks = [0, 1, 2, 3, 4, 9].map((from) => {
       const { recovered } = replay(log.segments, from);
-      return [from, recovered.mark.index, recovered.entries.map((e) => e.index)];
+      return [from, recovered.snapshotRecord.index, recovered.entries.map((e) => e.index)];
     });
     expect(marks).toEqual([
       [0, 0, [1, 2, 3, 4]],
@@ -76,7 +76,7 @@ describe("reading a log", () => {
       [4, 4, []],
       [9, 4, []],
     ]);
-    expect(replay(log.segments, 4).recovered.mark.confState).toEqual(voters);
+    expect(replay(log.segments, 4).recovered.snapshotRecord.confState).toEqual(voters);
   });
 
   it("drops the entries that a snapshot from the leader replaced", () => {
@@ -86,14 +86,14 @@ describe("reading a log", () => {
         {
           entries: [entry(4, 101)],
           hardState: state(4, 100),
-          mark: { index: 100, term: 4, confState: voters },
+          snapshotRecord: { index: 100, term: 4, confState: voters },
         },
       ],
       { sync: true },
     );
     const { recovered, end } = replay(log.segments, 100);
     expect(contents(recovered).map((e) => e.index)).toEqual([101]);
-    expect(recovered.mark.index).toBe(100);
+    expect(recovered.snapshotRecord.index).toBe(100);
     expect(end.lastIndex).toBe(101);
     expect(() => replay(log.segments, 3)).toThrow(
       /snapshot at index 100 replaced its entries, but the store ends at 3/,
@@ -103,10 +103,16 @@ describe("reading a log", () => {
   // Known bug (durability): A snapshot with another index than the log.
   it("drops the entries when a snapshot has another term at its index", () => {
     const log = filled();
-    log.append([{ entries: [], hardState: state(5, 2), mark: { index: 2, term: 5, confState: voters } }], {
-      sync: true,
+    log.append(
+      [{ entries: [], hardState: state(5, 2), snapshotRecord: { index: 2, term: 5, confState: voters } }],
+      {
+        sync: true,
+      },
+    );
+    expect(replay(log.segments, 2).recovered).toMatchObject({
+      entries: [],
+      snapshotRecord: { index: 2, term: 5 },
     });
-    expect(replay(log.segments, 2).recovered).toMatchObject({ entries: [], mark: { index: 2, term: 5 } });
   });
 
   it("raises the term if a crash kept the entries of a new term but lost the hard state after them", () => {
@@ -136,7 +142,9 @@ describe("reading a log", () => {
     for (let index = 1; index < 60; index++) {
       log.append([{ entries: [entry(1, index)], hardState: state(1, index) }], { sync: true });
       if (index === 50)
-        log.append([{ entries: [], mark: { index: 50, term: 1, confState: voters } }], { sync: true });
+        log.append([{ entries: [], snapshotRecord: { index: 50, term: 1, confState: voters } }], {
+          sync: true,
+        });
     }
     const newest = log.segments.filter((segment) => segment.ref.firstIndex >= 30);
     expect(replay(newest, 50).recovered.entries.map((e) => e.index)).toEqual([

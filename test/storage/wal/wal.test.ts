@@ -55,9 +55,9 @@ async function create(): Promise<DurableLog> {
   return log;
 }
 
-async function open(fromMark = 0) {
+async function open(fromIndex = 0) {
   await opened?.close();
-  const found = await openWal(directory, { fromMark, segmentBytes }, deps);
+  const found = await openWal(directory, { fromIndex, segmentBytes }, deps);
   opened = found.log;
   return found;
 }
@@ -165,10 +165,10 @@ describe("a log on disk", () => {
   it("keeps the segments that a running append needs when old ones are released", async () => {
     const log = await create();
     for (let index = 1; index <= 60; index++) await log.append([put(index, index, 10_000)], synced);
-    const mark = { index: 60, term: 1, confState: voters };
-    await Promise.all([log.append([{ entries: [], mark }], synced), log.release()]);
+    const snapshotRecord = { index: 60, term: 1, confState: voters };
+    await Promise.all([log.append([{ entries: [], snapshotRecord }], synced), log.release()]);
     expect((await segments()).length).toBeLessThan(3);
-    expect((await open(60)).recovered.mark).toEqual(mark);
+    expect((await open(60)).recovered.snapshotRecord).toEqual(snapshotRecord);
   });
 
   it("is accessible only to its owner", async () => {
@@ -224,14 +224,14 @@ describe("segments", () => {
     const all = await segments();
     await log.release();
     expect(await segments()).toEqual(all);
-    await log.append([{ entries: [], mark: { index: 60, term: 1, confState: voters } }], synced);
+    await log.append([{ entries: [], snapshotRecord: { index: 60, term: 1, confState: voters } }], synced);
     await log.release();
     const kept = await segments();
     expect(kept.length).toBeLessThan(all.length);
     expect(Number.parseInt(kept[0]!.slice(17, 33), 16)).toBeLessThanOrEqual(61);
     expect(Number.parseInt(kept[1]!.slice(17, 33), 16)).toBeGreaterThan(61);
     const { recovered, log: again } = await open(75);
-    expect(recovered.mark.index).toBe(60);
+    expect(recovered.snapshotRecord.index).toBe(60);
     expect(recovered.entries.map((e) => e.index)).toEqual(Array.from({ length: 60 }, (_, at) => at + 61));
     await again.release();
     expect(await segments()).toEqual(kept);
@@ -252,7 +252,7 @@ describe("segments", () => {
     expect(filling).toBeGreaterThan(3);
     expect(filling).toBeLessThanOrEqual((4 * large) / limits.walFillBytes);
     await log.close();
-    const { recovered, log: again } = await openWal(directory, { fromMark: 0, segmentBytes: large }, deps);
+    const { recovered, log: again } = await openWal(directory, { fromIndex: 0, segmentBytes: large }, deps);
     opened = again;
     expect(recovered.entries).toHaveLength(index);
   });
@@ -271,7 +271,7 @@ describe("segments", () => {
   it("are read although a crash during a release left an older one behind", async () => {
     const log = await create();
     await fill(log, 1, 120);
-    await log.append([{ entries: [], mark: { index: 110, term: 1, confState: voters } }], synced);
+    await log.append([{ entries: [], snapshotRecord: { index: 110, term: 1, confState: voters } }], synced);
     await log.close();
     const names = await segments();
     await rm(join(directory, names[1]!));
@@ -341,7 +341,7 @@ describe("a crash", () => {
     await writeFile(join(directory, "0.tmp"), "the next segment of the other process");
     const refused = Promise.reject<number>(new Error("in use by another process"));
     refused.catch(() => {});
-    await expect(openWal(directory, { fromMark: refused, segmentBytes }, deps)).rejects.toThrow("in use");
+    await expect(openWal(directory, { fromIndex: refused, segmentBytes }, deps)).rejects.toThrow("in use");
     expect((await stat(path)).size).toBe(300);
     expect(await readdir(directory)).toContain("0.tmp");
     const { recovered } = await open();
@@ -397,10 +397,10 @@ describe("damage and failures", () => {
       throw new Error("crash");
     };
     await log.append([put(1)], synced);
-    const mark = { index: 1, term: 1, confState: voters };
-    await expect(async () => log.append([{ entries: [], mark }], synced)).rejects.toThrow("crash");
+    const snapshotRecord = { index: 1, term: 1, confState: voters };
+    await expect(async () => log.append([{ entries: [], snapshotRecord }], synced)).rejects.toThrow("crash");
     failpoints.raftBeforeWALSaveSnaphot = undefined;
-    expect((await open()).recovered.mark.index).toBe(0);
+    expect((await open()).recovered.snapshotRecord.index).toBe(0);
   });
 
   it("a gap in the entries is an assertion", async () => {

@@ -5,7 +5,7 @@
 import { describe, expect, it } from "vitest";
 import { emptyBytes } from "../../src/base/bytes.js";
 import { limits } from "../../src/base/limits.js";
-import { LogCuts, retainedFrom } from "../../src/core/member/log-cuts.js";
+import { LogCompaction, retainedFrom } from "../../src/core/member/log-compaction.js";
 import { MemoryLog } from "../../src/core/raft/log-store.js";
 import type { Progress } from "../../src/core/raft/tracker/progress.js";
 import { EntryType, emptyConfState } from "../../src/core/raft/types.js";
@@ -39,15 +39,15 @@ const ours = { etcdSince: 0 };
 const upToDate = follower("replicate", { match: cutAt, next: cutAt + 1 });
 
 describe("the log is cut", () => {
-  const entryBytes = limits.logCutBytes / 32;
+  const entryBytes = limits.logCompactionBytes / 32;
 
   it("after --snapshot-count entries", () => {
-    const cuts = new LogCuts({ ...options, snapshotCount: 20 }, logOf(0), 0);
+    const cuts = new LogCompaction({ ...options, snapshotCount: 20 }, logOf(0), 0);
     expect([19, 20].map((applied) => cuts.isDue(applied, ours))).toEqual([false, true]);
   });
 
   it("after fewer entries if they are large", () => {
-    const cuts = new LogCuts(options, logOf(entryBytes), 0);
+    const cuts = new LogCompaction(options, logOf(entryBytes), 0);
     for (let applied = 1; applied <= 32; applied++) {
       expect(cuts.isDue(applied - 1, ours)).toBe(false);
       cuts.noteApplied(entryBytes);
@@ -56,13 +56,13 @@ describe("the log is cut", () => {
   });
 
   it("soon after a start that finds large entries in it", () => {
-    expect(new LogCuts(options, logOf(entryBytes), 31).isDue(31, ours)).toBe(false);
-    expect(new LogCuts(options, logOf(entryBytes), 32).isDue(32, ours)).toBe(true);
+    expect(new LogCompaction(options, logOf(entryBytes), 31).isDue(31, ours)).toBe(false);
+    expect(new LogCompaction(options, logOf(entryBytes), 32).isDue(32, ours)).toBe(true);
   });
 
   it("again when as much was applied after the last cut", () => {
-    const cuts = new LogCuts(options, logOf(entryBytes), 60);
-    cuts.cut(40, 60, { followers: [upToDate], archivedIndex });
+    const cuts = new LogCompaction(options, logOf(entryBytes), 60);
+    cuts.afterCompaction(40, 60, { followers: [upToDate], archivedIndex });
     for (let applied = 61; applied <= 72; applied++) {
       expect(cuts.isDue(applied - 1, ours)).toBe(false);
       cuts.noteApplied(entryBytes);
@@ -74,11 +74,11 @@ describe("the log is cut", () => {
 describe("the first etcd member in a cluster of ours", () => {
   it("gets a snapshot instead of earlier entries, which could end it, however many others need", () => {
     const log = logOf(0);
-    const cuts = new LogCuts(options, log, 50);
+    const cuts = new LogCompaction(options, log, 50);
     expect([cuts.isDue(50, ours), cuts.feedsEtcd]).toEqual([false, false]);
     expect([cuts.isDue(60, { etcdSince: 55 }), cuts.feedsEtcd]).toEqual([true, false]);
     log.createSnapshot({ index: 60, term: 1, confState: emptyConfState });
-    cuts.cut(60, 70, { followers: [follower("replicate", { next: 21 })], archivedIndex });
+    cuts.afterCompaction(60, 70, { followers: [follower("replicate", { next: 21 })], archivedIndex });
     expect([log.firstIndex(), cuts.feedsEtcd, cuts.isDue(70, { etcdSince: 55 })]).toEqual([56, true, false]);
   });
 });
@@ -86,11 +86,11 @@ describe("the first etcd member in a cluster of ours", () => {
 describe("an etcd member without which nothing can be written", () => {
   it("gets the log from the last applied entry on, and goes on with it when it is named", () => {
     const log = logOf(0);
-    const cuts = new LogCuts(options, log, 50);
+    const cuts = new LogCompaction(options, log, 50);
     cuts.openAfter(50);
     expect([cuts.isDue(50, ours), cuts.feedsEtcd]).toEqual([true, false]);
     log.createSnapshot({ index: 50, term: 1, confState: emptyConfState });
-    cuts.cut(50, 50, { followers: [], archivedIndex });
+    cuts.afterCompaction(50, 50, { followers: [], archivedIndex });
     expect(cuts.feedsEtcd).toBe(true);
     cuts.openAfter(60);
     expect([cuts.isDue(70, { etcdSince: 65 }), cuts.feedsEtcd]).toEqual([false, true]);
@@ -100,7 +100,7 @@ describe("an etcd member without which nothing can be written", () => {
     const log = logOf(0);
     log.createSnapshot({ index: 10, term: 1, confState: emptyConfState });
     log.compact(10);
-    const cuts = new LogCuts(options, log, 50);
+    const cuts = new LogCompaction(options, log, 50);
     cuts.isDue(50, { etcdSince: 5 });
     cuts.openAfter(50);
     expect([cuts.feedsEtcd, cuts.isDue(50, { etcdSince: 5 })]).toEqual([true, false]);
@@ -108,10 +108,10 @@ describe("an etcd member without which nothing can be written", () => {
 
   it("gets no more if it leaves before it is named", () => {
     const log = logOf(0);
-    const cuts = new LogCuts(options, log, 50);
+    const cuts = new LogCompaction(options, log, 50);
     cuts.openAfter(50);
     log.createSnapshot({ index: 50, term: 1, confState: emptyConfState });
-    cuts.cut(50, 50, { followers: [], archivedIndex });
+    cuts.afterCompaction(50, 50, { followers: [], archivedIndex });
     cuts.close();
     expect(cuts.feedsEtcd).toBe(false);
   });

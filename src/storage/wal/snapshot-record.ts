@@ -1,25 +1,26 @@
 /** The codec of walpb.Snapshot, the log position of a snapshot of the store. */
 import { field, messageReader } from "../../base/message-reader.js";
 import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
-import type { LogMark } from "../../core/ports/durable-log.js";
+import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import { count, readConfState, writeConfState } from "../../core/raft/codec.js";
 import { emptyConfState } from "../../core/raft/types.js";
 
 /** etcd's readers require a configuration in every mark except the first one of a log. */
-export function encodeMark(mark: LogMark): Uint8Array {
+export function encodeSnapshotRecord(snapshotRecord: SnapshotRecord): Uint8Array {
   const writer = new ProtoWriter(64);
-  writer.varint(8).varint(mark.index).varint(16).varint(mark.term);
-  if (mark.index > 0) writer.messageField(3, (nested) => writeConfState(nested, mark.confState));
+  writer.varint(8).varint(snapshotRecord.index).varint(16).varint(snapshotRecord.term);
+  if (snapshotRecord.index > 0)
+    writer.messageField(3, (nested) => writeConfState(nested, snapshotRecord.confState));
   return writer.finish();
 }
 
-const readMark = messageReader<LogMark>({
+const readSnapshotRecord = messageReader<SnapshotRecord>({
   index: count(1),
   term: count(2),
   confState: field.message(3, emptyConfState, readConfState),
 });
 
 /** Errors: ProtoError. */
-export function decodeMark(bytes: Uint8Array): LogMark {
-  return readMark(new ProtoReader(bytes));
+export function decodeSnapshotRecord(bytes: Uint8Array): SnapshotRecord {
+  return readSnapshotRecord(new ProtoReader(bytes));
 }

@@ -7,7 +7,7 @@ import { limits } from "../../base/limits.js";
 import type { MemoryLog } from "../raft/log-store.js";
 import type { Progress } from "../raft/tracker/progress.js";
 
-export interface LogCutOptions {
+export interface LogCompactionOptions {
   /** Entries applied after which the log is cut (--snapshot-count). */
   readonly snapshotCount: number;
   /** Entries kept in memory behind the cut, for followers that lag (--snapshot-catchup-entries). */
@@ -21,7 +21,7 @@ export interface LogReaders {
   readonly archivedIndex: Index;
 }
 
-export class LogCuts {
+export class LogCompaction {
   private last: Index;
   /** Bytes of the entries applied since the last cut. */
   private bytes: number;
@@ -34,7 +34,7 @@ export class LogCuts {
   private open = false;
 
   constructor(
-    private readonly options: LogCutOptions,
+    private readonly options: LogCompactionOptions,
     private readonly log: MemoryLog,
     applied: Index,
   ) {
@@ -54,7 +54,8 @@ export class LogCuts {
   isDue(applied: Index, { etcdSince }: { readonly etcdSince: Index }): boolean {
     if (this.etcdSince === 0 && etcdSince > 0 && !this.open) this.closedTo = etcdSince;
     this.etcdSince = etcdSince;
-    const isFull = applied - this.last >= this.options.snapshotCount || this.bytes >= limits.logCutBytes;
+    const isFull =
+      applied - this.last >= this.options.snapshotCount || this.bytes >= limits.logCompactionBytes;
     return isFull || this.last < this.closedTo;
   }
 
@@ -100,7 +101,7 @@ export class LogCuts {
   }
 
   /** The log on disk was cut at `index`. Drops the entries from memory that nobody is likely to need. */
-  cut(index: Index, applied: Index, readers: LogReaders): void {
+  afterCompaction(index: Index, applied: Index, readers: LogReaders): void {
     // A snapshot may have been installed while the cut was written.
     if (index > this.last) {
       this.last = index;
@@ -117,33 +118,33 @@ export class LogCuts {
 }
 
 /**
- * The index up to which entries may be dropped when the log is cut at `cutAt`. The entries of `--snapshot-catchup-entries`
+ * The index up to which entries may be dropped when the log is cut at `compactAt`. The entries of `--snapshot-catchup-entries`
  * stay, and more if an active follower needs them: one that is slow, or that receives an image of the store. After the image
  * it needs the entries written meanwhile. Without them it would need another image, and under load it would never catch up.
  * The archive of the log is read in the same way.
  */
 export function retainedFrom(
-  cutAt: Index,
-  { catchUpEntries }: Pick<LogCutOptions, "catchUpEntries">,
+  compactAt: Index,
+  { catchUpEntries }: Pick<LogCompactionOptions, "catchUpEntries">,
   { log, followers, archivedIndex }: LogReaders & { readonly log: MemoryLog },
 ): Index {
-  let needed = Math.min(cutAt, archivedIndex);
+  let needed = Math.min(compactAt, archivedIndex);
   for (const { state, isActive, match, next } of followers) {
     // Messages on their way can be lost. The leader then starts again after `match`.
     if (isActive) needed = Math.min(needed, state === "replicate" ? match : next - 1);
   }
   return Math.min(
-    Math.max(cutAt - catchUpEntries, lowestWithin(limits.catchUpBytesMax, cutAt, log)),
-    Math.max(needed, lowestWithin(limits.lateFollowerBytesMax, cutAt, log)),
+    Math.max(compactAt - catchUpEntries, lowestWithin(limits.catchUpBytesMax, compactAt, log)),
+    Math.max(needed, lowestWithin(limits.lateFollowerBytesMax, compactAt, log)),
   );
 }
 
-/** The lowest index for which the entries above it, up to `cutAt`, have at most `bytesMax` of data. */
-function lowestWithin(bytesMax: number, cutAt: Index, log: MemoryLog): Index {
+/** The lowest index for which the entries above it, up to `compactAt`, have at most `bytesMax` of data. */
+function lowestWithin(bytesMax: number, compactAt: Index, log: MemoryLog): Index {
   let low = log.firstIndex() - 1;
-  for (let high = cutAt; low < high; ) {
+  for (let high = compactAt; low < high; ) {
     const middle = Math.floor((low + high) / 2);
-    if (log.dataBytes(middle, cutAt) <= bytesMax) high = middle;
+    if (log.dataBytes(middle, compactAt) <= bytesMax) high = middle;
     else low = middle + 1;
   }
   return low;
