@@ -361,7 +361,7 @@ export const limits = {
   /** Largest frame on a stream, and largest answer to a question. The longest one lists the keys of a lease. */
   peerFrameBytesMax: 512 * mib,
   /** Largest question of another member: `renewalsPerCallMax` leases. */
-  peerQuestionBytesMax: 256 * kib,
+  peerRpcBytesMax: 256 * kib,
   /** Peers that get answers before the member list contains them. Members are added one by one, so more are not real. */
   peerVisitorsMax: 16,
   /** Host names of members whose addresses are remembered: some for each member, and for those before them. */

@@ -1,8 +1,8 @@
 /** Asks all other members the same question at once. */
 import type { MemberId } from "../base/brand.js";
-import type { AnswerOf, PeerAsker, PeerQuestion, RequestOf } from "../core/ports/peer-questions.js";
+import type { AnswerOf, PeerAsker, PeerRpc, RequestOf } from "../core/ports/peer-rpcs.js";
 
-export type Heard<Name extends PeerQuestion> =
+export type Heard<Name extends PeerRpc> =
   | { readonly id: MemberId; readonly answer: AnswerOf<Name> }
   /** The member is down, cannot be reached, or does not know the question. */
   | { readonly id: MemberId; readonly answer: "silent"; readonly error: unknown };
@@ -14,8 +14,8 @@ export interface Others {
 }
 
 /** One result for each member but `memberId`, in the order of `members`. Never rejects. */
-export function askOthers<Name extends PeerQuestion>(
-  question: Name,
+export function askOthers<Name extends PeerRpc>(
+  rpc: Name,
   request: RequestOf<Name>,
   timeoutMs: number,
   { memberId, members, peers }: Others,
@@ -24,7 +24,7 @@ export function askOthers<Name extends PeerQuestion>(
   return Promise.all(
     others.map(async ({ id }): Promise<Heard<Name>> => {
       try {
-        return { id, answer: await peers.ask(id, question, request, timeoutMs) };
+        return { id, answer: await peers.ask(id, rpc, request, timeoutMs) };
       } catch (error) {
         return { id, answer: "silent", error };
       }

@@ -28,7 +28,7 @@ import type { TxnResult } from "../core/mvcc/results.js";
 import type { TxnReading } from "../core/mvcc/txn-reading.js";
 import type { WatchOutlet, WatchStream } from "../core/mvcc/watch/watch-stream.js";
 import type { BackupStatus } from "../core/ports/backups.js";
-import type { LeaseTimes } from "../core/ports/peer-questions.js";
+import type { LeaseTimes } from "../core/ports/peer-rpcs.js";
 import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 import type { History } from "../core/timeline/history.js";

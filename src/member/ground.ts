@@ -12,7 +12,7 @@ import type { ChangeRefusal } from "../core/membership/change.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { DiskRoom } from "../core/ports/disk-room.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
-import type { PeerAsker } from "../core/ports/peer-questions.js";
+import type { PeerAsker } from "../core/ports/peer-rpcs.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { NextStores } from "../core/ports/snapshot-store.js";
 import type { Driver } from "./driver.js";

@@ -8,7 +8,7 @@ import type { MemberCore } from "../core/member/core.js";
 import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
-import type { PeerAnswers } from "../core/ports/peer-questions.js";
+import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
 import type { ArrivedSnapshots } from "./arrived-snapshots.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { ClusterControl } from "./cluster/cluster-control.js";

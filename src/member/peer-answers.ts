@@ -1,8 +1,8 @@
-/** Answers the questions of other members (ports/peer-questions.ts). */
+/** Answers the questions of other members (ports/peer-rpcs.ts). */
 
 import { offeredVersion } from "../core/membership/cluster-version.js";
 import type { MemberBackups } from "../core/ports/backups.js";
-import type { PeerAnswers } from "../core/ports/peer-questions.js";
+import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { Ground } from "./ground.js";
@@ -35,7 +35,7 @@ export function peerAnswers(
     renewLeases: (asked) => Promise.all(asked.map((lease) => leases.renewHere(lease))),
     leaseTimes: ({ lease, keys }) => leases.timesHere(lease, { keys }),
     changeMembers: (request, timeoutMs) => decisions.decide(request, timeoutMs),
-    hash: (question) => hashes.answer(question),
+    hash: (request) => hashes.answer(request),
     describe: () => {
       const { membership } = core.state;
       return {

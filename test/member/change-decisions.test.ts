@@ -10,7 +10,7 @@ import {
   type MemberRecord,
 } from "../../src/core/membership/member-record.js";
 import { Membership } from "../../src/core/membership/membership.js";
-import type { ChangeDecision } from "../../src/core/ports/peer-questions.js";
+import type { ChangeDecision } from "../../src/core/ports/peer-rpcs.js";
 import { withoutLink } from "../../src/core/ports/peer-transport.js";
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { AlarmRequest } from "../../src/gen/etcdserver.js";

@@ -4,7 +4,7 @@ import { Later } from "../../src/base/later.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import type { AlarmRecord } from "../../src/core/apply/alarms.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";
-import type { PeerHash } from "../../src/core/ports/peer-questions.js";
+import type { PeerHash } from "../../src/core/ports/peer-rpcs.js";
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../src/gen/etcdserver.js";
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { CorruptionChecks } from "../../src/member/corruption/corruption-checks.js";

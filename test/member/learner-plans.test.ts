@@ -4,7 +4,7 @@ import { storeError } from "../../src/base/etcd/errors.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { nextTurn } from "../../src/base/next-turn.js";
 import { Membership } from "../../src/core/membership/membership.js";
-import type { ChangeRequest } from "../../src/core/ports/peer-questions.js";
+import type { ChangeRequest } from "../../src/core/ports/peer-rpcs.js";
 import { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";
 import { LearnerPlans } from "../../src/member/cluster/learner-plans.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { isStoreError, storeError } from "../../src/base/etcd/errors.js";
 import type { MemberChange } from "../../src/core/membership/change.js";
 import type { Clock } from "../../src/core/ports/clock.js";
-import type { ChangeDecision, ChangeRequest } from "../../src/core/ports/peer-questions.js";
+import type { ChangeDecision, ChangeRequest } from "../../src/core/ports/peer-rpcs.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberChanges } from "../../src/member/cluster/member-changes.js";
 import { patientClient } from "../support/callers.js";

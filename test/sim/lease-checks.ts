@@ -23,7 +23,7 @@ import {
 import { decodeRaftRequest, type RaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";
 import type { LeaseTable } from "../../src/core/lease/lease-table.js";
-import type { LeaseTimes } from "../../src/core/ports/peer-questions.js";
+import type { LeaseTimes } from "../../src/core/ports/peer-rpcs.js";
 import type { Message } from "../../src/core/raft/message.js";
 import { EntryType } from "../../src/core/raft/types.js";
 import type { Coverage } from "./coverage.js";

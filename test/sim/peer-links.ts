@@ -4,12 +4,12 @@
  */
 
 import type { MemberId } from "../../src/base/brand.js";
-import type { AnswerOf, PeerQuestion, RequestOf } from "../../src/core/ports/peer-questions.js";
+import type { AnswerOf, PeerRpc, RequestOf } from "../../src/core/ports/peer-rpcs.js";
 import { type Peer, type PeerState, thisMember, withoutLink } from "../../src/core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../src/core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../src/core/raft/message.js";
 import { encodeMessage } from "../../src/core/raft/message-codec.js";
-import { type QuestionCodec, questionCodecs } from "../../src/net/peer/questions.js";
+import { type RpcCodec, rpcCodecs } from "../../src/net/peer/rpc-codecs.js";
 import type { Network, RequestHandler } from "./network.js";
 import type { Links, Process } from "./process.js";
 
@@ -71,16 +71,16 @@ export class PeerLinks implements Links {
     return this.network.streamSnapshot(this.process, encodeMessage(message), message, chunks);
   }
 
-  async ask<Name extends PeerQuestion>(
+  async ask<Name extends PeerRpc>(
     peer: MemberId,
-    question: Name,
+    rpc: Name,
     request: RequestOf<Name>,
     timeoutMs: number,
   ): Promise<AnswerOf<Name>> {
-    const codec: QuestionCodec<RequestOf<Name>, AnswerOf<Name>> = questionCodecs[question];
+    const codec: RpcCodec<RequestOf<Name>, AnswerOf<Name>> = rpcCodecs[rpc];
     const answer: RequestHandler = async ({ answers }, body) => {
       const asked = codec.decodeRequest(body);
-      return codec.encodeAnswer(await answers[question](asked, timeoutMs), asked);
+      return codec.encodeAnswer(await answers[rpc](asked, timeoutMs), asked);
     };
     const options = { timeoutMs, answer };
     return codec.decodeAnswer(

@@ -79,7 +79,7 @@ export class LeaderLeases {
   private confirmedOriginMs = Number.NaN;
   private readonly sureMs: number;
   private wasStandby = false;
-  private question:
+  private confirmation:
     | { readonly ticket: ReadTicket; readonly askedMs: number; readonly originMs: number }
     | undefined;
 
@@ -136,7 +136,7 @@ export class LeaderLeases {
       return false;
     const ageMs = nowMs - this.confirmedMs;
     if (ageMs > this.sureMs || originMs !== this.confirmedOriginMs) return false;
-    if (ageMs > this.sureMs / 2 && this.question === undefined) this.ask();
+    if (ageMs > this.sureMs / 2 && this.confirmation === undefined) this.ask();
     return true;
   }
 
@@ -171,10 +171,10 @@ export class LeaderLeases {
 
   /** A quorum confirmed the leader after `read` was asked, and everything committed by then is applied. */
   confirmed(read: ReadTicket): void {
-    if (read === this.question?.ticket) {
-      this.confirmedMs = this.question.askedMs;
-      this.confirmedOriginMs = this.question.originMs;
-      this.question = undefined;
+    if (read === this.confirmation?.ticket) {
+      this.confirmedMs = this.confirmation.askedMs;
+      this.confirmedOriginMs = this.confirmation.originMs;
+      this.confirmation = undefined;
     }
     const renewal = this.renewals.get(read);
     if (renewal === undefined) return;
@@ -239,14 +239,14 @@ export class LeaderLeases {
   private askBeforeEnding(): void {
     if (this.wasStandby) return;
     const deadlineMs = this.table.countdowns.earliestExpired();
-    if (deadlineMs === undefined || deadlineMs <= this.confirmedMs || this.question !== undefined) return;
+    if (deadlineMs === undefined || deadlineMs <= this.confirmedMs || this.confirmation !== undefined) return;
     this.ask();
   }
 
   /** Asks a quorum to confirm this leader. */
   private ask(): ReadTicket {
     const ticket = this.nextTicket--;
-    this.question ??= { ticket, askedMs: this.nowMs, originMs: this.originMs };
+    this.confirmation ??= { ticket, askedMs: this.nowMs, originMs: this.originMs };
     this.deps.reads.add(ticket);
     return ticket;
   }
@@ -260,7 +260,7 @@ export class LeaderLeases {
   private stepDown(): void {
     this.ledTerm = 0;
     this.confirmedMs = Number.NEGATIVE_INFINITY;
-    this.question = undefined;
+    this.confirmation = undefined;
     this.table.countdowns.demote();
     this.sendRenewalsAway();
   }

@@ -14,7 +14,7 @@ import { ProtoWriter } from "../../base/protowire.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { ReadTicket } from "./events.js";
 
-interface Question {
+interface ReadIndexRequest {
   readonly context: Uint8Array;
   readonly tickets: readonly ReadTicket[];
   ticksWaited: number;
@@ -22,7 +22,7 @@ interface Question {
 
 export class ReadTable {
   private waiting: ReadTicket[] = [];
-  private asking: Question | undefined;
+  private asking: ReadIndexRequest | undefined;
   private confirmed: {
     readonly index: Index;
     readonly term: Term;

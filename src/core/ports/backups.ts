@@ -1,6 +1,6 @@
 /** The backups of a cluster, as a member has and shows them. */
 import type { Index } from "../../base/brand.js";
-import type { BackupReport } from "./peer-questions.js";
+import type { BackupReport } from "./peer-rpcs.js";
 
 export interface BackupStatus {
   /** Age of the newest snapshot of any member, in whole seconds; undefined if there is none. */

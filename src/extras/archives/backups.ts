@@ -13,7 +13,7 @@ import type { Logger } from "../../base/logger.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { BackupReport, PeerAsker } from "../../core/ports/peer-questions.js";
+import type { BackupReport, PeerAsker } from "../../core/ports/peer-rpcs.js";
 import { branchPointOf, type Timeline } from "../../core/timeline/history.js";
 import { askOthers, type Heard } from "../../member/ask-others.js";
 import type { Cluster, Upkeep } from "../../member/contract.js";

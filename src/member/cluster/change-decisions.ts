@@ -18,7 +18,7 @@ import {
 import { encodeChangeContext } from "../../core/membership/member-record.js";
 import type { Membership } from "../../core/membership/membership.js";
 import { type ClusterView, checkStrictly } from "../../core/membership/strict-checks.js";
-import type { ChangeDecision, ChangeRequest } from "../../core/ports/peer-questions.js";
+import type { ChangeDecision, ChangeRequest } from "../../core/ports/peer-rpcs.js";
 import { type ConfChange, ConfChangeType } from "../../core/raft/changes/conf-change.js";
 import type { Ground } from "../ground.js";
 import { memberIdOf } from "../ids.js";

@@ -5,7 +5,7 @@ import { storeError } from "../../base/etcd/errors.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { ChangedMembers, MemberChange } from "../../core/membership/change.js";
 import { requireOwnProgram } from "../../core/membership/own-program.js";
-import type { ChangeDecision } from "../../core/ports/peer-questions.js";
+import type { ChangeDecision } from "../../core/ports/peer-rpcs.js";
 import type { Changes } from "../contract.js";
 import type { Ground } from "../ground.js";
 import { pause } from "../pause.js";

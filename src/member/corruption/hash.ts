@@ -9,7 +9,7 @@ import { inParts, inSteps, nextTurn } from "../../base/next-turn.js";
 import { sortInSteps } from "../../base/step-sort.js";
 import { otherMember } from "../../core/auth/caller.js";
 import { finishedCompactionKey } from "../../core/member/replicated-state.js";
-import type { HashQuestion, PeerHash } from "../../core/ports/peer-questions.js";
+import type { PeerHash, PeerHashRequest } from "../../core/ports/peer-rpcs.js";
 import type { Asker, HashKvResult } from "../contract.js";
 import type { Ground } from "../ground.js";
 import type { MemberRequests } from "../requests/requests.js";
@@ -62,17 +62,20 @@ export class Hashes {
    * Answers another member that compares its keys with those of this one. Errors: those of a linearizable read; Unavailable while the
    * store is being replaced.
    */
-  async answer(question: HashQuestion): Promise<PeerHash> {
+  async answer(request: PeerHashRequest): Promise<PeerHash> {
     const { core, requests } = this.deps;
     // Afterwards this member has everything that the other one had when it asked.
-    if (question.revision > core.state.mvcc.revision) await requests.linearize(otherMember);
-    const found = await this.comparable(question);
+    if (request.revision > core.state.mvcc.revision) await requests.linearize(otherMember);
+    const found = await this.comparable(request);
     const { revision, compactedRevision } = core.state.mvcc;
     return { hash: found?.hash, compactRevision: found?.compactRevision ?? compactedRevision, revision };
   }
 
   /** Makes no hash that the other member could not compare. */
-  private async comparable({ revision, compactRevision }: HashQuestion): Promise<HashKvResult | undefined> {
+  private async comparable({
+    revision,
+    compactRevision,
+  }: PeerHashRequest): Promise<HashKvResult | undefined> {
     const { mvcc } = this.deps.core.state;
     const kept = mvcc.compactionHashes.at(revision);
     if (kept?.isComparable && kept.compactRevision === compactRevision) return kept;

@@ -18,7 +18,7 @@ import type { Lease } from "../../core/lease/lease.js";
 import type { LeaseTable } from "../../core/lease/lease-table.js";
 import type { KeptSeconds, RenewalOutcome } from "../../core/lease/renewal.js";
 import type { Effects } from "../../core/member/events.js";
-import type { LeaseTimes } from "../../core/ports/peer-questions.js";
+import type { LeaseTimes } from "../../core/ports/peer-rpcs.js";
 import { askLeader, type Deadline } from "../cluster/ask-leader.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { Leases } from "../contract.js";

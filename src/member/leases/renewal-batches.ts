@@ -5,7 +5,7 @@
 import type { LeaseId, MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { RenewalOutcome } from "../../core/lease/renewal.js";
-import type { PeerAsker } from "../../core/ports/peer-questions.js";
+import type { PeerAsker } from "../../core/ports/peer-rpcs.js";
 
 interface Waiting {
   readonly lease: LeaseId;

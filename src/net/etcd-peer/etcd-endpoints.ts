@@ -8,12 +8,12 @@ import { etcdVersion, clusterVersion as newestVersion, quorateVersion } from "..
 import { limits } from "../../base/limits.js";
 import { decodeLeaseId } from "../../core/apply/lease-requests.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
-import type { PeerAnswers } from "../../core/ports/peer-questions.js";
+import type { PeerAnswers } from "../../core/ports/peer-rpcs.js";
 import { LeaseKeepAliveResponse } from "../../gen/etcdserver.js";
 import { respond } from "../../http2/respond.js";
 import type { HttpRequest, HttpResponse } from "../../http2/server-contract.js";
 import { encodeMemberJson } from "../../storage/etcd/etcd-schema.js";
-import { questionCodecs } from "../peer/questions.js";
+import { rpcCodecs } from "../peer/rpc-codecs.js";
 import { readWhole } from "./exchange.js";
 import { etcdPaths, HttpRefusal, promotionRefusals, readCaller } from "./protocol.js";
 
@@ -76,9 +76,9 @@ const hashKeys: Endpoint = async (request, response, deps) => {
   const { clusterId } = readCaller(request.headers);
   if (clusterId !== undefined && clusterId !== deps.clusterId)
     throw new HttpRefusal(412, "cluster ID mismatch");
-  const question = JSON.parse((await readQuestion(request)).toString()) as { readonly revision?: number };
+  const query = JSON.parse((await readBody(request)).toString()) as { readonly revision?: number };
   try {
-    const { hash, compactRevision, hashRevision } = await deps.hashKv(question.revision ?? 0, {
+    const { hash, compactRevision, hashRevision } = await deps.hashKv(query.revision ?? 0, {
       onCancel: (listener) => response.once("close", listener),
     });
     const fields = { hash, compact_revision: compactRevision, hash_revision: hashRevision };
@@ -100,7 +100,7 @@ const hashErrors = [
 ] as const;
 
 const renewLease: Endpoint = async (request, response, deps) => {
-  const lease = decodeLeaseId(await readQuestion(request));
+  const lease = decodeLeaseId(await readBody(request));
   await sleepAt("beforeServeHTTPLeaseRenew");
   const [outcome] = await deps.answers.renewLeases([lease], limits.peerAnswerMsMax);
   if (outcome === "gone") throw leaseNotFound();
@@ -110,11 +110,11 @@ const renewLease: Endpoint = async (request, response, deps) => {
 };
 
 const tellLeaseTimes: Endpoint = async (request, response, deps) => {
-  const { decodeRequest, encodeAnswer } = questionCodecs.leaseTimes;
-  const question = decodeRequest(await readQuestion(request));
-  const times = await deps.answers.leaseTimes(question, limits.peerAnswerMsMax);
+  const { decodeRequest, encodeAnswer } = rpcCodecs.leaseTimes;
+  const query = decodeRequest(await readBody(request));
+  const times = await deps.answers.leaseTimes(query, limits.peerAnswerMsMax);
   if (times === "gone") throw leaseNotFound();
-  respond(response, 200, protobuf, encodeAnswer(times, question));
+  respond(response, 200, protobuf, encodeAnswer(times, query));
 };
 
 const tellDowngrade: Endpoint = async (_request, response, deps) => {
@@ -147,6 +147,6 @@ export const etcdRoutes: readonly (readonly [path: string, method: "GET" | "POST
   [etcdPaths.version, "GET", tellVersion],
 ];
 
-function readQuestion(request: HttpRequest): Promise<Buffer> {
-  return readWhole(request, limits.peerQuestionBytesMax);
+function readBody(request: HttpRequest): Promise<Buffer> {
+  return readWhole(request, limits.peerRpcBytesMax);
 }

@@ -9,13 +9,13 @@ import type { ClientRequest } from "node:http";
 import type { MemberId } from "../../base/brand.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
-import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { encodeParts, type MessageParts } from "../../core/raft/message-codec.js";
 import { removedText } from "../peer/admission.js";
 import type { Link, LinkDeps } from "../peer/link.js";
-import { askEtcd } from "./etcd-questions.js";
+import { askEtcd } from "./etcd-rpcs.js";
 import { exchange, type OpenRequest } from "./exchange.js";
 import { type StreamKind, streamKinds, streamOf } from "./frames.js";
 import {
@@ -130,13 +130,13 @@ export class EtcdLink implements Link {
     await sendEtcdSnapshot(message, snapshot, target);
   }
 
-  async ask<Name extends PeerQuestion>(
-    question: Name,
+  async ask<Name extends PeerRpc>(
+    rpc: Name,
     request: RequestOf<Name>,
     timeoutMs: number,
   ): Promise<AnswerOf<Name>> {
     const { clusterId } = this.deps.introduction;
-    return askEtcd(question, request, {
+    return askEtcd(rpc, request, {
       open: this.requests.open,
       url: this.reached(),
       timeoutMs,

@@ -86,7 +86,7 @@ export class StreamReader {
       this.deps.answered(readHead(response.headers));
       const status = response.statusCode ?? 0;
       if (status !== 200) {
-        const text = await readWhole(response, limits.peerQuestionBytesMax);
+        const text = await readWhole(response, limits.peerRpcBytesMax);
         throw new StreamRefusal(status, text.toString().trim());
       }
       this.openUrl = url;

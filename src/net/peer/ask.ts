@@ -1,11 +1,11 @@
-/** The questions of `ports/peer-questions.ts` as calls of the gRPC service. */
-import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+/** The questions of `ports/peer-rpcs.ts` as calls of the gRPC service. */
+import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import { PeersDefinition } from "../../gen/peer.js";
 import type { CallMetadata, GrpcChannel } from "../../http2/client.js";
 import { pathOf } from "../../http2/generated-codec.js";
 import type { ConnectPeer } from "./lane.js";
-import { type QuestionCodec, questionCodecs } from "./questions.js";
-import { questionError } from "./refusal-status.js";
+import { rpcError } from "./refusal-status.js";
+import { type RpcCodec, rpcCodecs } from "./rpc-codecs.js";
 
 export interface Asking {
   readonly timeoutMs: number;
@@ -14,25 +14,25 @@ export interface Asking {
 }
 
 /** Rejects with RpcStatus. Errors: NotCapable if the release of the called member does not know the question. */
-export async function askThrough<Name extends PeerQuestion>(
+export async function askThrough<Name extends PeerRpc>(
   channel: Pick<GrpcChannel, "unary">,
-  question: Name,
+  rpc: Name,
   request: RequestOf<Name>,
   asking: Asking,
 ): Promise<AnswerOf<Name>> {
-  const codec: QuestionCodec<RequestOf<Name>, AnswerOf<Name>> = questionCodecs[question];
+  const codec: RpcCodec<RequestOf<Name>, AnswerOf<Name>> = rpcCodecs[rpc];
   try {
-    const path = pathOf(PeersDefinition, question);
+    const path = pathOf(PeersDefinition, rpc);
     return codec.decodeAnswer(await channel.unary(path, codec.encodeRequest(request), asking));
   } catch (error) {
-    throw questionError(error);
+    throw rpcError(error);
   }
 }
 
 /** Asks the member at the first of `urls` that can be reached, on a connection for this question alone. Rejects also with the errors of `connect`. */
-export async function askAt<Name extends PeerQuestion>(
+export async function askAt<Name extends PeerRpc>(
   urls: readonly string[],
-  question: Name,
+  rpc: Name,
   request: RequestOf<Name>,
   { connect, ...asking }: Asking & { readonly connect: ConnectPeer },
 ): Promise<AnswerOf<Name>> {
@@ -40,7 +40,7 @@ export async function askAt<Name extends PeerQuestion>(
   const channel = await connectToAny(urls, (url) => connect(url, asking.timeoutMs / urls.length));
   try {
     const leftMs = Math.max(1, asking.timeoutMs - (performance.now() - startedMs));
-    return await askThrough(channel, question, request, { ...asking, timeoutMs: leftMs });
+    return await askThrough(channel, rpc, request, { ...asking, timeoutMs: leftMs });
   } finally {
     channel.close();
   }

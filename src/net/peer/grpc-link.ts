@@ -1,6 +1,6 @@
 /** The link to a member that has the gRPC service: two lanes for messages, and further calls on their connections. */
 import type { Counter } from "../../base/etcd/metrics.js";
-import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { encodeParts } from "../../core/raft/message-codec.js";
@@ -81,15 +81,15 @@ export class GrpcLink implements Link {
     }
   }
 
-  async ask<Name extends PeerQuestion>(
-    question: Name,
+  async ask<Name extends PeerRpc>(
+    rpc: Name,
     request: RequestOf<Name>,
     timeoutMs: number,
   ): Promise<AnswerOf<Name>> {
     const asking = { timeoutMs, metadata: introductionMetadata(this.deps.introduction) };
     const { channel } = this.lanes.short;
-    if (channel !== undefined) return askThrough(channel, question, request, asking);
-    return askAt(this.deps.urls(), question, request, { ...asking, connect: this.deps.connect });
+    if (channel !== undefined) return askThrough(channel, rpc, request, asking);
+    return askAt(this.deps.urls(), rpc, request, { ...asking, connect: this.deps.connect });
   }
 
   wake(): void {

@@ -3,7 +3,7 @@ import type { MemberId } from "../../base/brand.js";
 import type { Logger } from "../../base/logger.js";
 import type { Lineage } from "../../core/membership/lineage.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
@@ -22,11 +22,7 @@ export interface Link {
   /** Sends `message` and then the store. Resolves when the peer works on the store. Rejects if it refuses it or leaves. */
   deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void>;
   /** Rejects if the peer does not answer in time or cannot. Errors: NotCapable if it does not know the question. */
-  ask<Name extends PeerQuestion>(
-    question: Name,
-    request: RequestOf<Name>,
-    timeoutMs: number,
-  ): Promise<AnswerOf<Name>>;
+  ask<Name extends PeerRpc>(rpc: Name, request: RequestOf<Name>, timeoutMs: number): Promise<AnswerOf<Name>>;
   /** The peer is there: a long pause before the next call ends at once. */
   wake(): void;
   close(): void;

@@ -6,7 +6,7 @@ import type { Histogram } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { LogFields } from "../../base/logger.js";
-import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { LinkProblem, Peer, PeerState } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
@@ -128,12 +128,8 @@ export class PeerLink<Other extends Link> {
     await this.deps.metrics.snapshot("send", this.peer.id, this.link.deliver(message, snapshot));
   }
 
-  ask<Name extends PeerQuestion>(
-    question: Name,
-    request: RequestOf<Name>,
-    timeoutMs: number,
-  ): Promise<AnswerOf<Name>> {
-    return this.link.ask(question, request, timeoutMs);
+  ask<Name extends PeerRpc>(rpc: Name, request: RequestOf<Name>, timeoutMs: number): Promise<AnswerOf<Name>> {
+    return this.link.ask(rpc, request, timeoutMs);
   }
 
   /** Measures how long the peer takes to answer, and compares its clock. */

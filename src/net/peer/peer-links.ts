@@ -12,7 +12,7 @@ import type { Logger } from "../../base/logger.js";
 import type { Acquaintances, Lineage } from "../../core/membership/lineage.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { AnswerOf, PeerAsker, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+import type { AnswerOf, PeerAsker, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import {
   type Peer,
   type PeerEvents,
@@ -165,15 +165,15 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     return answers.includes(true);
   }
 
-  async ask<Name extends PeerQuestion>(
+  async ask<Name extends PeerRpc>(
     peer: MemberId,
-    question: Name,
+    rpc: Name,
     request: RequestOf<Name>,
     timeoutMs: number,
   ): Promise<AnswerOf<Name>> {
     const link = this.links.get(peer);
     if (link === undefined) throw noPeer();
-    return link.ask(question, request, timeoutMs);
+    return link.ask(rpc, request, timeoutMs);
   }
 
   async close(): Promise<void> {

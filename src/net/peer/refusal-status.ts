@@ -42,7 +42,7 @@ export function speaksOtherProtocol(error: unknown): boolean {
 }
 
 /** The error of a question. The release of the called member may not know it, or something in it. */
-export function questionError(error: unknown): unknown {
+export function rpcError(error: unknown): unknown {
   return error instanceof RpcStatus && error.code === StatusCode.Unimplemented
     ? storeError("NotCapable")
     : error;

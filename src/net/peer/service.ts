@@ -9,7 +9,7 @@ import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { ownLevel } from "../../core/apply/own-requests.js";
 import type { Lineage } from "../../core/membership/lineage.js";
-import type { AnswerOf, PeerAnswers, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+import type { AnswerOf, PeerAnswers, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { Peer, PeerEvents } from "../../core/ports/peer-transport.js";
 import type { SnapshotReceiver } from "../../core/ports/snapshot-store.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
@@ -30,10 +30,10 @@ import { type PeerCall, raftPath } from "./lane.js";
 import { type LaneName, readCaller, readLane } from "./metadata.js";
 import { Outlet } from "./outlet.js";
 import type { PeerMetrics } from "./peer-metrics.js";
-import { type QuestionCodec, questionCodecs } from "./questions.js";
 import { messageMemory, takeMessage } from "./received-message.js";
 import type { RefusalLog } from "./refusal-log.js";
 import { replyParts } from "./reply.js";
+import { type RpcCodec, rpcCodecs } from "./rpc-codecs.js";
 import { snapshotPath, takeSnapshot } from "./snapshots.js";
 
 const caller = "transport/peer";
@@ -57,12 +57,8 @@ export interface PeerServiceDeps extends AdmissionDeps {
 }
 
 export function peerMethods(deps: PeerServiceDeps): readonly RpcMethod[] {
-  const questions = Object.keys(questionCodecs) as PeerQuestion[];
-  return [
-    raftMethod(deps),
-    snapshotMethod(deps),
-    ...questions.map((question) => questionMethod(question, deps)),
-  ];
+  const rpcs = Object.keys(rpcCodecs) as PeerRpc[];
+  return [raftMethod(deps), snapshotMethod(deps), ...rpcs.map((rpc) => rpcMethod(rpc, deps))];
 }
 
 const rawBytes = { decode: (bytes: Uint8Array) => bytes, encode: (parts: MessageParts) => parts };
@@ -188,23 +184,23 @@ function pulled(requests: RequestStream<Uint8Array>): AsyncIterable<Uint8Array> 
   return waiting;
 }
 
-function questionMethod<Name extends PeerQuestion>(
-  question: Name,
+function rpcMethod<Name extends PeerRpc>(
+  rpc: Name,
   deps: PeerServiceDeps,
 ): UnaryMethod<Uint8Array, Uint8Array> {
-  const codec: QuestionCodec<RequestOf<Name>, AnswerOf<Name>> = questionCodecs[question];
+  const codec: RpcCodec<RequestOf<Name>, AnswerOf<Name>> = rpcCodecs[rpc];
   return {
     kind: "unary",
-    path: pathOf(PeersDefinition, question),
+    path: pathOf(PeersDefinition, rpc),
     decode: (bytes) => bytes,
     encode: (bytes) => bytes,
-    requestBytesMax: limits.peerQuestionBytesMax,
+    requestBytesMax: limits.peerRpcBytesMax,
     handle: async (bytes, call) => {
       if (codec.asker !== "anyone") await admitted(call, codec.asker, deps);
       const request = codec.decodeRequest(bytes);
-      if (question === "renewLeases") await sleepAt("beforeServeHTTPLeaseRenew");
+      if (rpc === "renewLeases") await sleepAt("beforeServeHTTPLeaseRenew");
       const timeoutMs = Math.min(call.timeoutMs ?? limits.peerAnswerMsMax, limits.peerAnswerMsMax);
-      return codec.encodeAnswer(await deps.answers[question](request, timeoutMs), request);
+      return codec.encodeAnswer(await deps.answers[rpc](request, timeoutMs), request);
     },
   };
 }

@@ -8,7 +8,7 @@ import type { Logger } from "../../base/logger.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import type { Founder } from "../../member/start/bootstrap.js";
-import { describeByHttp } from "../../net/etcd-peer/etcd-questions.js";
+import { describeByHttp } from "../../net/etcd-peer/etcd-rpcs.js";
 import { askAt } from "../../net/peer/ask.js";
 import { speaksOtherProtocol } from "../../net/peer/refusal-status.js";
 import { ConfigError, DiscoveryError } from "../flags/config-error.js";

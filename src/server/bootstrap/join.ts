@@ -6,7 +6,7 @@
 import { clusterVersion } from "../../base/etcd/version.js";
 import { isVersionAbove } from "../../core/membership/cluster-version.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
-import type { ClusterDirectory } from "../../core/ports/peer-questions.js";
+import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { ConfigError } from "../flags/config-error.js";

@@ -3,7 +3,7 @@
  * learner, with a new id and without data.
  */
 
-import type { ClusterDirectory } from "../../core/ports/peer-questions.js";
+import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { isOneOf, loggedUrls, type ServerUrl } from "../flags/urls.js";
 

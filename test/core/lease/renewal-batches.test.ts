@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import type { RenewalOutcome } from "../../../src/core/lease/renewal.js";
-import type { PeerAsker } from "../../../src/core/ports/peer-questions.js";
+import type { PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
 import { RenewalBatches } from "../../../src/member/leases/renewal-batches.js";
 
 interface Call {

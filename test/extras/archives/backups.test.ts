@@ -10,7 +10,7 @@ import { utf8Bytes } from "../../../src/base/bytes.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
-import type { PeerAsker } from "../../../src/core/ports/peer-questions.js";
+import type { PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
 import { Backups, chooseSaver } from "../../../src/extras/archives/backups.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { SiteEntry, StandbyEntry } from "../../../src/gen/quorate.js";

@@ -293,7 +293,7 @@ describe("questions", () => {
     expect(await renew(6)).toBe("400 not a primary lessor");
     expect(await renew(7)).toMatch(/^200 /);
     // The last of many ids counts, so only the size is wrong.
-    const tooLong = Buffer.alloc(limits.peerQuestionBytesMax + 2, Uint8Array.of(8, 7));
+    const tooLong = Buffer.alloc(limits.peerRpcBytesMax + 2, Uint8Array.of(8, 7));
     expect(await ask("POST", "/leases", { body: tooLong })).toMatch(/^400 /);
   });
 

@@ -15,10 +15,10 @@ import type {
   BackupReport,
   ChangeDecision,
   ChangeRequest,
-  HashQuestion,
   PeerAnswers,
   PeerHash,
-} from "../../../src/core/ports/peer-questions.js";
+  PeerHashRequest,
+} from "../../../src/core/ports/peer-rpcs.js";
 import type { Peer } from "../../../src/core/ports/peer-transport.js";
 import type { ReceivedSnapshot } from "../../../src/core/ports/snapshot-store.js";
 import type { Message, SnapshotMessage } from "../../../src/core/raft/message.js";
@@ -114,7 +114,7 @@ export class Member {
   readonly changes = new Mailbox<ChangeRequest>();
   decide: () => ChangeDecision | "notLeader" = () => "notLeader";
   /** What it is asked about its hash. */
-  readonly hashQuestions = new Mailbox<HashQuestion>();
+  readonly hashQuestions = new Mailbox<PeerHashRequest>();
   hash: PeerHash = { hash: undefined, compactRevision: -1, revision: 1 };
   backups: BackupReport | undefined;
   renewLeases: PeerAnswers["renewLeases"] = (leases) => leases.map(() => "gone");

@@ -1,12 +1,12 @@
 /**
- * The messages of each question in `ports/peer-questions.ts`. The service in proto/peer.proto has a call with the same name for each.
+ * The messages of each question in `ports/peer-rpcs.ts`. The service in proto/peer.proto has a call with the same name for each.
  */
 import { ProtoError } from "../../base/protowire.js";
 import { degradations } from "../../core/health/degradation.js";
 import type { RenewalOutcome } from "../../core/lease/renewal.js";
 import { changeRefusals, type MemberChange } from "../../core/membership/change.js";
 import { fromStoredMember, toStoredMember } from "../../core/membership/member-record.js";
-import type { AnswerOf, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { LeaseKeepAliveResponse } from "../../gen/etcdserver.js";
 import {
   ChangeMembersRequest_Kind as ChangeKind,
@@ -21,7 +21,7 @@ import { type GeneratedMessage, generatedCodec } from "../../http2/generated-cod
 import { type Asker, Refusal } from "./admission.js";
 
 /** How a question and its answer stand in their messages. */
-interface QuestionForm<Request, Answer, RequestMessage, AnswerMessage> {
+interface RpcForm<Request, Answer, RequestMessage, AnswerMessage> {
   readonly asker: Asker;
   readonly toRequest: (request: Request) => RequestMessage;
   /** Throws Refusal if a later release has sent something that this one does not know. */
@@ -42,7 +42,7 @@ const kindNumbers = {
 } as const;
 
 const forms: {
-  readonly [Name in PeerQuestion]: QuestionForm<
+  readonly [Name in PeerRpc]: RpcForm<
     RequestOf<Name>,
     AnswerOf<Name>,
     MessageOfRequest<Service, Name>,
@@ -217,7 +217,7 @@ const forms: {
   },
 };
 
-export interface QuestionCodec<Request, Answer> {
+export interface RpcCodec<Request, Answer> {
   readonly asker: Asker;
   readonly encodeRequest: (request: Request) => Uint8Array;
   /** Errors: ProtoError, Refusal. */
@@ -227,12 +227,12 @@ export interface QuestionCodec<Request, Answer> {
   readonly decodeAnswer: (bytes: Uint8Array) => Answer;
 }
 
-export const questionCodecs = Object.fromEntries(
-  Object.keys(forms).map((name) => [name, codecOf(name as PeerQuestion)]),
-) as { readonly [Name in PeerQuestion]: QuestionCodec<RequestOf<Name>, AnswerOf<Name>> };
+export const rpcCodecs = Object.fromEntries(
+  Object.keys(forms).map((name) => [name, codecOf(name as PeerRpc)]),
+) as { readonly [Name in PeerRpc]: RpcCodec<RequestOf<Name>, AnswerOf<Name>> };
 
-function codecOf(name: PeerQuestion): QuestionCodec<unknown, unknown> {
-  const form = forms[name] as QuestionForm<unknown, unknown, unknown, unknown>;
+function codecOf(name: PeerRpc): RpcCodec<unknown, unknown> {
+  const form = forms[name] as RpcForm<unknown, unknown, unknown, unknown>;
   const { requestType, responseType }: CallTypes = PeersDefinition.methods[name];
   const request = generatedCodec(requestType, requestType);
   const answer = generatedCodec(responseType, responseType);

@@ -1,15 +1,15 @@
-/** The questions of `ports/peer-questions.ts` to an etcd member, as requests that etcd answers. */
+/** The questions of `ports/peer-rpcs.ts` to an etcd member, as requests that etcd answers. */
 
 import type { ClusterId } from "../../base/brand.js";
 import { emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { encodeLeaseId } from "../../core/apply/lease-requests.js";
 import { readClusterVersion } from "../../core/membership/cluster-version.js";
-import type { AnswerOf, ClusterDirectory, PeerQuestion, RequestOf } from "../../core/ports/peer-questions.js";
+import type { AnswerOf, ClusterDirectory, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import { LeaseKeepAliveResponse } from "../../gen/etcdserver.js";
 import { decodeMemberList } from "../../storage/etcd/etcd-schema.js";
 import { readId } from "../peer/introduction.js";
-import { questionCodecs } from "../peer/questions.js";
+import { rpcCodecs } from "../peer/rpc-codecs.js";
 import { type Answer, exchange, type OpenRequest } from "./exchange.js";
 import { etcdPaths, promotionRefusals } from "./protocol.js";
 
@@ -26,21 +26,17 @@ interface MemberAsking extends Asking {
 const protobuf = { "Content-Type": "application/protobuf" };
 
 /** Rejects if the peer does not answer in time. Errors: NotCapable if etcd has no such question. */
-export function askEtcd<Name extends PeerQuestion>(
-  question: Name,
+export function askEtcd<Name extends PeerRpc>(
+  rpc: Name,
   request: RequestOf<Name>,
   asking: MemberAsking,
 ): Promise<AnswerOf<Name>> {
-  const ask: (request: RequestOf<Name>, asking: MemberAsking) => Promise<AnswerOf<Name>> =
-    questions[question];
+  const ask: (request: RequestOf<Name>, asking: MemberAsking) => Promise<AnswerOf<Name>> = rpcs[rpc];
   return ask(request, asking);
 }
 
-const questions: {
-  readonly [Name in PeerQuestion]: (
-    request: RequestOf<Name>,
-    asking: MemberAsking,
-  ) => Promise<AnswerOf<Name>>;
+const rpcs: {
+  readonly [Name in PeerRpc]: (request: RequestOf<Name>, asking: MemberAsking) => Promise<AnswerOf<Name>>;
 } = {
   // etcd renews one lease in each request.
   renewLeases: (leases, asking) =>
@@ -52,7 +48,7 @@ const questions: {
       }),
     ),
   leaseTimes: async (request, asking) => {
-    const { encodeRequest, decodeAnswer } = questionCodecs.leaseTimes;
+    const { encodeRequest, decodeAnswer } = rpcCodecs.leaseTimes;
     const { status, body } = await post(etcdPaths.leasesInternal, encodeRequest(request), asking);
     if (status === 404) return "gone";
     if (status !== 200) throw storeError("NotLeader");

@@ -1,5 +1,5 @@
 /**
- * What members ask each other, besides Raft's messages. `net/peer/questions.ts` has the codec of each question. A new
+ * What members ask each other, besides Raft's messages. `net/peer/rpc-codecs.ts` has the codec of each question. A new
  * question needs a row here, its codec, and its answer in `member/peer-answers.ts`.
  */
 import type { ClusterId, EpochMs, Index, LeaseId, MemberId, Revision } from "../../base/brand.js";
@@ -8,41 +8,41 @@ import type { RenewalOutcome } from "../lease/renewal.js";
 import type { ChangedMembers, ChangeRefusal, MemberChange } from "../membership/change.js";
 import type { MemberRecord } from "../membership/member-record.js";
 
-export interface PeerQuestions {
+export interface PeerRpcs {
   /** For the leader. One outcome for each lease, in order. */
-  readonly renewLeases: Question<readonly LeaseId[], readonly RenewalOutcome[]>;
+  readonly renewLeases: Rpc<readonly LeaseId[], readonly RenewalOutcome[]>;
   /** For the leader, which alone knows the time that is left. "gone": there is no such lease. */
-  readonly leaseTimes: Question<LeaseTimesRequest, LeaseTimes | "gone">;
+  readonly leaseTimes: Rpc<LeaseTimesRequest, LeaseTimes | "gone">;
   /** For the leader, which decides changes of the members one after the other. */
-  readonly changeMembers: Question<ChangeRequest, ChangeDecision | "notLeader">;
+  readonly changeMembers: Rpc<ChangeRequest, ChangeDecision | "notLeader">;
   /** The hash of the member's keys, to find corruption. */
-  readonly hash: Question<HashQuestion, PeerHash>;
+  readonly hash: Rpc<PeerHashRequest, PeerHash>;
   /** What the member knows of the cluster, its release and its backups. */
-  readonly describe: Question<undefined, ClusterDirectory>;
+  readonly describe: Rpc<undefined, ClusterDirectory>;
   /** Does the member have this id in its list of members? */
-  readonly knows: Question<MemberId, boolean>;
+  readonly knows: Rpc<MemberId, boolean>;
   /** Does the member send the asker this next store (`NextStores`)? */
-  readonly nextStore: Question<{ readonly id: string; readonly member: MemberId }, boolean>;
+  readonly nextStore: Rpc<{ readonly id: string; readonly member: MemberId }, boolean>;
   /** How healthy the member is. */
-  readonly vitals: Question<undefined, Vitals>;
+  readonly vitals: Rpc<undefined, Vitals>;
   /** The time at the member. Its round trip is measured too. */
-  readonly clock: Question<undefined, EpochMs>;
+  readonly clock: Rpc<undefined, EpochMs>;
 }
 
-interface Question<Request, Answer> {
+interface Rpc<Request, Answer> {
   readonly request: Request;
   readonly answer: Answer;
 }
 
-export type PeerQuestion = keyof PeerQuestions;
-export type RequestOf<Name extends PeerQuestion> = PeerQuestions[Name]["request"];
-export type AnswerOf<Name extends PeerQuestion> = PeerQuestions[Name]["answer"];
+export type PeerRpc = keyof PeerRpcs;
+export type RequestOf<Name extends PeerRpc> = PeerRpcs[Name]["request"];
+export type AnswerOf<Name extends PeerRpc> = PeerRpcs[Name]["answer"];
 
 export interface PeerAsker {
   /** Rejects when `peer` does not answer in time. Errors: NotCapable if its release does not know the question. */
-  ask<Name extends PeerQuestion>(
+  ask<Name extends PeerRpc>(
     peer: MemberId,
-    question: Name,
+    rpc: Name,
     request: RequestOf<Name>,
     timeoutMs: number,
   ): Promise<AnswerOf<Name>>;
@@ -50,7 +50,7 @@ export interface PeerAsker {
 
 /** How a member answers. `timeoutMs`: the caller waits for so long. */
 export type PeerAnswers = {
-  readonly [Name in PeerQuestion]: (
+  readonly [Name in PeerRpc]: (
     request: RequestOf<Name>,
     timeoutMs: number,
   ) => AnswerOf<Name> | PromiseLike<AnswerOf<Name>>;
@@ -86,7 +86,7 @@ export type ChangeDecision =
   | { readonly kind: "refused"; readonly code: ChangeRefusal };
 
 /** Hashes of the same revision are equal only if the compacted revision was the same, too. */
-export interface HashQuestion {
+export interface PeerHashRequest {
   readonly revision: Revision;
   readonly compactRevision: Revision;
 }
