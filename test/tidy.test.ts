@@ -9,7 +9,7 @@ import { describe, expect, test } from "vitest";
 
 const root = resolve(import.meta.dirname, "..");
 
-/** A room imports only rooms above it in this list (ARCHITECTURE.md, "Rooms"). */
+/** A layer imports only layers above it in this list (ARCHITECTURE.md, "Layers"). */
 const rooms = [
   "base",
   "gen",
