@@ -212,6 +212,31 @@ export function decodeAt(
   if (crc32c(bytes, 0, 4) !== view.getUint32(0, true)) return "fails its checksum";
   const version = view.getUint32(4, true);
   if (version !== formatVersion) throw unknownFormat("a block", version);
+  if (!hasValidDirectory(view)) return "has a malformed directory";
   const block = new Block(bytes, isHead);
   return block.main === main && block.sub === sub ? block : "starts at another revision than its key says";
+}
+
+/**
+ * True if the revisions ascend from that of the header, and the values fill the rest of the block. The checksum does not prove this for a
+ * block from another member.
+ */
+function hasValidDirectory(view: DataView): boolean {
+  const count = view.getUint32(8, true);
+  const values = blockHeaderBytes + count * directoryEntryBytes;
+  if (count === 0 || values > view.byteLength) return false;
+  let distance = 0;
+  let sub = view.getUint32(12, true);
+  let end = 0;
+  for (let entry = blockHeaderBytes; entry < values; entry += directoryEntryBytes) {
+    const nextDistance = view.getUint32(entry, true);
+    const nextSub = view.getUint32(entry + 4, true) & subMax;
+    const nextEnd = view.getUint32(entry + 8, true);
+    const order = nextDistance - distance || nextSub - sub;
+    if ((entry === blockHeaderBytes ? order !== 0 : order <= 0) || nextEnd < end) return false;
+    distance = nextDistance;
+    sub = nextSub;
+    end = nextEnd;
+  }
+  return values + end === view.byteLength;
 }

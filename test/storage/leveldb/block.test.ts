@@ -1,8 +1,9 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { crc32c } from "../../../src/base/crc32c.js";
 import { limits } from "../../../src/base/limits.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
-import { type Block, decodeBlock, encodeBlock } from "../../../src/storage/leveldb/block-codec.js";
+import { type Block, decodeAt, decodeBlock, encodeBlock } from "../../../src/storage/leveldb/block-codec.js";
 import { packBlocks, trailingBlocksToJoin } from "../../../src/storage/leveldb/block-packer.js";
 import { decodeBlockKey, encodeBlockKey } from "../../../src/storage/leveldb/keys.js";
 import { columnsOf, subMax } from "../../../src/storage/leveldb/revision-columns.js";
@@ -55,6 +56,21 @@ describe("blocks", () => {
         `${"000000000000000005000000"}${"000000000100000008000000"}${"02000000000000800a000000"}` +
         `${"05".repeat(5)}${"03".repeat(3)}${"02".repeat(2)}`,
     );
+  });
+
+  it.each([
+    ["no record", 8, 0],
+    ["more records than fit", 8, 2 ** 24],
+    ["another first revision than the header", 24, 1],
+    ["a revision twice", 36, 0],
+    ["a value that ends before it starts", 32, 9],
+    ["a value that ends outside", 44, 9],
+  ])("with a correct checksum and %s are refused", (_, at, value) => {
+    const records = [7, 9].map((main) => ({ main, sub: 0, tombstone: false, keyValue: Buffer.alloc(4) }));
+    const bytes = Buffer.from(encodeBlock(columnsOf(records), 0, 2).bytes);
+    bytes.writeUInt32LE(value, at);
+    bytes.writeUInt32LE(crc32c(bytes, 0, 4));
+    expect(decodeAt(records[0]!, bytes, { isHead: false })).toBe("has a malformed directory");
   });
 
   it("hold at most blockBytesMax unless a single record is larger", () => {
