@@ -3,6 +3,7 @@ import type { MemberId } from "../../base/brand.js";
 import { allocateBytes, utf8Bytes } from "../../base/bytes.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { ConfState } from "../../core/raft/types.js";
+import { SnapshotError } from "./snapshot-error.js";
 
 /** An etcd member that takes over a file stops when it needs one that is missing, so each file has all of them. */
 export const etcdBuckets = [
@@ -51,8 +52,9 @@ export function encodeUint64(value: number | bigint): Uint8Array {
   return bytes;
 }
 
-/** Errors: RangeError if the bytes are too few. */
+/** Errors: SnapshotError if the bytes are too few. */
 export function decodeUint64(bytes: Uint8Array): number {
+  if (bytes.length < 8) throw new SnapshotError(`a number has ${bytes.length} bytes instead of 8`);
   return Number(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength).getBigUint64(0));
 }
 
