@@ -54,6 +54,14 @@ export const http2Limits = {
   httpRequestBytes: 12 * kib,
   /** A header field, beside its characters. */
   headerFieldBytes: 32,
+  /** A chunk or a fragment of an incomplete WebSocket message, beside its bytes. */
+  webSocketPartBytes: 256,
+
+  // WebSockets
+  /** The longest message may come in fragments of this size, which is that of Go's clients. More fragments close the WebSocket. */
+  webSocketFragmentBytes: 4 * kib,
+  /** Fragments that a message may have, however short the longest message is. */
+  webSocketFragmentsMin: 1_024,
 
   // header blocks
   /** Request line and headers of HTTP/1.1: as in Go, 1 MiB and a margin. Single sign-on proxies add large cookies. */

@@ -16,8 +16,11 @@ export interface HttpRequest extends Readable {
   url?: string | undefined;
   readonly headers: IncomingHttpHeaders;
   readonly socket: { readonly remoteAddress?: string | undefined; readonly remotePort?: number | undefined };
-  /** Present if the client asks for a WebSocket. Accepts it, and returns what to serve instead of this request. */
-  readonly openWebSocket?: () => HttpExchange;
+  /**
+   * Present if the client asks for a WebSocket. Accepts it, and returns what to serve instead of this request; undefined if the handshake
+   * was malformed and is answered. A longer message than `messageBytesMax` closes the WebSocket with code 1009.
+   */
+  readonly openWebSocket?: (messageBytesMax: number) => HttpExchange | undefined;
 }
 
 /** The part of a response that an HTTP handler may use. node:http's ServerResponse implements it. */

@@ -67,7 +67,7 @@ export class GrpcServer {
     // Before the handler, which may answer at once.
     this.http1.prependListener("request", (_request, response) => this.noteAnswer(response));
     watchIdleConnections(this.http1);
-    offerWebSockets(this.http1);
+    offerWebSockets(this.http1, (error, socket) => this.closeAfter(error, socket));
     const refusal = `rejected connection on ${options.endpoint} endpoint`;
     this.tls = options.tls && new ServerTls(options.tls, (fields) => deps.log.warn(caller, refusal, fields));
     this.listener = createNetServer({ noDelay: true, ...tcpKeepalive }, (socket) =>

@@ -1,19 +1,28 @@
 import { once } from "node:events";
-import { connect } from "node:net";
-import { text } from "node:stream/consumers";
+import { connect, type Socket } from "node:net";
+import { buffer, text } from "node:stream/consumers";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { HttpHandler } from "../../src/http2/server-contract.js";
+import { clientMemory, MemoryUse } from "../../src/base/memory-budget.js";
+import type { HttpExchange, HttpHandler } from "../../src/http2/server-contract.js";
 import { openPost } from "../support/http-post.js";
-import { TestWebSocket } from "../support/web-socket.js";
+import { clientFrame, TestWebSocket, upgradeRequest } from "../support/web-socket.js";
 import { echoHttp, startServer, type TestServer } from "./support.js";
+
+const messageBytesMax = 2_000_000;
 
 /** Through a WebSocket, returns each line that it gets, until one says "end". */
 const http: HttpHandler = (asked, answer) => {
-  if (asked.url !== "/lines" || asked.openWebSocket === undefined) {
+  if (asked.url === "/never") return;
+  if (!asked.url!.startsWith("/lines") || asked.openWebSocket === undefined) {
     echoHttp(asked, answer);
     return;
   }
-  const { request, response } = asked.openWebSocket();
+  const exchange = asked.openWebSocket(messageBytesMax);
+  if (exchange === undefined) return;
+  const { request, response } = exchange;
+  served = exchange;
+  if (asked.url === "/lines?unread") return;
   response.once("close", () => closed?.());
   let rest = "";
   request.on("data", (chunk: Buffer) => {
@@ -26,6 +35,7 @@ const http: HttpHandler = (asked, answer) => {
   });
 };
 let closed: (() => void) | undefined;
+let served: HttpExchange;
 let server: TestServer;
 
 beforeEach(async () => {
@@ -34,6 +44,8 @@ beforeEach(async () => {
 afterEach(() => server.close());
 
 const open = (path = "/lines") => TestWebSocket.open(`http://127.0.0.1:${server.port}${path}`);
+
+const chargedBytes = (): number => clientMemory.bytesOf(MemoryUse.Requests);
 
 describe("a WebSocket", () => {
   test("carries messages of any length, until the handler ends it", async () => {
@@ -75,6 +87,76 @@ describe("a WebSocket", () => {
       socket.socket.resume();
       await isOver;
     }
+  });
+
+  test("is closed with code 1009 by a message that is too long", async () => {
+    const { socket } = await open();
+    socket.write(clientFrame("x".repeat(messageBytesMax + 1)).subarray(0, 100));
+    expect([...(await buffer(socket))]).toEqual([0x88, 2, 1009 >> 8, 1009 & 0xff]);
+  });
+
+  test("charges an incomplete message to the memory budget, also between pings, until it ends", async () => {
+    const socket = await open();
+    const messages = socket.messages();
+    const before = chargedBytes();
+    socket.socket.write(clientFrame("x".repeat(1_000_000)).fill(0x01, 0, 1));
+    socket.send("", "ping");
+    await messages.next();
+    expect(chargedBytes() - before).toBeGreaterThan(1_000_000);
+    socket.socket.write(clientFrame("\n").fill(0x80, 0, 1));
+    expect((await messages.next()).value!.text).toHaveLength(1_000_000);
+    socket.send("", "ping");
+    await messages.next();
+    expect(chargedBytes()).toBe(before);
+  });
+
+  test("stops reading while its handler does not read, and charges what waits", async () => {
+    const socket = await open("/lines?unread");
+    const before = chargedBytes();
+    const { request } = served;
+    for (let count = 0; count < 5; count++) socket.send("x".repeat(1_000_000));
+    await expect.poll(() => request.readableLength).toBeGreaterThan(0);
+    expect((request.socket as Socket).isPaused()).toBe(true);
+    expect(chargedBytes() - before).toBeGreaterThanOrEqual(1_000_000);
+    let bytes = 0;
+    request.on("data", (chunk: Buffer) => {
+      bytes += chunk.length;
+    });
+    await expect.poll(() => bytes).toBe(5_000_000);
+    expect(chargedBytes()).toBe(before);
+  });
+
+  test("makes its handler wait while the client does not read", async () => {
+    const socket = await open();
+    const { response } = served;
+    // More than the buffers of the kernel take.
+    const line = `${"x".repeat(1_000_000)}\n`;
+    for (let count = 0; count < 40; count++) response.write(line);
+    await nextTurn();
+    expect(response.writableLength).toBeGreaterThan(line.length);
+    socket.socket.resume();
+    await once(response, "drain");
+  });
+
+  test("is closed if its client pings and does not read the answers", async () => {
+    const { socket } = await open();
+    socket.on("error", () => {});
+    const pings = Buffer.concat(Array(1_000).fill(clientFrame("x".repeat(125), "ping")));
+    for (let count = 0; count < 200; count++) socket.write(pings);
+    await once(served.response, "close");
+  });
+
+  test("with a malformed handshake gets status 400", async () => {
+    const socket = connect(server.port, "127.0.0.1");
+    socket.write(upgradeRequest("/lines", "short"));
+    expect(await text(socket)).toMatch(/^HTTP\/1.1 400 .*Sec-WebSocket-Key header$/s);
+  });
+
+  test("that is asked for while an answer is open closes only its connection", async () => {
+    const socket = connect(server.port, "127.0.0.1").on("error", () => {});
+    socket.write(`GET /never HTTP/1.1\r\nHost: a\r\n\r\n${upgradeRequest("/lines")}`);
+    await once(socket.resume(), "close");
+    (await open()).socket.destroy();
   });
 
   test("that the handler does not open gets an HTTP answer, and its connection ends", async () => {

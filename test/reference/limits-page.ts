@@ -53,6 +53,11 @@ const requests: readonly Row[] = [
   ["operations of a transaction (`--max-txn-ops`)", count(config.txnOpsMax), error("TooManyOps")],
   ["depth of nested transactions", count(member.txnDepthMax), error("TooManyOps")],
   ["depth of a JSON request", count(member.jsonDepthMax), "InvalidArgument: `exceeded max depth`"],
+  [
+    "a WebSocket message: four times the limit of any message",
+    size(4 * (requestBytesMax + member.requestOverheadBytesMax)),
+    `close code 1009; 1008 for more fragments than at ${size(http2.webSocketFragmentBytes)} each`,
+  ],
   ["an answer", size(member.answerBytesMax), "ResourceExhausted: `trying to send message larger than max`"],
   [
     "time to read an answer whose revision was compacted meanwhile",

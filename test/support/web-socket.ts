@@ -16,6 +16,24 @@ export interface Message {
   readonly text: string;
 }
 
+/** For tests that write the bytes of a connection themselves. */
+export function upgradeRequest(path: string, key = handshake.key): string {
+  const upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13";
+  return `GET ${path} HTTP/1.1\r\nHost: a\r\n${upgrade}\r\nSec-WebSocket-Key: ${key}\r\n\r\n`;
+}
+
+export function clientFrame(text: string, kind: MessageKind = "text"): Buffer {
+  const bytes = Buffer.from(text);
+  const { length } = bytes;
+  const mask = Buffer.from([1, 2, 3, 4]);
+  const lengthBytes = Buffer.alloc(length < 126 ? 1 : length < 65_536 ? 3 : 9);
+  lengthBytes[0] = 0x80 | (length < 126 ? length : length < 65_536 ? 126 : 127);
+  if (lengthBytes.length > 1)
+    lengthBytes.writeUIntBE(length, lengthBytes.length === 3 ? 1 : 3, lengthBytes.length === 3 ? 2 : 6);
+  const masked = bytes.map((byte, at) => byte ^ mask[at % 4]!);
+  return Buffer.concat([Buffer.from([0x80 | opcodes[kind]]), lengthBytes, mask, masked]);
+}
+
 export class TestWebSocket {
   private constructor(
     readonly socket: Socket,
@@ -48,21 +66,7 @@ export class TestWebSocket {
   }
 
   send(text: string, kind: MessageKind = "text"): void {
-    const bytes = Buffer.from(text);
-    const { length } = bytes;
-    const mask = Buffer.from([1, 2, 3, 4]);
-    const lengthBytes = Buffer.alloc(length < 126 ? 1 : length < 65_536 ? 3 : 9);
-    lengthBytes[0] = 0x80 | (length < 126 ? length : length < 65_536 ? 126 : 127);
-    if (lengthBytes.length > 1)
-      lengthBytes.writeUIntBE(length, lengthBytes.length === 3 ? 1 : 3, lengthBytes.length === 3 ? 2 : 6);
-    this.socket.write(
-      Buffer.concat([
-        Buffer.from([0x80 | opcodes[kind]]),
-        lengthBytes,
-        mask,
-        bytes.map((byte, at) => byte ^ mask[at % 4]!),
-      ]),
-    );
+    this.socket.write(clientFrame(text, kind));
   }
 
   /** Yields the messages of the server until it closes the connection. A long one comes in several frames. */

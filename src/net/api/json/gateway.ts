@@ -34,8 +34,14 @@ export function rpcPaths(
 
 /** Serves `paths`: those of `rpcPaths`, with the calls of `service`. */
 export function createGateway(paths: ReadonlyMap<string, MethodPath>, service: GrpcService): HttpHandler {
+  // Twice the longest request, so that one that is a little too long gets the same error as without a WebSocket.
+  const messageBytesMax = 2 * textBytesPerByte * service.options.receiveBytesMax;
   return (asked, answer) => {
-    const { request, response } = asked.openWebSocket?.() ?? { request: asked, response: answer };
+    const exchange = asked.openWebSocket
+      ? asked.openWebSocket(messageBytesMax)
+      : { request: asked, response: answer };
+    if (exchange === undefined) return;
+    const { request, response } = exchange;
     // Escaped slashes separate too, as in etcd: "/v3/kv%2Fput".
     const rpcPath = paths.get(targetOf(request).path.replaceAll("%2F", "/"));
     if (rpcPath === undefined) {
