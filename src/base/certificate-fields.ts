@@ -5,7 +5,7 @@
  * Object identifiers are the hexadecimal form of their DER content.
  */
 import { isUtf8 } from "node:buffer";
-import { DerReader, DerTag } from "./der.js";
+import { DerError, DerReader, DerTag } from "./der.js";
 
 export interface CertificateFields {
   readonly version: number;
@@ -36,7 +36,7 @@ export interface Extensions {
   hasUnknownCritical?: boolean;
 }
 
-/** Throws an Error if the certificate is malformed. */
+/** Throws DerError if the certificate is malformed. */
 export function parseCertificate(der: Buffer): CertificateFields {
   const certificate = only(der, DerTag.Sequence);
   const body = certificate.enter(DerTag.Sequence);
@@ -66,7 +66,7 @@ export function parseCertificate(der: Buffer): CertificateFields {
 }
 
 function check(isWellFormed: boolean): void {
-  if (!isWellFormed) throw new Error("malformed certificate");
+  if (!isWellFormed) throw new DerError("malformed certificate");
 }
 
 /** A reader of `der`, which must be one element. With `tag`, a reader of that element's content. */

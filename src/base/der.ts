@@ -13,6 +13,9 @@ export const DerTag = {
   Set: 0x31,
 } as const;
 
+/** The bytes are not DER, or not the structure that was expected. */
+export class DerError extends Error {}
+
 /** Its content is from `start` to `end`, where the next element begins. */
 export interface DerElement {
   readonly tag: number;
@@ -20,7 +23,7 @@ export interface DerElement {
   readonly end: number;
 }
 
-/** The elements in `parent`, in order. Throws an Error if they are malformed. */
+/** The elements in `parent`, in order. Throws DerError if they are malformed. */
 export function derChildren(der: Buffer, parent: DerElement): readonly DerElement[] {
   const found: DerElement[] = [];
   for (let at = parent.start; at < parent.end; at = found.at(-1)!.end)
@@ -28,7 +31,7 @@ export function derChildren(der: Buffer, parent: DerElement): readonly DerElemen
   return found;
 }
 
-/** The element at `at`, which ends before `limit`. Throws an Error if it is malformed, or if it has not the tag `wanted`. */
+/** The element at `at`, which ends before `limit`. Throws DerError if it is malformed, or if it has not the tag `wanted`. */
 export function derElement(der: Buffer, at = 0, limit = der.length, wanted?: number): DerElement {
   const tag = der[at];
   const first = der[at + 1];
@@ -45,7 +48,7 @@ export function derElement(der: Buffer, at = 0, limit = der.length, wanted?: num
   return { tag, start, end: start + length };
 }
 
-/** Reads elements one after the other, and accepts only their canonical encoding. Each method throws an Error for anything else. */
+/** Reads elements one after the other, and accepts only their canonical encoding. Each method throws DerError for anything else. */
 export class DerReader {
   private at = 0;
 
@@ -128,6 +131,6 @@ function lengthBytes(length: number): readonly number[] {
   return [0x80 | bytes.length, ...bytes];
 }
 
-function malformed(): Error {
-  return new Error("malformed DER");
+function malformed(): DerError {
+  return new DerError("malformed DER");
 }

@@ -2,12 +2,12 @@
  * Reads the serial numbers in a certificate revocation list (RFC 5280, section 5.1), in DER or PEM. Like in etcd, the
  * signature and dates of the list are not checked, because the operator provides the file.
  */
-import { type DerElement, DerTag, derChildren, derElement } from "../../base/der.js";
+import { type DerElement, DerError, DerTag, derChildren, derElement } from "../../base/der.js";
 import { pemBlocks } from "../../base/pem.js";
 
 /**
  * The revoked serial numbers. In PEM there may be several lists, for example of an authority and of those below it. Throws
- * an Error if `bytes` is not a revocation list.
+ * DerError if `bytes` is not a revocation list.
  */
 export function parseRevocationLists(bytes: Buffer): ReadonlySet<bigint> {
   const inPem = pemBlocks(bytes).filter(({ label }) => label === "X509 CRL");
@@ -15,7 +15,7 @@ export function parseRevocationLists(bytes: Buffer): ReadonlySet<bigint> {
   try {
     return new Set(lists.flatMap(serialsIn));
   } catch {
-    throw new Error("x509: malformed crl");
+    throw new DerError("x509: malformed crl");
   }
 }
 
@@ -27,7 +27,7 @@ function serialsIn(der: Buffer): readonly bigint[] {
   if (parts[0]?.tag === DerTag.Integer) parts = parts.slice(1);
   // The fields are the algorithm, the issuer, and one or two times.
   if (parts[0]?.tag !== DerTag.Sequence || parts[1]?.tag !== DerTag.Sequence || !isTime(parts[2]))
-    throw new Error("no list");
+    throw new DerError("no list");
   const revoked = parts[isTime(parts[3]) ? 4 : 3];
   if (revoked?.tag !== DerTag.Sequence) return [];
   return derChildren(der, revoked).map((entry) => {

@@ -59,7 +59,7 @@ export function encodeMetaPage(id: 0 | 1, meta: Meta): Uint8Array {
   view.setBigUint64(32, meta.freeListPage === undefined ? noFreeList : BigInt(meta.freeListPage), true);
   view.setBigUint64(40, BigInt(meta.pageCount), true);
   view.setBigUint64(48, meta.transaction, true);
-  view.setBigUint64(checksumAt, checksum(view), true);
+  view.setBigUint64(checksumAt, metaChecksum(view), true);
   return bytes;
 }
 
@@ -68,7 +68,7 @@ export function decodeMeta(bytes: Uint8Array): Meta | string {
   const view = viewOf(bytes);
   if (view.getUint32(0, true) !== magic) return "invalid database";
   if (view.getUint32(4, true) !== formatVersion) return "version mismatch";
-  if (view.getBigUint64(checksumAt, true) !== checksum(view)) return "checksum error";
+  if (view.getBigUint64(checksumAt, true) !== metaChecksum(view)) return "checksum error";
   const freeListPage = view.getBigUint64(32, true);
   return {
     pageBytes: view.getUint32(8, true),
@@ -91,7 +91,7 @@ export function viewOf(bytes: Uint8Array): DataView {
 }
 
 /** FNV-1a with 64 bits, over all fields before the checksum. */
-function checksum(meta: DataView): bigint {
+export function metaChecksum(meta: DataView): bigint {
   let hash = 0xcbf2_9ce4_8422_2325n;
   for (let at = 0; at < checksumAt; at++) {
     hash = BigInt.asUintN(64, (hash ^ BigInt(meta.getUint8(at))) * 0x100_0000_01b3n);

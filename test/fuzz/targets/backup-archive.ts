@@ -1,0 +1,49 @@
+/** A piece of the archived log of a continuous backup. Its snapshots are bbolt files. */
+import { crc32c } from "../../../src/base/crc32c.js";
+import { localDisk, type ReadableFile } from "../../../src/storage/backups/backup-disk.js";
+import {
+  encodeBatch,
+  encodeFileHead,
+  encodeHead,
+  fileHeadBytes,
+  idOf,
+  recordHeadBytes,
+} from "../../../src/storage/backups/piece-format.js";
+import { CutPiece, PieceReader } from "../../../src/storage/backups/piece-reader.js";
+import { SnapshotError } from "../../../src/storage/etcd/snapshot-error.js";
+import { entry } from "../samples.js";
+import type { FuzzTarget } from "../target.js";
+
+function fileOf(bytes: Buffer): ReadableFile {
+  return {
+    stat: async () => ({ size: bytes.length }),
+    read: async (into, offset, length, at) => ({ bytesRead: bytes.copy(into, offset, at, at + length) }),
+    close: async () => {},
+  };
+}
+
+export const target: FuzzTarget = {
+  seeds: () => [
+    Buffer.concat([
+      encodeFileHead(),
+      encodeHead({ clusterId: 2n ** 63n, previous: idOf(entry(4)), branchPoint: "1" }),
+      encodeBatch({ timeMs: 1e12, revision: undefined, entries: [entry(5), entry(6, 2)] }),
+      encodeBatch({ timeMs: 1e12, revision: 7, entries: [entry(7, 2)] }),
+      encodeBatch({ timeMs: 2e12, revision: 7, entries: [] }),
+    ]),
+  ],
+  repair(input) {
+    for (let at = fileHeadBytes; at + recordHeadBytes <= input.length; ) {
+      const start = at + recordHeadBytes;
+      const content = input.subarray(start, start + input.readUInt32LE(at));
+      input.writeUInt32LE(content.length, at);
+      input.writeUInt32LE(crc32c(content), at + 4);
+      at = start + content.length;
+    }
+  },
+  async parse(input) {
+    await using reader = await PieceReader.open("piece", { ...localDisk, open: async () => fileOf(input) });
+    for await (const _ of reader.batches());
+  },
+  errors: [CutPiece, SnapshotError],
+};
