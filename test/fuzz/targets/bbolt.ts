@@ -20,7 +20,7 @@ import { encodeUint64, metaKeys } from "../../../src/storage/etcd/etcd-schema.js
 import { importSnapshot } from "../../../src/storage/etcd/import-snapshot.js";
 import { SnapshotError } from "../../../src/storage/etcd/snapshot-error.js";
 import { snapshotHash } from "../../../src/storage/etcd/snapshot-hash.js";
-import { placeOf } from "../../../src/storage/etcd/snapshot-place.js";
+import { positionOf } from "../../../src/storage/etcd/snapshot-position.js";
 import { snapshotStatus } from "../../../src/storage/etcd/snapshot-status.js";
 import { fileBytes } from "../../storage/etcd/database-file.js";
 import { revisions } from "../samples.js";
@@ -29,7 +29,7 @@ import { choose, chosenSeed, type FuzzTarget } from "../target.js";
 const nowhere = { append() {}, setState() {} };
 const readers = [
   snapshotStatus,
-  placeOf,
+  positionOf,
   (file: FileBytes) => snapshotHash(file, 0),
   (file: FileBytes) => finish(importSnapshot(file, nowhere, { keepsEmptyRecords: true, importOther() {} })),
 ];
