@@ -19,11 +19,11 @@ function segment(): Buffer {
   encoder.start(4_096);
   encoder.chainRecord();
   encoder.metadata(Buffer.from("member"));
-  encoder.mark({ index: 0, term: 0, confState: emptyConfState });
+  encoder.snapshotRecord({ index: 0, term: 0, confState: emptyConfState });
   for (const index of [1, 2, 3]) encoder.entry(entry(index));
   encoder.hardState({ term: 2, vote: 1n, commit: 2 });
   encoder.chainRecord();
-  encoder.mark({ index: 2, term: 1, confState });
+  encoder.snapshotRecord({ index: 2, term: 1, confState });
   encoder.entry(entry(3, 2));
   // It spans a sector, which a crash can lose.
   encoder.entry(entry(4, 2, 900));
