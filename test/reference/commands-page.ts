@@ -18,7 +18,7 @@ async function sections(parents: readonly string[], entry: CommandEntry): Promis
   const flags = [...(spec.flags ?? []), ...(spec.sharedFlags ?? [])];
   const children = await Promise.all((spec.children ?? []).map((child) => sections(names, child)));
   return [
-    `${"#".repeat(names.length)} ${names.slice(1).join(" ")}`,
+    `${"#".repeat(names.length)} ${names.slice(names[0] === "quorate" ? 1 : 0).join(" ")}`,
     ...(about.includes("\n") ? [fenced(`${usage}\n\n${about}`)] : [plain(about), fenced(usage)]),
     ...(flags.length === 0 ? [] : [commandFlagTable(flags)]),
     ...(spec.examples === undefined ? [] : ["Examples:", fenced(spec.examples)]),
@@ -44,20 +44,27 @@ const overview = [...new Set(rootCommand("quorate").children!.map(({ group }) =>
   ],
 );
 
-/** The commands that one of etcd's programs has and `quorate` lacks. */
-const others = etcdPrograms.flatMap((program) =>
-  rootCommand(program)
-    .children!.filter(({ name }) => !entries.some((entry) => entry.name === name))
-    .map((entry) => sections([program], entry)),
-);
+/** The commands of etcdutl that `quorate` lacks, or has with another meaning. */
+async function etcdutlSections(): Promise<readonly string[]> {
+  const blocks: string[] = [];
+  for (const entry of rootCommand("etcdutl").children!) {
+    const isShared = entries.some(({ summary }) => summary === entry.summary);
+    if (!isShared && (await entry.load()).run !== undefined)
+      blocks.push(...(await sections(["etcdutl"], entry)));
+  }
+  const flags = rootCommand("etcdutl").sharedFlags!.filter((flag) => !globalFlags.includes(flag));
+  return [...blocks, "## Additional global flags of etcdutl", commandFlagTable(flags)];
+}
 
 export const commandsPage = page(
   "Commands",
-  `\`quorate\` has the commands of \`etcdctl\`, of \`etcdutl\` and its own. The programs \`etcdctl\` and \`etcdutl\` have the subsets that scripts for etcd
-expect. See also the [flags of a member](flags.md) and the [exit codes](errors.md#exit-codes-of-commands).`,
+  `\`quorate\` has the commands of \`etcdctl\`, of \`etcdutl\` and its own; only the offline [\`etcdutl defrag\`](#etcdutl-defrag) is separate.
+The programs \`etcdctl\` and \`etcdutl\` have the subsets that scripts for etcd expect.
+See also the [flags of a member](flags.md) and the [exit codes](errors.md#exit-codes-of-commands).`,
   ...overview,
   "## Global flags",
   "Each of them can also be set by an environment variable: `--endpoints` is `ETCDCTL_ENDPOINTS`. A command fails if both are set.",
   commandFlagTable(globalFlags),
-  ...(await Promise.all([...entries.map((entry) => sections(["quorate"], entry)), ...others])).flat(),
+  ...(await Promise.all(entries.map((entry) => sections(["quorate"], entry)))).flat(),
+  ...(await etcdutlSections()),
 );
