@@ -17,7 +17,7 @@ const lock = (signal: AbortSignal): Promise<never> =>
 
 test("a call for a lock goes on while its member serves, and ends when the member is cut off", async () => {
   const answers = [true, false, true, false, false];
-  const isServing = async (): Promise<boolean> => answers.shift()!;
+  const isServing = vi.fn(async (): Promise<boolean> => answers.shift()!);
   const ended = vi.fn();
   whileServing({ endpoint: "a", isServing }, undefined, lock).catch(ended);
   // One failed check can be an election.
@@ -26,7 +26,9 @@ test("a call for a lock goes on while its member serves, and ends when the membe
   await vi.advanceTimersByTimeAsync(clientLimits.clientWaitCheckMs);
   const expected = { code: GrpcCode.Unavailable, mayHaveBeenApplied: true, endpoint: "a" };
   expect(ended.mock.calls[0]?.[0]).toMatchObject(expected);
-  expect(vi.getTimerCount()).toBe(0);
+  // The checks have ended. A count of all timers would include those that other test files of this process have left.
+  await vi.advanceTimersByTimeAsync(3 * clientLimits.clientWaitCheckMs);
+  expect(isServing).toHaveBeenCalledTimes(5);
 });
 
 test("the caller's own signal still ends a call for a lock", async () => {

@@ -61,7 +61,12 @@ test.each([
     return append.call(this, appends, { ...options, mayBlock: true });
   });
   await using cluster = await startCluster({ clock: "virtual", flags: { unsafeNoFsync: false } });
-  const member = cluster.members.find(({ isLeader }) => isLeader === (asked === "the leader"))!;
+  // The leader writes to its followers in the order of their ids. Ask the first, so that the order of all writes is fixed.
+  const { members } = await cluster.leader!.client().cluster.memberList();
+  const byId = members.toSorted((a, b) => (a.ID < b.ID ? -1 : 1));
+  const member = byId
+    .map(({ name }) => cluster.members.find((each) => each.name === name)!)
+    .find(({ isLeader }) => isLeader === (asked === "the leader"))!;
   const client = member.client();
   for (const value of ["1", "2", "3"]) await client.kv.put("a", value);
   await cluster.advance({ seconds: 5 });

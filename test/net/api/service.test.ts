@@ -109,6 +109,7 @@ describe("a learner", () => {
       hash: async () => 1,
       hashKv: async () => ({ hash: 1, compactRevision: 0, hashRevision: 1 }),
     } as Partial<Member["upkeep"]>,
+    health: { degradation: undefined },
     header: () => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision: store.revision }),
   } as unknown as Member;
   const registry = new MetricRegistry();
