@@ -177,14 +177,8 @@ export class Replicator {
       await stores.make(id, (store) => resync.fill(store, head, answers, signal));
       await stores.offer(id);
       if (signal.aborted) return;
-      await writePlace(
-        member,
-        { $case: "storeSwitched", value: { id, head: resync.newest } },
-        ownServer,
-      ).catch(ignoreAnswer);
-      // The answer may come too late: a large store takes some seconds.
-      await conditions.until(() => this.standby.switchedTo === id, { signal });
       this.nextId = randomId(random);
+      if (!(await this.commitSwitch(id, resync.newest, signal))) return;
       resync.endProgress();
       this.noteStore();
       for await (const { entries } of resync.later()) {
@@ -194,6 +188,24 @@ export class Replicator {
     } finally {
       await resync.close();
     }
+  }
+
+  /** Proposes the switch until it is applied; a second entry with the same id has no effect. Returns false if `signal` aborts first. */
+  private async commitSwitch(id: string, head: StandbyTakeHead, signal: AbortSignal): Promise<boolean> {
+    const { member, conditions } = this.deps;
+    const isApplied = (): boolean => this.standby.switchedTo === id;
+    while (!signal.aborted) {
+      try {
+        await writePlace(member, { $case: "storeSwitched", value: { id, head } }, ownServer);
+      } catch (error) {
+        ignoreAnswer(error);
+        // The switch to a large store may outlast the request timeout.
+        const isSwitching = isApplied() || this.standby.replacement !== undefined;
+        if (!isSwitching && !signal.aborted) this.noteFailure(error);
+      }
+      if (await conditions.until(isApplied, { signal, limitMs: retryMs })) return true;
+    }
+    return false;
   }
 
   /** Errors: if the log of the standby has gone on without them, after a change of leader. */
