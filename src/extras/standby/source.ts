@@ -1,7 +1,7 @@
 /** Where a standby gets the log and the store of the primary. */
 import type { Revision } from "../../base/brand.js";
 import type { QuorateClient } from "../../client/client.js";
-import { GrpcCode, QuorateClientError } from "../../client/errors.js";
+import { GrpcCode, QuorateClientError, unsent } from "../../client/errors.js";
 import type { LogPosition } from "../../core/apply/standby-record.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type {
@@ -73,6 +73,8 @@ export interface ClusterSourceDeps extends Pick<StandbyPorts, "connect"> {
 
 /** It sends something twice a second. */
 const silentMsMax = 5_000;
+/** A member flushes its store before it sends it. One with a stalled disk never does, although it still serves its log. */
+const firstAnswerMsMax = 30_000;
 /** A member that does not answer in this time takes no part in a switchover. */
 const lookMsMax = 1_000;
 
@@ -164,14 +166,30 @@ export class ClusterSource implements Source {
     }
   }
 
-  take(
+  async *take(
     { history, revision, lastRevision = revision, endpoints }: Parameters<Source["take"]>[0],
     signal: AbortSignal,
-  ): AsyncIterable<StandbyTakeResponse> {
+  ): AsyncGenerator<StandbyTakeResponse> {
     const { isPractice } = this.settings;
     const revisions = { revision: BigInt(revision), lastRevision: BigInt(lastRevision) };
     const request = { history, ...revisions, endpoints: [...endpoints], isPractice };
-    return this.atOne(({ standby }) => standby.take(request, { signal }));
+    const silence = new AbortController();
+    const either = AbortSignal.any([signal, silence.signal]);
+    const stopListening = this.deps.clock.after(firstAnswerMsMax, () => silence.abort());
+    try {
+      for await (const answer of this.atOne(({ standby }) => standby.take(request, { signal: either }))) {
+        stopListening();
+        yield answer;
+      }
+    } catch (error) {
+      if (!silence.signal.aborted) throw error;
+      throw unsent(
+        GrpcCode.DeadlineExceeded,
+        `the primary has sent no store for ${firstAnswerMsMax / 1_000} s`,
+      );
+    } finally {
+      stopListening();
+    }
   }
 
   async confirm(request: StandbyConfirmRequest): Promise<void> {
