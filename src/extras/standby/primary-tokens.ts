@@ -10,6 +10,7 @@ import { StandbyDefinition, StandbyTokenUserRequest, StandbyTokenUserResponse } 
 import { pathOf } from "../../http2/generated-codec.js";
 import { RpcStatus } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
+import { expiryOf } from "../../net/api/auth/jwt.js";
 import type { LoggedIn, Tokens } from "../../net/api/auth/tokens.js";
 import type { ForwardTarget } from "../../net/api/routing/target.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
@@ -19,6 +20,8 @@ interface Session {
   readonly name: string;
   /** A new password ends the sessions of a user, here as at the primary. */
   readonly passwordHash: Uint8Array;
+  /** By the wall clock. Use does not extend the life of a signed token. */
+  readonly expiresMs: number;
   usedMs: number;
 }
 
@@ -26,7 +29,7 @@ export interface PrimaryTokensDeps {
   readonly own: Tokens;
   readonly member: Pick<Member, "access">;
   readonly issuer: () => ForwardTarget | undefined;
-  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly clock: Pick<Clock, "monotonicMs" | "nowMs">;
 }
 
 /** The tokens of this cluster, and those of the primary that were used here. */
@@ -75,7 +78,11 @@ export class PrimaryTokens implements Tokens {
     const user = auth.user(session.name);
     const nowMs = this.deps.clock.monotonicMs();
     const hasEnded = user === undefined || !equalBytes(user.passwordHash, session.passwordHash);
-    if (hasEnded || nowMs - session.usedMs >= this.options.ttlMs) {
+    if (
+      hasEnded ||
+      this.deps.clock.nowMs() >= session.expiresMs ||
+      nowMs - session.usedMs >= this.options.ttlMs
+    ) {
       this.sessions.delete(token);
       return undefined;
     }
@@ -105,7 +112,12 @@ export class PrimaryTokens implements Tokens {
     const user = auth.user(name);
     // A password that has changed meanwhile may be newer than the answer.
     if (user === undefined || auth.revision !== revision) return;
-    this.sessions.set(token, { name, passwordHash: user.passwordHash, usedMs: clock.monotonicMs() });
+    this.sessions.set(token, {
+      name,
+      passwordHash: user.passwordHash,
+      expiresMs: expiryOf(token),
+      usedMs: clock.monotonicMs(),
+    });
     const [oldest] = this.sessions.keys();
     if (this.sessions.size > limits.sessionsMax) this.sessions.delete(oldest!);
   }

@@ -149,6 +149,13 @@ function signOptions(
   return { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength };
 }
 
+/** When a signed token expires, in ms since 1970; never for any other token. It does not check the signature. */
+export function expiryOf(token: string): number {
+  const [, claims, signature] = token.split(".");
+  const exp = signature === undefined ? undefined : decode(claims!)?.exp;
+  return typeof exp === "number" ? exp * 1_000 : Number.POSITIVE_INFINITY;
+}
+
 /** A token without a user or a revision is not valid. One without times never expires. */
 function checkedClaims(claims: Readonly<Record<string, unknown>> | undefined): Checked | undefined {
   const { username, revision, nbf = Number.NEGATIVE_INFINITY, exp = Number.POSITIVE_INFINITY } = claims ?? {};
