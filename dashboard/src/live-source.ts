@@ -64,7 +64,7 @@ async function ask<Answer>(path: string, body: object, signal?: AbortSignal): Pr
 
 class SocketWatch implements SourceWatch {
   private readonly socket: WebSocket;
-  private readonly opened: Promise<unknown>;
+  private readonly opened: Promise<undefined>;
   private batches: SourceBatch[] = [];
   private isOver = false;
   private problem: QuorateClientError | undefined;
@@ -80,7 +80,7 @@ class SocketWatch implements SourceWatch {
       const range_end = toBase64(range.rangeEnd);
       this.send({ create_request: { key, range_end, start_revision: String(startRevision) } });
     });
-    this.opened = new Promise<void>((resolve, reject) => {
+    this.opened = new Promise((resolve, reject) => {
       const cut = (reason: string): void => {
         const problem = unsent(GrpcCode.Unavailable, reason);
         reject(problem);
@@ -93,13 +93,13 @@ class SocketWatch implements SourceWatch {
         const { result, error } = JSON.parse(data) as { result?: WatchAnswer; error?: { message?: string } };
         if (result === undefined || result.canceled) {
           cut(result?.cancel_reason ?? error?.message ?? "the watch has ended");
-        } else if (result.created) resolve();
+        } else if (result.created) resolve(undefined);
         else this.take(result);
       });
     });
   }
 
-  ready(): Promise<unknown> {
+  ready(): Promise<undefined> {
     return this.opened;
   }
 

@@ -41,7 +41,7 @@ class FakeMember implements LiveSource {
     this.batches = [];
     if (start > 0n && start <= this.revision) this.sendEvent();
     return {
-      ready: async () => {},
+      ready: async () => undefined,
       close() {
         isOver = true;
         member.wake();

@@ -151,12 +151,18 @@ export class FollowedKeys {
 
   /** Returns when the watch was closed, or must begin elsewhere. Errors: those of the watch and of reads. */
   private async follow(): Promise<void> {
-    const watch = this.source.watch(this.range, this.mustRead ? 0n : this.revision + 1n);
+    const isResumed = !this.mustRead;
+    const watch = this.source.watch(this.range, isResumed ? this.revision + 1n : 0n);
     const over = new AbortController();
     const stopListening = onAbort(this.closing.signal, () => watch.close());
     try {
-      await watch.ready();
-      const continuity = this.mustRead ? await this.read() : await this.guard.check(this.closing.signal);
+      const firstRevision = await watch.ready();
+      if (!isResumed) {
+        const hasTimeline = await this.read();
+        // The watch may be at a standby that lags. It reports that a failover has lost a write only to a watch that starts after it.
+        if (hasTimeline && firstRevision !== undefined && firstRevision <= this.revision) return;
+      }
+      const continuity = isResumed ? await this.guard.check(this.closing.signal) : "same";
       if (continuity === "other") this.mustRead = true;
       if (this.mustRead || this.closing.signal.aborted) return;
       this.progress.restarted();
@@ -171,7 +177,8 @@ export class FollowedKeys {
     }
   }
 
-  private async read(): Promise<"same"> {
+  /** Reads all keys. Returns true if the server has named its timeline, as each cluster with a standby does. */
+  private async read(): Promise<boolean> {
     const { signal } = this.closing;
     const timeline = await this.guard.currentTimeline(signal);
     const startedMs = performance.now();
@@ -187,7 +194,7 @@ export class FollowedKeys {
     }
     this.guard.begin(first!, timeline);
     if (!signal.aborted) this.replace(next, first!, startedMs);
-    return "same";
+    return timeline !== undefined && timeline.timeline !== "";
   }
 
   /** The keys are those of the watch's server, so the copy can confirm that it is up to date. */

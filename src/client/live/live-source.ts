@@ -63,8 +63,8 @@ export function sizeOf({ events }: SourceBatch): number {
 
 /** It stays at one server, and its loop ends when the connection does. Errors: those of `Watcher`, and why the connection broke. */
 export interface SourceWatch extends AsyncIterable<SourceBatch> {
-  /** Resolves when a server has accepted the watch. Errors: those of `Watcher`. */
-  ready(): Promise<unknown>;
+  /** Resolves when a server has accepted the watch, with its first revision if that is known. Errors: those of `Watcher`. */
+  ready(): Promise<bigint | undefined>;
   close(): void;
 }
 

@@ -1,9 +1,22 @@
 /** Changes of role that meet a fault or a mistake. If this fails, revisions fall, two sites accept writes, or a command lies. */
 import { expect, onTestFinished, test } from "vitest";
 import { WatchCanceledError } from "../../../src/client/errors.js";
+import { clientSource } from "../../../src/client/live/client-source.js";
+import { LiveCopies } from "../../../src/client/live/live-copies.js";
+import type { LiveSource } from "../../../src/client/live/live-source.js";
 import { startCluster } from "../../../src/embedded/testing.js";
+import { startProxy } from "../../client/breaking-proxy.js";
 import { patienceMs } from "../../support/patience.js";
-import { caughtUp, lastingSite, outcomeOfPut, replicated, server, startSites, typed } from "./sites.js";
+import {
+  caughtUp,
+  clientOf,
+  lastingSite,
+  outcomeOfPut,
+  replicated,
+  server,
+  startSites,
+  typed,
+} from "./sites.js";
 
 test("the winner of a split brain continues above the loser's revisions, and tells the watches that saw them", async () => {
   const { first, standby } = await startSites();
@@ -22,6 +35,30 @@ test("the winner of a split brain continues above the loser's revisions, and tel
   await caughtUp(a, b);
   await b.standby.begin([first.endpoint]);
   expect((await a.standby.status()).histories).toHaveLength(2);
+});
+
+test("a live copy that reads at the primary and watches at a lagging standby drops a write that a failover loses", async () => {
+  const flags = await lastingSite();
+  const link = await startProxy(new URL(flags.listenClientUrls).host);
+  onTestFinished(() => link.stop());
+  const url = `http://${link.endpoint}`;
+  await server({ ...flags, advertiseClientUrls: url });
+  const standby = await server({ standbyOf: [url] });
+  const [a, b] = [clientOf([flags.listenClientUrls]), standby.client()];
+  await a.kv.put("c/x", "kept");
+  await caughtUp(a, b);
+  link.pause();
+  await a.kv.put("c/x", "lost");
+
+  let reader = a;
+  const get: LiveSource["get"] = (key, options) => reader.kv.get(key, options);
+  const copies = new LiveCopies({ ...clientSource(b.kv, b.watches, b.maintenance, b.timelines), get });
+  await using copy = await copies.open("c/", ({ value }) => value, {});
+  expect(copy.get("x")).toBe("lost");
+  await b.standby.promote();
+  reader = b;
+  await b.kv.put("c/y", "new");
+  await expect.poll(() => Object.fromEntries(copy)).toEqual({ x: "kept", y: "new" });
 });
 
 test("a primary that regains its majority asks the standby again, although one member never stopped", async () => {
