@@ -89,7 +89,7 @@ export const limits = {
    * Entries from this size on have a piece of reused memory each, which the log keeps. Smaller ones share pages: with a piece for each
    * entry of 4 KB, puts took a fifth more processor time.
    */
-  entryPieceBytesMin: 8 * kib,
+  entryBufferBytesMin: 8 * kib,
   /**
    * Free pieces of memory that are kept for requests, for the log and for blocks (reused-memory.ts): what some
    * hundred clients with values of 100 KB use at a time.
@@ -202,7 +202,7 @@ export const limits = {
   /** One chunk of a streamed store snapshot. */
   snapshotChunkBytes: 256 * kib,
   /** A snapshot from etcd is written in pieces of this size. Two of them are in memory. */
-  savedPieceBytes: 4 * mib,
+  savedChunkBytes: 4 * mib,
   /**
    * The message before a snapshot from etcd. It has the members, and with etcd 3.5 also the keys of its old API, which nearly no
    * cluster uses.
@@ -213,7 +213,7 @@ export const limits = {
   /** Cache of blocks for a restore, whose transactions read old values. */
   restoreCacheBytesMax: 64 * mib,
   /** Size of the memory pieces into which long range answers are encoded: four full HTTP/2 frames. */
-  answerPieceBytes: 64 * kib,
+  answerBufferBytes: 64 * kib,
   /** Longest answer, 2 GiB: that of etcd and of its Go client. */
   answerBytesMax: 2 ** 31 - 1,
   /** Bytes of a long answer that are read from the store at once. They wait until the client takes them. */
@@ -270,7 +270,7 @@ export const limits = {
   /** Open brackets in a JSON request, as in Go. */
   jsonDepthMax: 10_000,
   /** Characters of an answer in JSON for each write to a socket, which costs about as much as encoding 16 KiB. */
-  jsonPieceCharacters: 64 * kib,
+  jsonChunkCharacters: 64 * kib,
   /** A longer answer of a JSON stream, in characters, is sent in pieces, which some clients cannot join. */
   jsonHeldCharactersMax: 32 * mib,
   /** Time for the JSON of one call in one turn of the event loop, ms. */

@@ -14,15 +14,15 @@ import { assert } from "./assert.js";
 import { allocateBytes } from "./bytes.js";
 import { limits } from "./limits.js";
 
-interface FreePieces {
-  readonly pieces: Uint8Array[];
+interface FreeBuffers {
+  readonly buffers: Uint8Array[];
   /** The fewest free pieces since the last `dropUnused`: so many were not needed. */
   fewest: number;
 }
 
 export class ReusedMemory {
   /** By size. */
-  private readonly free = new Map<number, FreePieces>();
+  private readonly free = new Map<number, FreeBuffers>();
   private freeBytes = 0;
   /** The number of owners of each piece; 0 while it is free. */
   private readonly owners = new WeakMap<ArrayBufferLike, number>();
@@ -34,19 +34,19 @@ export class ReusedMemory {
   take(bytesMin: number): Uint8Array {
     const sizeBytes = pieceBytes(bytesMin);
     const free = this.free.get(sizeBytes);
-    let piece = free?.pieces.pop();
-    if (free === undefined || piece === undefined) piece = allocateBytes(sizeBytes);
+    let buffer = free?.buffers.pop();
+    if (free === undefined || buffer === undefined) buffer = allocateBytes(sizeBytes);
     else {
-      free.fewest = Math.min(free.fewest, free.pieces.length);
+      free.fewest = Math.min(free.fewest, free.buffers.length);
       this.freeBytes -= sizeBytes;
     }
-    this.owners.set(piece.buffer, 1);
-    return piece;
+    this.owners.set(buffer.buffer, 1);
+    return buffer;
   }
 
   /** The first argument for a `ProtoWriter` of so many bytes: a piece if they are many, otherwise their number. */
   forWriter(sizeBytes: number): Uint8Array | number {
-    return sizeBytes < limits.entryPieceBytesMin ? sizeBytes : this.take(sizeBytes);
+    return sizeBytes < limits.entryBufferBytesMin ? sizeBytes : this.take(sizeBytes);
   }
 
   /** True if `part` lies in a piece that has an owner. */
@@ -71,9 +71,9 @@ export class ReusedMemory {
     if (owners === 1) this.keep(new Uint8Array(part.buffer));
   }
 
-  /** Makes the transport an owner of `piece`: it gives the piece back when it has sent `part`, the last one that needs it. */
-  lend(piece: Uint8Array, part: Uint8Array): void {
-    this.lent.set(part, piece);
+  /** Makes the transport an owner of `buffer`: it gives the piece back when it has sent `part`, the last one that needs it. */
+  lend(buffer: Uint8Array, part: Uint8Array): void {
+    this.lent.set(part, buffer);
   }
 
   /** Returns the piece to give back when `part` was sent, if there is one. */
@@ -81,26 +81,26 @@ export class ReusedMemory {
     return this.lent.get(part);
   }
 
-  private keep(piece: Uint8Array): void {
-    const sizeBytes = piece.length;
-    if (this.overwritesFree) piece.fill(0xdb);
+  private keep(buffer: Uint8Array): void {
+    const sizeBytes = buffer.length;
+    if (this.overwritesFree) buffer.fill(0xdb);
     if (this.freeBytes + sizeBytes > limits.reusedBytesMax) return;
     let free = this.free.get(sizeBytes);
     if (free === undefined) {
-      free = { pieces: [], fewest: 0 };
+      free = { buffers: [], fewest: 0 };
       this.free.set(sizeBytes, free);
     }
-    free.pieces.push(piece);
+    free.buffers.push(buffer);
     this.freeBytes += sizeBytes;
   }
 
   /** Drops the free pieces that nobody has needed since the last call. */
   dropUnused(): void {
     for (const [sizeBytes, free] of this.free) {
-      free.pieces.splice(0, free.fewest);
+      free.buffers.splice(0, free.fewest);
       this.freeBytes -= free.fewest * sizeBytes;
-      free.fewest = free.pieces.length;
-      if (free.pieces.length === 0) this.free.delete(sizeBytes);
+      free.fewest = free.buffers.length;
+      if (free.buffers.length === 0) this.free.delete(sizeBytes);
     }
   }
 }

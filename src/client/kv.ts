@@ -88,8 +88,8 @@ export class Kv {
     key: BytesLike,
     options: GetOptions & CallOptions = {},
   ): AsyncGenerator<RangeResponse, void, undefined> {
-    const pieces = this.connection.serverStream(streamMethod, rangeRequest(key, options), options);
-    for await (const piece of pieces) if (piece.rangeResponse !== undefined) yield piece.rangeResponse;
+    const chunks = this.connection.serverStream(streamMethod, rangeRequest(key, options), options);
+    for await (const chunk of chunks) if (chunk.rangeResponse !== undefined) yield chunk.rangeResponse;
   }
 
   /**

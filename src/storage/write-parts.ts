@@ -68,7 +68,7 @@ export async function writeStream(descriptor: number, chunks: AsyncIterable<Uint
     for await (const chunk of chunks) {
       piece.push(chunk);
       pieceBytes += chunk.length;
-      if (pieceBytes >= limits.savedPieceBytes) await writePiece();
+      if (pieceBytes >= limits.savedChunkBytes) await writePiece();
     }
     await writePiece();
   } finally {

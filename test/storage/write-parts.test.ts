@@ -17,7 +17,7 @@ test("a stream of several pieces is saved whole and in order", async () => {
   const path = join(directory.path, "whole");
   const sent = createHash("sha256");
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    for (let bytes = 0; bytes < 2.5 * limits.savedPieceBytes; ) {
+    for (let bytes = 0; bytes < 2.5 * limits.savedChunkBytes; ) {
       const chunk = randomBytes(1 + (bytes % 60_000));
       sent.update(chunk);
       bytes += chunk.length;
@@ -40,7 +40,7 @@ test("an empty stream is an empty file", async () => {
 
 test("a stream that breaks off is an error", async () => {
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    yield new Uint8Array(limits.savedPieceBytes);
+    yield new Uint8Array(limits.savedChunkBytes);
     yield new Uint8Array(1);
     throw new Error("the connection broke");
   }

@@ -158,11 +158,11 @@ async function read(context: CommandContext, { key, options }: GetArguments): Pr
   const { kv } = session.client();
   if (!context.flags.bool("stream")) return kv.get(key, { ...options, ...callOptions });
   const whole: RangeResponse = { header: undefined, kvs: [], more: false, count: 0n };
-  for await (const piece of kv.rangeStream(key, { ...options, ...callOptions })) {
-    whole.header ??= piece.header;
-    for (const kv of piece.kvs) whole.kvs.push(kv);
-    whole.more ||= piece.more;
-    if (piece.count > 0n) whole.count = piece.count;
+  for await (const chunk of kv.rangeStream(key, { ...options, ...callOptions })) {
+    whole.header ??= chunk.header;
+    for (const kv of chunk.kvs) whole.kvs.push(kv);
+    whole.more ||= chunk.more;
+    if (chunk.count > 0n) whole.count = chunk.count;
   }
   return whole;
 }

@@ -124,13 +124,13 @@ async function fetchRest(
   let version = "";
   let isFirst = true;
   const { name, receivedBytes } = part;
-  for await (const piece of client.maintenance.snapshot({ ...options, name, receivedBytes })) {
-    const end = Number(piece.receivedBytes);
-    if (isFirst) await part.begin(end === 0 ? undefined : end - piece.blob.length);
+  for await (const chunk of client.maintenance.snapshot({ ...options, name, receivedBytes })) {
+    const end = Number(chunk.receivedBytes);
+    if (isFirst) await part.begin(end === 0 ? undefined : end - chunk.blob.length);
     isFirst = false;
-    if (piece.version !== "") version = piece.version;
-    await part.add(piece.blob);
-    progress.show(part.receivedBytes, part.receivedBytes + Number(piece.remainingBytes));
+    if (chunk.version !== "") version = chunk.version;
+    await part.add(chunk.blob);
+    progress.show(part.receivedBytes, part.receivedBytes + Number(chunk.remainingBytes));
   }
   // The connection broke when everything had arrived.
   if (isFirst) await part.begin(receivedBytes);

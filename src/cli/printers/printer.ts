@@ -50,7 +50,7 @@ export async function loadPrinter(
         throw new CliFailure(ExitCode.BadFeature, `${format} not supported as output format`);
       }
       if (typeof output === "string" || output instanceof Uint8Array) write(output);
-      else for (const piece of output) write(piece);
+      else for (const chunk of output) write(chunk);
     },
   };
 }

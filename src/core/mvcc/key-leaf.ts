@@ -36,18 +36,18 @@ export const cellSize = 5;
  * Allocated one by one between short-lived objects, they would keep the freed memory around them from going
  * back to the system (10 MB with 200,000 keys).
  */
-const leavesPerPiece = 32;
-let piece = new Float64Array(0);
-let pieceUsed = 0;
+const leavesPerBuffer = 32;
+let buffer = new Float64Array(0);
+let bufferUsed = 0;
 
 function allocateCells(): Float64Array {
-  if (pieceUsed === piece.length) {
-    piece = new Float64Array(leavesPerPiece * leafKeysMax * cellSize);
-    pieceUsed = 0;
+  if (bufferUsed === buffer.length) {
+    buffer = new Float64Array(leavesPerBuffer * leafKeysMax * cellSize);
+    bufferUsed = 0;
   }
-  const start = pieceUsed;
-  pieceUsed += leafKeysMax * cellSize;
-  return piece.subarray(start, pieceUsed);
+  const start = bufferUsed;
+  bufferUsed += leafKeysMax * cellSize;
+  return buffer.subarray(start, bufferUsed);
 }
 
 /** What the revisions of one key take, in bytes of keys and values. `KeyLeaf.useAt` sets it. */

@@ -14,14 +14,14 @@ import type { RangeResult } from "./range-result.js";
 /** Size of a pair's tag and length. */
 const pairHeadBytesMax = 6;
 /** Enough for a small answer. */
-const firstPieceBytes = 2 * 1024;
+const firstBufferBytes = 2 * 1024;
 /** Size of `more` and `count`, which end the answer. */
 const endBytesMax = 13;
 
 export class RangeEncoder implements PairSink {
   private parts: Uint8Array[] = [];
-  private piece = emptyBytes;
-  /** Where in `piece` the part begins that is not in `parts` yet, and where the next byte goes. */
+  private buffer = emptyBytes;
+  /** Where in `buffer` the part begins that is not in `parts` yet, and where the next byte goes. */
   private partStart = 0;
   private used = 0;
   private isLent = false;
@@ -41,7 +41,7 @@ export class RangeEncoder implements PairSink {
     this.pairHead(length);
     this.bytes += length;
     if (isCopied) {
-      this.piece.set(pair, this.used);
+      this.buffer.set(pair, this.used);
       this.used += length;
     } else {
       this.endPart();
@@ -53,14 +53,14 @@ export class RangeEncoder implements PairSink {
   finish(result: Pick<RangeResult, "more" | "count">): readonly Uint8Array[] {
     this.reserve(endBytesMax);
     const end = encodeRangeEnd(result);
-    this.piece.set(end, this.used);
+    this.buffer.set(end, this.used);
     this.used += end.length;
     return this.takeParts();
   }
 
   /** Returns the parts encoded since the last call. For answers that are sent in pieces. */
   takeParts(): readonly Uint8Array[] {
-    this.endPiece();
+    this.endBuffer();
     const { parts } = this;
     this.parts = [];
     return parts;
@@ -68,41 +68,41 @@ export class RangeEncoder implements PairSink {
 
   /** Makes room for `needed` bytes. A longer answer may become much longer, so it borrows pieces. */
   private reserve(needed: number): void {
-    if (this.used + needed <= this.piece.length) return;
-    this.endPiece();
+    if (this.used + needed <= this.buffer.length) return;
+    this.endBuffer();
     this.isLent = !this.isFirst;
     this.isFirst = false;
-    this.piece = this.isLent
-      ? reusedMemory.take(limits.answerPieceBytes)
-      : allocatePooledBytes(Math.max(firstPieceBytes, needed + headerBytesMax));
+    this.buffer = this.isLent
+      ? reusedMemory.take(limits.answerBufferBytes)
+      : allocatePooledBytes(Math.max(firstBufferBytes, needed + headerBytesMax));
     if (this.header === undefined) return;
     const header = headerBytes(this.header);
-    this.piece.set(header);
+    this.buffer.set(header);
     this.used = header.length;
     this.header = undefined;
   }
 
   private pairHead(length: number): void {
-    const { piece } = this;
+    const { buffer } = this;
     let at = this.used;
-    piece[at++] = this.field * 8 + wireBytes;
+    buffer[at++] = this.field * 8 + wireBytes;
     let rest = length;
-    for (; rest >= 0x80; rest >>>= 7) piece[at++] = (rest & 0x7f) | 0x80;
-    piece[at++] = rest;
+    for (; rest >= 0x80; rest >>>= 7) buffer[at++] = (rest & 0x7f) | 0x80;
+    buffer[at++] = rest;
     this.used = at;
   }
 
   private endPart(): void {
-    if (this.used > this.partStart) this.parts.push(this.piece.subarray(this.partStart, this.used));
+    if (this.used > this.partStart) this.parts.push(this.buffer.subarray(this.partStart, this.used));
     this.partStart = this.used;
   }
 
-  private endPiece(): void {
+  private endBuffer(): void {
     this.endPart();
     const last = this.parts.at(-1);
-    if (this.isLent && last !== undefined) reusedMemory.lend(this.piece, last);
+    if (this.isLent && last !== undefined) reusedMemory.lend(this.buffer, last);
     this.isLent = false;
-    this.piece = emptyBytes;
+    this.buffer = emptyBytes;
     this.partStart = 0;
     this.used = 0;
   }

@@ -30,7 +30,7 @@ export function entriesSizeBytes(entries: readonly Entry[]): number {
  * the entry is appended until it is dropped (base/reused-memory.ts).
  */
 export function staysInPlace({ data }: Pick<Entry, "data">): boolean {
-  return data.length >= limits.entryPieceBytesMin;
+  return data.length >= limits.entryBufferBytesMin;
 }
 
 /** Size of the data alone; an entry without data counts as 0. */

@@ -26,7 +26,7 @@ import {
   isDatedAhead,
   snapshotEnding,
 } from "../../storage/backups/backup-files.js";
-import { type EntryId, idOf, isSameEntry } from "../../storage/backups/piece-format.js";
+import { type EntryId, idOf, isSameEntry } from "../../storage/backups/segment-format.js";
 import { openSnapshot } from "../../storage/etcd/snapshot.js";
 import { backupsOf, endOfLog, headOf, removeOld, removeUnfinished } from "./cluster-backups.js";
 import { archiveLimits } from "./limits.js";

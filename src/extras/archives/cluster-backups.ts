@@ -4,8 +4,8 @@ import { join } from "node:path";
 import type { ClusterId, EpochMs } from "../../base/brand.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
 import { type BackupFiles, listBackups } from "../../storage/backups/backup-files.js";
-import { type EntryId, idOf, type PieceHead } from "../../storage/backups/piece-format.js";
-import { CutPiece, PieceReader } from "../../storage/backups/piece-reader.js";
+import { type EntryId, idOf, type SegmentHead } from "../../storage/backups/segment-format.js";
+import { SegmentReader, TruncatedSegment } from "../../storage/backups/segment-reader.js";
 
 export interface Owner {
   readonly clusterId: ClusterId;
@@ -38,8 +38,8 @@ export async function removeOld(
   const snapshots = backups.filter(({ snapshot }) => snapshot !== undefined);
   const oldest = snapshots.at(-kept);
   if (oldest === undefined) return;
-  for (const { snapshot, pieces } of backups.slice(0, backups.indexOf(oldest))) {
-    for (const path of [snapshot, ...pieces.map((piece) => piece.path)])
+  for (const { snapshot, segments } of backups.slice(0, backups.indexOf(oldest))) {
+    for (const path of [snapshot, ...segments.map((segment) => segment.path)])
       if (path !== undefined) await disk.remove(path);
   }
 }
@@ -61,13 +61,13 @@ async function isOwn(files: BackupFiles, owner: Owner, disk: BackupDisk): Promis
 }
 
 /** Of the first piece that has one. Errors: those of the system. */
-export async function headOf({ pieces }: BackupFiles, disk: BackupDisk): Promise<PieceHead | undefined> {
-  for (const { path } of pieces) {
+export async function headOf({ segments }: BackupFiles, disk: BackupDisk): Promise<SegmentHead | undefined> {
+  for (const { path } of segments) {
     try {
-      await using piece = await PieceReader.open(path, disk);
-      return piece.head;
+      await using segment = await SegmentReader.open(path, disk);
+      return segment.head;
     } catch (error) {
-      if (!(error instanceof CutPiece)) throw error;
+      if (!(error instanceof TruncatedSegment)) throw error;
     }
   }
   return undefined;
@@ -90,7 +90,7 @@ export async function endOfLog(
   if (newest < 0) return undefined;
   const files = backups
     .slice(newest)
-    .flatMap(({ name, pieces }) => pieces.map(({ path }) => ({ name, path })));
+    .flatMap(({ name, segments }) => segments.map(({ path }) => ({ name, path })));
   for (const { name, path } of files.reverse()) {
     const last = await lastEntryOf(path, disk);
     if (last !== undefined) return { backup: name, last };
@@ -102,14 +102,14 @@ export async function endOfLog(
 async function lastEntryOf(path: string, disk: BackupDisk): Promise<EntryId | undefined> {
   let last: EntryId | undefined;
   try {
-    await using piece = await PieceReader.open(path, disk);
-    last = piece.head.previous;
-    for await (const batch of piece.batches()) {
+    await using segment = await SegmentReader.open(path, disk);
+    last = segment.head.previous;
+    for await (const batch of segment.batches()) {
       const entry = batch.entries.at(-1);
       if (entry !== undefined) last = idOf(entry);
     }
   } catch (error) {
-    if (!(error instanceof CutPiece)) throw error;
+    if (!(error instanceof TruncatedSegment)) throw error;
   }
   return last;
 }

@@ -6,7 +6,7 @@ import type { EpochMs, Revision } from "../../base/brand.js";
 import { branchPointOf } from "../../core/timeline/history.js";
 import { type BackupDisk, localDisk } from "../../storage/backups/backup-disk.js";
 import { type BackupFiles, listBackups, newestFirst } from "../../storage/backups/backup-files.js";
-import type { Batch } from "../../storage/backups/piece-format.js";
+import type { Batch } from "../../storage/backups/segment-format.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { positionOf, type SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
 import { LogChain } from "./log-chain.js";
@@ -100,8 +100,8 @@ function chainOf(
   disk: BackupDisk,
 ): LogChain {
   const later = backups.filter((other) => other !== files && other.savedMs >= files.savedMs);
-  const pieces = [files, ...later].flatMap((of) => of.pieces);
-  return new LogChain({ ...applied, checksum: undefined }, pieces, disk);
+  const segments = [files, ...later].flatMap((of) => of.segments);
+  return new LogChain({ ...applied, checksum: undefined }, segments, disk);
 }
 
 /** Reads the log up to the target, with all checksums. */

@@ -8,7 +8,7 @@ export const archiveLimits = {
   /** Bytes of entries that are archived with one write: below a millisecond of encoding. */
   chunkBytes: 256 * kib,
   /** A file of the archived log that has reached this size takes no more, so that it can be copied elsewhere. */
-  pieceBytes: 64 * mib,
+  segmentBytes: 64 * mib,
   /** Times that wait for the backup disk: those of half a minute under load, 1 MB. Then the newest ones are joined. */
   timePointsMax: 30_000,
 } as const;

@@ -10,14 +10,14 @@ import type { ClusterId, EpochMs, Index, MemberId, Revision } from "../../base/b
 import type { Clock } from "../../core/ports/clock.js";
 import type { Entry } from "../../core/raft/types.js";
 import type { BackupDisk, GrowingFile } from "../../storage/backups/backup-disk.js";
-import { pieceName } from "../../storage/backups/backup-files.js";
+import { segmentName } from "../../storage/backups/backup-files.js";
 import {
   type EntryId,
   encodeBatch,
   encodeFileHead,
   encodeHead,
   idOf,
-} from "../../storage/backups/piece-format.js";
+} from "../../storage/backups/segment-format.js";
 import { archiveLimits } from "./limits.js";
 
 export interface ArchivedLog {
@@ -52,7 +52,7 @@ interface TimePoint {
   readonly isQuiet?: true;
 }
 
-interface Piece {
+interface OpenSegment {
   readonly file: GrowingFile;
   sizeBytes: number;
 }
@@ -73,7 +73,7 @@ const compactionDelayMsMax = 5_000;
 export class LogArchiver {
   /** The backup that the log follows, and the newest entry that is written. Undefined while this member does not archive. */
   private position: { readonly backup: string; readonly branchPoint: string; last: EntryId } | undefined;
-  private piece: Piece | undefined;
+  private segment: OpenSegment | undefined;
   private work: Promise<void> = Promise.resolve();
   /** Times that are not written yet. A member that does not archive notes them too, because it may have to go on. */
   private readonly timePoints: TimePoint[] = [];
@@ -126,17 +126,17 @@ export class LogArchiver {
 
   /**
    * Goes on after the entry `last`, in a new file of `backup`. What was applied before this call also goes to the old file.
-   * `branchPoint`: as in PieceHead. Never rejects.
+   * `branchPoint`: as in SegmentHead. Never rejects.
    */
   begin(backup: string, last: EntryId, branchPoint: string): Promise<void> {
     const now = this.timePointNow();
     return this.enqueue(async () => {
       const repeats = this.isActive;
       await this.writeTimePoints(now.index);
-      await this.closePiece();
+      await this.closeSegment();
       this.position = { backup, last, branchPoint };
       // A restarted member finds its place by this file, even if nothing is written until then.
-      await this.openPiece();
+      await this.openSegment();
       if (repeats) this.timePoints.unshift(now);
       await this.writeTimePoints();
     });
@@ -168,7 +168,7 @@ export class LogArchiver {
     return this.enqueue(async () => {
       await this.writeTimePoints();
       this.position = undefined;
-      await this.closePiece();
+      await this.closeSegment();
     });
   }
 
@@ -212,7 +212,7 @@ export class LogArchiver {
   private enqueue(task: () => Promise<void>): Promise<void> {
     this.work = this.work.then(task).catch(async (error: unknown) => {
       this.position = undefined;
-      await this.closePiece().catch(() => {});
+      await this.closeSegment().catch(() => {});
       this.deps.failed(error);
     });
     return this.work;
@@ -266,37 +266,38 @@ export class LogArchiver {
 
   private async write(batches: readonly Uint8Array[]): Promise<void> {
     if (batches.length === 0) return;
-    if (this.piece !== undefined && this.piece.sizeBytes >= archiveLimits.pieceBytes) await this.closePiece();
-    this.piece ??= await this.openPiece();
-    const { file } = this.piece;
+    if (this.segment !== undefined && this.segment.sizeBytes >= archiveLimits.segmentBytes)
+      await this.closeSegment();
+    this.segment ??= await this.openSegment();
+    const { file } = this.segment;
     const bytes = Buffer.concat(batches);
     await file.writeFile(bytes);
-    this.piece.sizeBytes += bytes.length;
+    this.segment.sizeBytes += bytes.length;
     const nowMs = this.deps.clock.monotonicMs();
     if (nowMs - this.syncedMs < idleMs) return;
     await file.datasync();
     this.syncedMs = nowMs;
   }
 
-  private async openPiece(): Promise<Piece> {
+  private async openSegment(): Promise<OpenSegment> {
     const { backup, last, branchPoint } = this.position!;
     const { clusterId, memberId } = this.deps.log;
-    const path = join(this.directory, pieceName(backup, last.index + 1, memberId));
+    const path = join(this.directory, segmentName(backup, last.index + 1, memberId));
     const file = await this.deps.disk.create(path);
-    this.piece = { file, sizeBytes: 0 };
+    this.segment = { file, sizeBytes: 0 };
     const head = encodeHead({ clusterId, previous: last, branchPoint });
     await file.writeFile(Buffer.concat([encodeFileHead(), head]));
-    return this.piece;
+    return this.segment;
   }
 
-  private async closePiece(): Promise<void> {
-    const { piece } = this;
-    this.piece = undefined;
-    if (piece === undefined) return;
+  private async closeSegment(): Promise<void> {
+    const { segment } = this;
+    this.segment = undefined;
+    if (segment === undefined) return;
     try {
-      await piece.file.datasync();
+      await segment.file.datasync();
     } finally {
-      await piece.file.close();
+      await segment.file.close();
     }
   }
 }

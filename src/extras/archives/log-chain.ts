@@ -6,9 +6,9 @@
 
 import type { ClusterId } from "../../base/brand.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import type { PieceFile } from "../../storage/backups/backup-files.js";
-import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/piece-format.js";
-import { CutPiece, PieceReader } from "../../storage/backups/piece-reader.js";
+import type { ArchiveSegment } from "../../storage/backups/backup-files.js";
+import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/segment-format.js";
+import { SegmentReader, TruncatedSegment } from "../../storage/backups/segment-reader.js";
 
 export class LogChain {
   private last: EntryId;
@@ -18,10 +18,10 @@ export class LogChain {
   /** True if only the end of the last file cannot be read. A crash leaves it like that. */
   isWhole = true;
 
-  /** `start`: the last entry in the snapshot. `pieces`: those of the snapshot first. */
+  /** `start`: the last entry in the snapshot. `segments`: those of the snapshot first. */
   constructor(
     start: EntryId,
-    private readonly pieces: readonly PieceFile[],
+    private readonly segments: readonly ArchiveSegment[],
     private readonly disk: BackupDisk,
   ) {
     this.last = start;
@@ -29,21 +29,21 @@ export class LogChain {
 
   /** Can be read once. Errors: SnapshotError, and those of the system. */
   async *batches(): AsyncGenerator<Batch> {
-    for (const { path } of this.pieces) {
+    for (const { path } of this.segments) {
       this.isWhole &&= this.problem === undefined;
       try {
-        await using piece = await PieceReader.open(path, this.disk);
-        yield* this.newIn(piece, path);
+        await using segment = await SegmentReader.open(path, this.disk);
+        yield* this.newIn(segment, path);
       } catch (error) {
-        if (!(error instanceof CutPiece)) throw error;
+        if (!(error instanceof TruncatedSegment)) throw error;
         // The next piece often begins at this place.
         this.problem ??= error.message;
       }
     }
   }
 
-  private async *newIn(piece: PieceReader, path: string): AsyncGenerator<Batch> {
-    const { clusterId, previous } = piece.head;
+  private async *newIn(segment: SegmentReader, path: string): AsyncGenerator<Batch> {
+    const { clusterId, previous } = segment.head;
     if (clusterId !== (this.clusterId ?? clusterId)) return;
     if (previous.index > this.last.index) {
       this.problem ??= `the log from entry ${this.last.index + 1} to ${previous.index} is missing before ${path}`;
@@ -53,7 +53,7 @@ export class LogChain {
     let follows = isSameEntry(previous, this.last);
     if (!follows && previous.index === this.last.index) return;
     if (follows) this.nothingIsMissing();
-    for await (const batch of piece.batches()) {
+    for await (const batch of segment.batches()) {
       const known = follows ? undefined : batch.entries.find(({ index }) => index === this.last.index);
       if (known !== undefined) {
         follows = isSameEntry(idOf(known), this.last);

@@ -20,7 +20,7 @@ import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { Entry } from "../../core/raft/types.js";
 import { StandbyState } from "../../gen/quorate.js";
 import { restoreState } from "../../member/start/restore-state.js";
-import type { Batch } from "../../storage/backups/piece-format.js";
+import type { Batch } from "../../storage/backups/segment-format.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import type { RestoreTarget } from "./find-state.js";
 

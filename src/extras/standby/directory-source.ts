@@ -13,7 +13,7 @@ import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision }
 import { formatId } from "../../member/ids.js";
 import { pause } from "../../member/pause.js";
 import { type BackupFiles, listBackups } from "../../storage/backups/backup-files.js";
-import { PieceReader } from "../../storage/backups/piece-reader.js";
+import { SegmentReader } from "../../storage/backups/segment-reader.js";
 import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
 import { decodeMemberJson } from "../../storage/etcd/etcd-schema.js";
 import { type ImportTarget, importSnapshot } from "../../storage/etcd/import-snapshot.js";
@@ -46,11 +46,11 @@ export class DirectorySource implements Source {
   }
 
   async timelines(): Promise<readonly Timeline[]> {
-    const pieces = (await this.backups()).flatMap((backup) => backup.pieces);
-    for (const { path } of pieces.reverse()) {
+    const segments = (await this.backups()).flatMap((backup) => backup.segments);
+    for (const { path } of segments.reverse()) {
       try {
-        await using piece = await PieceReader.open(path);
-        return [firstTimelineOf(piece.head.clusterId)];
+        await using segment = await SegmentReader.open(path);
+        return [firstTimelineOf(segment.head.clusterId)];
       } catch (error) {
         if (!isUnfinished(error)) throw error;
       }

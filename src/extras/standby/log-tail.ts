@@ -7,14 +7,18 @@ import { emptyBytes } from "../../base/bytes.js";
 import type { LogPosition } from "../../core/apply/standby-record.js";
 import { leavesTimeline, storeEntryKind } from "../../core/apply/store-entries.js";
 import type { FollowedEntry } from "../../gen/quorate.js";
-import { type BackupFiles, newestFirst, type PieceFile } from "../../storage/backups/backup-files.js";
-import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/piece-format.js";
-import { CutPiece, type PiecePosition, PieceReader } from "../../storage/backups/piece-reader.js";
+import { type ArchiveSegment, type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
+import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/segment-format.js";
+import {
+  type SegmentPosition,
+  SegmentReader,
+  TruncatedSegment,
+} from "../../storage/backups/segment-reader.js";
 import { type Followed, LogGone } from "./source.js";
 
 /** How far a piece was read. */
 interface Reading {
-  position: PiecePosition;
+  position: SegmentPosition;
   /** True once the last known entry was found in it, or just before it. */
   follows: boolean;
 }
@@ -50,13 +54,13 @@ export class LogTail {
   async *next(backups: readonly BackupFiles[]): AsyncGenerator<Batch> {
     if (this.hasEnded) throw this.gone();
     for (let read = ""; ; ) {
-      const paths = this.piecesNow(backups);
+      const paths = this.segmentsNow(backups);
       if (paths.join() === read) break;
       read = paths.join();
       for (const path of this.readings.keys()) if (!paths.includes(path)) this.readings.delete(path);
       for (const path of paths) yield* this.readOn(path);
     }
-    if (!this.mayGoOn(newestFirst(backups).find(({ pieces }) => pieces.length > 0))) throw this.gone();
+    if (!this.mayGoOn(newestFirst(backups).find(({ segments }) => segments.length > 0))) throw this.gone();
   }
 
   followed({ timeMs, revision, entries }: Batch): Followed {
@@ -81,14 +85,17 @@ export class LogTail {
    * another one. When a line between the members was broken, two of them write the same log for a moment, and then either of them goes on. So
    * each writer has a piece here. Backups that are dated ahead may be newer or older than that one.
    */
-  private piecesNow(backups: readonly BackupFiles[]): readonly string[] {
+  private segmentsNow(backups: readonly BackupFiles[]): readonly string[] {
     const inTime = newestFirst(backups)
       .filter(({ savedMs }) => this.isSure || this.isOfKnownTime(savedMs))
-      .map((files) => ({ ...files, pieces: files.pieces.filter((piece) => this.beginsInTime(piece)) }))
-      .filter(({ pieces }) => pieces.length > 0);
+      .map((files) => ({
+        ...files,
+        segments: files.segments.filter((segment) => this.beginsInTime(segment)),
+      }))
+      .filter(({ segments }) => segments.length > 0);
     return inTime
       .filter(({ isDatedAhead }, at) => at === 0 || isDatedAhead)
-      .flatMap(({ pieces }) => [...new Map(pieces.map(({ writer, path }) => [writer, path])).values()]);
+      .flatMap(({ segments }) => [...new Map(segments.map(({ writer, path }) => [writer, path])).values()]);
   }
 
   /**
@@ -105,23 +112,23 @@ export class LogTail {
 
   /** False if the newest backup proves that the next entry is missing here, or belongs to another log. */
   private mayGoOn(newest: BackupFiles | undefined): boolean {
-    if (newest === undefined || newest.pieces.some((piece) => !this.beginsInTime(piece))) return false;
+    if (newest === undefined || newest.segments.some((segment) => !this.beginsInTime(segment))) return false;
     const isFollowed = [...this.readings.values()].some(({ follows }) => follows);
     // Only a restored cluster has fewer entries at a later time.
     return isFollowed || this.knownMs === 0 || this.isOfKnownTime(newest.savedMs);
   }
 
-  private beginsInTime({ firstIndex }: PieceFile): boolean {
+  private beginsInTime({ firstIndex }: ArchiveSegment): boolean {
     return firstIndex <= this.last.index + 1;
   }
 
   private async *readOn(path: string): AsyncGenerator<Batch> {
     try {
-      await using piece = await PieceReader.open(path);
-      const reading = await this.readingOf(piece, path);
-      for await (const batch of piece.batches()) {
+      await using segment = await SegmentReader.open(path);
+      const reading = await this.readingOf(segment, path);
+      for await (const batch of segment.batches()) {
         reading.follows ||= batch.entries.some((entry) => this.isLast(idOf(entry)));
-        reading.position = piece.position;
+        reading.position = segment.position;
         const news = reading.follows ? this.newIn(batch) : undefined;
         if (news !== undefined) yield news;
         if (this.hasEnded) throw this.gone();
@@ -132,10 +139,10 @@ export class LogTail {
   }
 
   /** Errors: LogGone. */
-  private async readingOf(piece: PieceReader, path: string): Promise<Reading> {
+  private async readingOf(segment: SegmentReader, path: string): Promise<Reading> {
     const before = this.readings.get(path);
-    if (before !== undefined && (await piece.goOn(before.position))) return before;
-    const reading = { position: piece.position, follows: this.isLast(piece.head.previous) };
+    if (before !== undefined && (await segment.goOn(before.position))) return before;
+    const reading = { position: segment.position, follows: this.isLast(segment.head.previous) };
     this.readings.set(path, reading);
     return reading;
   }
@@ -172,5 +179,7 @@ export class LogTail {
  * old copy before they name the new one.
  */
 export function isUnfinished(error: unknown): boolean {
-  return error instanceof CutPiece || ["ENOENT", "ESTALE"].includes((error as NodeJS.ErrnoException).code!);
+  return (
+    error instanceof TruncatedSegment || ["ENOENT", "ESTALE"].includes((error as NodeJS.ErrnoException).code!)
+  );
 }

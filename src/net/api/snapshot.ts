@@ -22,7 +22,7 @@ import type { ServerStreamService } from "./service.js";
 /** A client continues within seconds, or a person sees the failure and runs the command again. */
 const keptMsMax = 600_000;
 
-interface Piece {
+interface Chunk {
   readonly blob: Uint8Array;
   /** Bytes of the file after this piece. */
   readonly leftBytes: number;
@@ -33,7 +33,7 @@ interface Piece {
 /** Memory of one call: a slice of the store, the one that is read ahead, and the pages made of them. */
 const sendingBytes = 4 * limits.blockReadBytesMax;
 
-export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequest, Piece> {
+export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequest, Chunk> {
   const files = new OpenFiles(member);
   return {
     kind: "serverStream",
@@ -115,7 +115,7 @@ async function closeUnused({ calls, view }: OpenFile): Promise<void> {
 }
 
 /** Makes the whole file again, because its hash needs all of it, and sends what comes after the first `from` bytes. */
-async function send({ name, snapshot }: OpenFile, from: number, sink: ResponseSink<Piece>): Promise<void> {
+async function send({ name, snapshot }: OpenFile, from: number, sink: ResponseSink<Chunk>): Promise<void> {
   let end = 0;
   for await (const chunk of snapshot.chunks()) {
     end += chunk.length;
@@ -135,7 +135,7 @@ const field = { remainingBytes: 2, blob: 3, version: 4, receivedBytes: 1_001 } a
 const versionBytes = utf8Bytes(storageVersion);
 
 /** A SnapshotResponse without a copy of the blob. The fields are in the order of their numbers, which is that of the JSON too. */
-function encodeResponse({ leftBytes, blob, receivedBytes }: Piece): readonly Uint8Array[] {
+function encodeResponse({ leftBytes, blob, receivedBytes }: Chunk): readonly Uint8Array[] {
   const head = new ProtoWriter(32)
     .int64Field(field.remainingBytes, leftBytes)
     .varint(field.blob * 8 + wireBytes)

@@ -191,11 +191,11 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
 
   private writeFragments(header: HeaderFields, watch: Watch, events: EncodedEvents): boolean {
     const { fragmentBytes } = this.options;
-    const pieces = events.split(fragmentBytes - limits.watchHeadBytesMax);
-    const last = pieces.length - 1;
+    const fragments = events.split(fragmentBytes - limits.watchHeadBytesMax);
+    const last = fragments.length - 1;
     let keepsUp = true;
-    pieces.forEach((piece, at) => {
-      keepsUp = this.write(encodeWatchEvents(header, watch.id, piece, at < last));
+    fragments.forEach((fragment, at) => {
+      keepsUp = this.write(encodeWatchEvents(header, watch.id, fragment, at < last));
     });
     return keepsUp;
   }

@@ -37,7 +37,7 @@ export class Outlet {
 
 /** The log may drop an entry before the transport has sent it. */
 function lent(part: Uint8Array): Uint8Array {
-  if (part.length < limits.entryPieceBytesMin || !reusedMemory.owns(part)) return part;
+  if (part.length < limits.entryBufferBytesMin || !reusedMemory.owns(part)) return part;
   // Another object, because the log may send the same one to another peer.
   const view = part.subarray();
   reusedMemory.share(part);

@@ -8,7 +8,7 @@ import { newMemory } from "../../http2/grpc-framing.js";
 
 /** True for the size of a message that arrives in several pieces, and is put together in reused memory. */
 export function isReused(sizeBytes: number): boolean {
-  return sizeBytes >= limits.entryPieceBytesMin && sizeBytes <= limits.peerReusedFrameBytesMax;
+  return sizeBytes >= limits.entryBufferBytesMin && sizeBytes <= limits.peerReusedFrameBytesMax;
 }
 
 /**

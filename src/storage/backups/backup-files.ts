@@ -11,7 +11,7 @@ import { join } from "node:path";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import { localDisk } from "./backup-disk.js";
 
-export interface PieceFile {
+export interface ArchiveSegment {
   readonly path: string;
   readonly firstIndex: Index;
   /** Id of the member, as in the name. */
@@ -30,7 +30,7 @@ export interface BackupFiles {
   /** Path of the snapshot; undefined if it was not finished, or was deleted. */
   readonly snapshot: string | undefined;
   /** In the order of their first entries. */
-  readonly pieces: readonly PieceFile[];
+  readonly segments: readonly ArchiveSegment[];
 }
 
 export const snapshotEnding = ".db";
@@ -47,7 +47,7 @@ export function backupName(member: string, savedMs: EpochMs): string {
   return `${encodeURIComponent(member)}-${stamp.replaceAll(":", "-")}`;
 }
 
-export function pieceName(backup: string, firstIndex: Index, writer: MemberId): string {
+export function segmentName(backup: string, firstIndex: Index, writer: MemberId): string {
   return `${backup}.${String(firstIndex).padStart(16, "0")}-${writer.toString(16)}.log`;
 }
 
@@ -57,16 +57,16 @@ export async function listBackups(
   nowMs: EpochMs,
   disk = localDisk,
 ): Promise<readonly BackupFiles[]> {
-  const found = new Map<string, { snapshot: string | undefined; readonly pieces: PieceFile[] }>();
+  const found = new Map<string, { snapshot: string | undefined; readonly segments: ArchiveSegment[] }>();
   for (const file of (await disk.list(directory)).sort()) {
     const [, name, index, writer = ""] =
       /^(.+-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d)\.(?:db|(\d{16})-([0-9a-f]+)\.log)$/.exec(file) ?? [];
     if (name === undefined || Number.isNaN(timeIn(name))) continue;
-    const backup = found.get(name) ?? { snapshot: undefined, pieces: [] };
+    const backup = found.get(name) ?? { snapshot: undefined, segments: [] };
     found.set(name, backup);
     const path = join(directory, file);
     if (index === undefined) backup.snapshot = path;
-    else backup.pieces.push({ path, firstIndex: Number(index), writer });
+    else backup.segments.push({ path, firstIndex: Number(index), writer });
   }
   return [...found]
     .map(([name, files]) => {

@@ -29,7 +29,7 @@ export interface ValueMemory {
 }
 
 /** The memory that holds the values from position `first` on, up to the next piece. */
-interface Piece {
+interface ValueBuffer {
   first: number;
   readonly memory: ValueMemory;
 }
@@ -40,7 +40,7 @@ export class RevisionColumns {
   private subs = new Uint32Array(capacityMin);
   private starts = new Uint32Array(capacityMin);
   private ends = new Uint32Array(capacityMin);
-  private pieces: Piece[] = [];
+  private buffers: ValueBuffer[] = [];
   private count = 0;
 
   get length(): number {
@@ -57,7 +57,7 @@ export class RevisionColumns {
     end: number,
   ): void {
     assert(sub >= 0 && sub <= subMax && Number.isSafeInteger(main), "main and sub revision are in range");
-    if (this.pieces.at(-1)?.memory !== memory) this.pieces.push({ first: this.count, memory });
+    if (this.buffers.at(-1)?.memory !== memory) this.buffers.push({ first: this.count, memory });
     if (this.count === this.mains.length) this.resize(2 * this.count);
     const at = this.count++;
     this.mains[at] = main;
@@ -82,8 +82,8 @@ export class RevisionColumns {
     this.subs.set(source.subs.subarray(0, count), before);
     this.starts.set(source.starts.subarray(0, count), before);
     this.ends.set(source.ends.subarray(0, count), before);
-    for (const piece of source.pieces) {
-      if (piece.first < count) this.pieces.push({ ...piece, first: before + piece.first });
+    for (const buffer of source.buffers) {
+      if (buffer.first < count) this.buffers.push({ ...buffer, first: before + buffer.first });
     }
     this.count = before + count;
   }
@@ -107,7 +107,7 @@ export class RevisionColumns {
 
   /** A copy, because the original memory may be reused. */
   valueAt(position: number): Uint8Array {
-    const { bytes } = this.pieces[pieceAt(this.pieces, position)]!.memory;
+    const { bytes } = this.buffers[bufferAt(this.buffers, position)]!.memory;
     return copyPooledBytes(bytes.subarray(this.starts[position]!, this.ends[position]!));
   }
 
@@ -135,27 +135,27 @@ export class RevisionColumns {
    * at `offset`.
    */
   copyValues(from: number, to: number, target: Uint8Array, offset: number): void {
-    const { starts, ends, pieces } = this;
-    let piece = pieceAt(pieces, from);
+    const { starts, ends, buffers } = this;
+    let buffer = bufferAt(buffers, from);
     let written = offset;
     for (let at = from; at < to; ) {
       const start = starts[at]!;
-      const pieceEnd = Math.min(pieces[piece + 1]?.first ?? this.count, to);
+      const bufferEnd = Math.min(buffers[buffer + 1]?.first ?? this.count, to);
       let last = at;
-      while (last + 1 < pieceEnd && starts[last + 1] === ends[last]) last++;
+      while (last + 1 < bufferEnd && starts[last + 1] === ends[last]) last++;
       const end = ends[last]!;
-      target.set(pieces[piece]!.memory.bytes.subarray(start, end), written);
+      target.set(buffers[buffer]!.memory.bytes.subarray(start, end), written);
       written += end - start;
       at = last + 1;
-      if (at === pieceEnd) piece++;
+      if (at === bufferEnd) buffer++;
     }
   }
 
   /** The memory of a value up to its end, in which a block can be built around it; undefined if there is no room for that. */
   blockRoomAt(position: number): Uint8Array | undefined {
-    const piece = this.pieces[pieceAt(this.pieces, position)]!;
-    if (!piece.memory.hasBlockRoom || piece.first !== position) return undefined;
-    return piece.memory.bytes.subarray(0, this.ends[position]!);
+    const buffer = this.buffers[bufferAt(this.buffers, position)]!;
+    if (!buffer.memory.hasBlockRoom || buffer.first !== position) return undefined;
+    return buffer.memory.bytes.subarray(0, this.ends[position]!);
   }
 
   /** Removes the `count` oldest revisions. Returns the memory that no longer holds a value. */
@@ -165,9 +165,10 @@ export class RevisionColumns {
       column.copyWithin(0, count, this.count);
     this.count -= count;
     let gone = 0;
-    while (gone < this.pieces.length && (this.pieces[gone + 1]?.first ?? count + this.count) <= count) gone++;
-    const dropped = this.pieces.splice(0, gone);
-    for (const piece of this.pieces) piece.first = Math.max(piece.first - count, 0);
+    while (gone < this.buffers.length && (this.buffers[gone + 1]?.first ?? count + this.count) <= count)
+      gone++;
+    const dropped = this.buffers.splice(0, gone);
+    for (const buffer of this.buffers) buffer.first = Math.max(buffer.first - count, 0);
     if (this.mains.length > capacityKept && this.count < capacityKept / 4) this.resize(capacityKept);
     return dropped.map(({ memory }) => memory);
   }
@@ -212,12 +213,12 @@ export function columnsOf(records: readonly RevisionRecord[]): RevisionColumns {
 }
 
 /** Index of the piece that contains `position`: the last one that begins at or before it. The list must not be empty. */
-function pieceAt(pieces: readonly { readonly first: number }[], position: number): number {
+function bufferAt(buffers: readonly { readonly first: number }[], position: number): number {
   let low = 0;
-  let high = pieces.length - 1;
+  let high = buffers.length - 1;
   while (low < high) {
     const middle = (low + high + 1) >>> 1;
-    if (pieces[middle]!.first <= position) low = middle;
+    if (buffers[middle]!.first <= position) low = middle;
     else high = middle - 1;
   }
   return low;

@@ -29,9 +29,9 @@ function encoded(store: MvccStore, request = range("k", "l")): readonly Uint8Arr
 }
 
 const piecesOf = (parts: readonly Uint8Array[]): Uint8Array[] =>
-  parts.map((part) => reusedMemory.lentWith(part)).filter((piece) => piece !== undefined);
-const buffersOf = (pieces: readonly Uint8Array[]): ReadonlySet<ArrayBufferLike> =>
-  new Set(pieces.map(({ buffer }) => buffer));
+  parts.map((part) => reusedMemory.lentWith(part)).filter((buffer) => buffer !== undefined);
+const buffersOf = (buffers: readonly Uint8Array[]): ReadonlySet<ArrayBufferLike> =>
+  new Set(buffers.map(({ buffer }) => buffer));
 
 describe("a range answer encoded while it is read", () => {
   test("has the same bytes as one encoded at once, for values of any size", () => {
@@ -63,11 +63,11 @@ describe("a range answer encoded while it is read", () => {
     const first = encoded(store);
     const bytes = Buffer.concat(first);
     const lent = piecesOf(first);
-    expect(lent).toHaveLength(Math.ceil(bytes.length / limits.answerPieceBytes));
+    expect(lent).toHaveLength(Math.ceil(bytes.length / limits.answerBufferBytes));
     const second = encoded(store);
     expect(buffersOf([...lent, ...piecesOf(second)]).size).toBe(2 * lent.length);
     expect(Buffer.concat(first).equals(bytes)).toBe(true);
-    for (const piece of lent) reusedMemory.giveBack(piece);
+    for (const buffer of lent) reusedMemory.giveBack(buffer);
     const third = piecesOf(encoded(store));
     expect(buffersOf([...lent, ...third]).size).toBe(lent.length);
     expect(Buffer.concat(second).equals(bytes)).toBe(true);

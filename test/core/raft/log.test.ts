@@ -54,9 +54,9 @@ describe("the entries in memory", () => {
   });
 
   it("drops small entries, and keeps a large one whose memory they share", () => {
-    const message = reusedMemory.take(2 * limits.entryPieceBytesMin);
-    const large = message.subarray(0, limits.entryPieceBytesMin).fill(1);
-    const small = message.subarray(limits.entryPieceBytesMin, limits.entryPieceBytesMin + 10);
+    const message = reusedMemory.take(2 * limits.entryBufferBytesMin);
+    const large = message.subarray(0, limits.entryBufferBytesMin).fill(1);
+    const small = message.subarray(limits.entryBufferBytesMin, limits.entryBufferBytesMin + 10);
     const entries = [small, small, small, large].map((data, at) => ({ ...entry(1, at + 1), data }));
     const log = new MemoryLog();
     log.append(entries);

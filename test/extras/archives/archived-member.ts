@@ -20,7 +20,7 @@ import { restoreState } from "../../../src/member/start/restore-state.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { backupName } from "../../../src/storage/backups/backup-files.js";
-import { idOf } from "../../../src/storage/backups/piece-format.js";
+import { idOf } from "../../../src/storage/backups/segment-format.js";
 import { EtcdFile } from "../../../src/storage/etcd/etcd-file.js";
 import { restoreStore } from "../../../src/storage/etcd/restore-store.js";
 import { openSnapshot } from "../../../src/storage/etcd/snapshot.js";

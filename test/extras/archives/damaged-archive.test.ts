@@ -15,7 +15,7 @@ import { endOfLog } from "../../../src/extras/archives/cluster-backups.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { listBackups } from "../../../src/storage/backups/backup-files.js";
-import { formatVersion } from "../../../src/storage/backups/piece-format.js";
+import { formatVersion } from "../../../src/storage/backups/segment-format.js";
 import { run } from "../../cli/fake-host.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored } from "./archived-member.js";
@@ -43,7 +43,7 @@ async function goOn(of: ArchivedMember): Promise<void> {
   await of.archiver.begin(end!.backup, end!.last, "");
 }
 
-async function pieces(): Promise<readonly string[]> {
+async function segments(): Promise<readonly string[]> {
   const names = await readdir(directory.path);
   return names
     .filter((name) => name.endsWith(".log"))
@@ -79,7 +79,7 @@ test("a crash in the middle of a write does no harm, and the next process goes o
   await member.snapshot();
   put(member, 3);
   await member.restart();
-  const [first] = await pieces();
+  const [first] = await segments();
   await change(first!, (bytes) => bytes.subarray(0, bytes.length - 3));
   const { mvcc } = await restored(directory.path, { kind: "newest" });
   expect(mvcc.revision).toBe(3);
@@ -87,17 +87,17 @@ test("a crash in the middle of a write does no harm, and the next process goes o
   put(member, 2);
   await member.archiver.stop();
   expect(await revisionAt(6)).toBe(6);
-  expect(await pieces()).toHaveLength(2);
+  expect(await segments()).toHaveLength(2);
 });
 
 test("the newest state can be restored before the next process has written something behind a cut record", async () => {
   await member.snapshot();
   put(member, 3);
   await member.restart();
-  const [first] = await pieces();
+  const [first] = await segments();
   await change(first!, (bytes) => Buffer.concat([bytes, Buffer.alloc(5)]));
   await goOn(member);
-  expect(await pieces()).toHaveLength(2);
+  expect(await segments()).toHaveLength(2);
   const { mvcc } = await restored(directory.path, { kind: "newest" });
   expect(mvcc.revision).toBe(4);
 });
@@ -112,7 +112,7 @@ test("a missing or damaged piece is named, with the next state that can be resto
   await member.snapshot();
   put(member, 1);
   await member.archiver.stop();
-  const [, second, third] = await pieces();
+  const [, second, third] = await segments();
   const bytes = await readFile(second!);
   await change(second!, (whole) => {
     whole[whole.length - 5]! ^= 1;
@@ -177,8 +177,8 @@ test("a log of a newer release is refused by its format", async () => {
   await member.snapshot();
   put(member, 1);
   await member.archiver.stop();
-  const [piece] = await pieces();
-  await change(piece!, (bytes) => {
+  const [segment] = await segments();
+  await change(segment!, (bytes) => {
     bytes.writeUInt32LE(formatVersion + 1, 8);
     return bytes;
   });

@@ -46,18 +46,18 @@ export class EncodedEvents {
 
   /** The same events in pieces of less than `bytesMax` each. An event that is larger is a piece by itself. */
   split(bytesMax: number): readonly EncodedEvents[] {
-    const pieces: Event[][] = [];
+    const fragments: Event[][] = [];
     let bytes = bytesMax;
     for (const event of this.events) {
       const size = fieldSize(eventSize(event));
       if (bytes + size >= bytesMax) {
-        pieces.push([]);
+        fragments.push([]);
         bytes = 0;
       }
-      pieces.at(-1)!.push(event);
+      fragments.at(-1)!.push(event);
       bytes += size;
     }
-    return pieces.map((events) => new EncodedEvents(events));
+    return fragments.map((events) => new EncodedEvents(events));
   }
 }
 

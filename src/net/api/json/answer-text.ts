@@ -69,9 +69,9 @@ export class AnswerText implements LongText {
     return this.levels.length === 0;
   }
 
-  /** Returns about limits.jsonPieceCharacters. */
+  /** Returns about limits.jsonChunkCharacters. */
   next(): string {
-    while (!this.isOver && this.text.length < limits.jsonPieceCharacters) this.step();
+    while (!this.isOver && this.text.length < limits.jsonChunkCharacters) this.step();
     const { text } = this;
     this.text = "";
     return text;

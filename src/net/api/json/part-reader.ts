@@ -83,8 +83,8 @@ export class PartReader {
 
   /** Frees the memory of the last part. */
   private free(): void {
-    const piece = reusedMemory.lentWith(this.part);
-    if (piece !== undefined) reusedMemory.giveBack(piece);
+    const buffer = reusedMemory.lentWith(this.part);
+    if (buffer !== undefined) reusedMemory.giveBack(buffer);
     this.part = emptyBytes;
     this.offset = 0;
   }

@@ -76,7 +76,7 @@ export class TextSender {
     this.waiting++;
     await this.last;
     try {
-      await this.sendPieces(first, text, joinedMax);
+      await this.sendChunks(first, text, joinedMax);
     } catch (error) {
       this.failed(error);
       this.response.end();
@@ -86,7 +86,7 @@ export class TextSender {
   }
 
   /** Makes and sends a text, with other work in between, until the client has gone. */
-  private async sendPieces(first: string, text: LongText, joinedMax: number): Promise<void> {
+  private async sendChunks(first: string, text: LongText, joinedMax: number): Promise<void> {
     let joined = first;
     for (let untilMs = 0; !text.isOver; joined += text.next()) {
       this.joinedCharacters = joined.length;

@@ -83,7 +83,7 @@ describe("an answer in JSON", () => {
     while (!text.isOver) pieces.push(text.next());
     expect(pieces.join("")).toBe(`<${expectedText(rangeResponse, bytes)}>`);
     const lengths = pieces.map(({ length }) => length);
-    expect(Math.max(...lengths)).toBeLessThan(1.5 * limits.jsonPieceCharacters);
-    expect(Math.min(...lengths.slice(0, -1))).toBeGreaterThanOrEqual(limits.jsonPieceCharacters);
+    expect(Math.max(...lengths)).toBeLessThan(1.5 * limits.jsonChunkCharacters);
+    expect(Math.min(...lengths.slice(0, -1))).toBeGreaterThanOrEqual(limits.jsonChunkCharacters);
   });
 });

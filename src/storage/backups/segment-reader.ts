@@ -16,45 +16,46 @@ import {
   decodeRecordHead,
   fileHeadBytes,
   formatVersion,
-  type PieceHead,
   recordHeadBytes,
-} from "./piece-format.js";
+  type SegmentHead,
+} from "./segment-format.js";
 
 /** The rest of a piece cannot be read. At the end of a piece this is normal after a crash. */
-export class CutPiece extends Error {
-  override readonly name = "CutPiece";
+export class TruncatedSegment extends Error {
+  override readonly name = "TruncatedSegment";
 }
 
 /** Up to where a piece was read. It names the last record, because the file may be replaced by one with other records. */
-export interface PiecePosition {
+export interface SegmentPosition {
   readonly recordAt: number;
   readonly checksum: number;
   /** The end of the record. */
   readonly at: number;
 }
 
-export class PieceReader implements AsyncDisposable {
+export class SegmentReader implements AsyncDisposable {
   private constructor(
-    readonly head: PieceHead,
+    readonly head: SegmentHead,
     private readonly file: ReadableFile,
-    private read: PiecePosition,
+    private read: SegmentPosition,
     private readonly sizeBytes: number,
     private readonly path: string,
   ) {}
 
-  /** Errors: CutPiece; SnapshotError if a newer release has written the file; those of the system. */
-  static async open(path: string, disk = localDisk): Promise<PieceReader> {
+  /** Errors: TruncatedSegment; SnapshotError if a newer release has written the file; those of the system. */
+  static async open(path: string, disk = localDisk): Promise<SegmentReader> {
     const file = await disk.open(path);
     try {
       const { size } = await file.stat();
       const version = size < fileHeadBytes ? undefined : decodeFileHead(await readAt(file, 0, fileHeadBytes));
-      if (version === undefined) throw new CutPiece(`${path} is not a log of quorate, or is truncated`);
+      if (version === undefined)
+        throw new TruncatedSegment(`${path} is not a log of quorate, or is truncated`);
       if (version > formatVersion) {
         const text = `${path} has format ${version}, and this release reads formats up to ${formatVersion}`;
         throw new SnapshotError(`${text}. Use the release that wrote it`);
       }
       const { content, position } = await readRecord(file, fileHeadBytes, size, path);
-      return new PieceReader(decoded(decodeHead, content, path), file, position, size, path);
+      return new SegmentReader(decoded(decodeHead, content, path), file, position, size, path);
     } catch (error) {
       await file.close();
       throw error;
@@ -62,16 +63,17 @@ export class PieceReader implements AsyncDisposable {
   }
 
   /** After the last batch. */
-  get position(): PiecePosition {
+  get position(): SegmentPosition {
     return this.read;
   }
 
   /**
-   * Goes on at the place of an earlier reader. False: there are other records now, and this reader begins with the first one. Errors: CutPiece
+   * Goes on at the place of an earlier reader. False: there are other records now, and this reader begins with the first one. Errors: TruncatedSegment
    * if the file has got shorter, because it is being written again.
    */
-  async goOn(position: PiecePosition): Promise<boolean> {
-    if (position.at > this.sizeBytes) throw new CutPiece(`${this.path} ends before byte ${position.at}`);
+  async goOn(position: SegmentPosition): Promise<boolean> {
+    if (position.at > this.sizeBytes)
+      throw new TruncatedSegment(`${this.path} ends before byte ${position.at}`);
     const { length, checksum } = decodeRecordHead(
       await readAt(this.file, position.recordAt, recordHeadBytes),
     );
@@ -81,7 +83,7 @@ export class PieceReader implements AsyncDisposable {
     return true;
   }
 
-  /** Errors: CutPiece, and those of the system. */
+  /** Errors: TruncatedSegment, and those of the system. */
   async *batches(): AsyncGenerator<Batch> {
     while (this.read.at < this.sizeBytes) {
       const { content, position } = await readRecord(this.file, this.read.at, this.sizeBytes, this.path);
@@ -100,15 +102,15 @@ async function readRecord(
   at: number,
   sizeBytes: number,
   path: string,
-): Promise<{ readonly content: Uint8Array; readonly position: PiecePosition }> {
+): Promise<{ readonly content: Uint8Array; readonly position: SegmentPosition }> {
   const start = at + recordHeadBytes;
   const text = `${path} is damaged or truncated at byte ${at} of ${sizeBytes}`;
-  if (start > sizeBytes) throw new CutPiece(text);
+  if (start > sizeBytes) throw new TruncatedSegment(text);
   const { length, checksum } = decodeRecordHead(await readAt(file, at, recordHeadBytes));
   // Some tools give a copy its size first. No record is empty, but zeros would look like one.
-  if (length === 0 || start + length > sizeBytes) throw new CutPiece(text);
+  if (length === 0 || start + length > sizeBytes) throw new TruncatedSegment(text);
   const content = await readAt(file, start, length);
-  if (crc32c(content) !== checksum) throw new CutPiece(text);
+  if (crc32c(content) !== checksum) throw new TruncatedSegment(text);
   return { content, position: { recordAt: at, checksum, at: start + length } };
 }
 
@@ -120,7 +122,8 @@ function decoded<Content>(
   try {
     return decode(content);
   } catch (error) {
-    if (error instanceof ProtoError) throw new CutPiece(`${path} has a malformed record: ${error.message}`);
+    if (error instanceof ProtoError)
+      throw new TruncatedSegment(`${path} has a malformed record: ${error.message}`);
     throw error;
   }
 }
@@ -129,7 +132,7 @@ async function readAt(file: ReadableFile, position: number, length: number): Pro
   const bytes = allocateBytes(length);
   for (let read = 0; read < length; ) {
     const { bytesRead } = await file.read(bytes, read, length - read, position + read);
-    if (bytesRead === 0) throw new CutPiece(`a file ends before byte ${position + length}`);
+    if (bytesRead === 0) throw new TruncatedSegment(`a file ends before byte ${position + length}`);
     read += bytesRead;
   }
   return bytes;

@@ -31,7 +31,7 @@ export interface EntryId {
   readonly checksum: number | undefined;
 }
 
-export interface PieceHead {
+export interface SegmentHead {
   readonly clusterId: ClusterId;
   /** The entry before the first one. */
   readonly previous: EntryId;
@@ -69,7 +69,7 @@ export function decodeFileHead(bytes: Uint8Array): number | undefined {
   return viewOf(bytes).getUint32(magic.length, true);
 }
 
-export function encodeHead({ clusterId, previous, branchPoint }: PieceHead): Uint8Array {
+export function encodeHead({ clusterId, previous, branchPoint }: SegmentHead): Uint8Array {
   const { index, term, checksum } = previous;
   const writer = new ProtoWriter(64).raw(roomForHead).bigField(1, clusterId);
   writer.int64Field(2, index).int64Field(3, term);
@@ -78,7 +78,7 @@ export function encodeHead({ clusterId, previous, branchPoint }: PieceHead): Uin
 }
 
 /** Errors: ProtoError. */
-export function decodeHead(content: Uint8Array): PieceHead {
+export function decodeHead(content: Uint8Array): SegmentHead {
   const reader = new ProtoReader(content);
   let clusterId: ClusterId = 0n;
   let branchPoint = "";
