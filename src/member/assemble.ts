@@ -163,7 +163,7 @@ function connect<Peers extends MemberPeers>(
     isRemoved: (id) => core.state.membership.isRemoved(id),
     member: (id) => core.state.membership.member(id),
     acquaintances,
-    logLevel: () => core.logLevel,
+    logFeatureVersion: () => core.logFeatureVersion,
     hasQuorum: () => core.raft.state.leader !== noMember,
     feedsEtcd: (id) =>
       core.logCompaction.feedsEtcd && (core.logCompaction.isOpen || core.state.membership.runsEtcd(id)),

@@ -31,7 +31,7 @@ export interface PeerDeps {
   readonly member: (member: MemberId) => MemberRecord | undefined;
   readonly acquaintances: Acquaintances;
   /** The level that a peer needs (apply/own-requests.ts). */
-  readonly logLevel: () => number;
+  readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */
   readonly hasQuorum: () => boolean;
   /** True if an etcd member may get this member's log. */

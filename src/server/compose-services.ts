@@ -184,7 +184,7 @@ export function peerServices(
     clusterId,
     memberId,
     lineage: peers.lineage,
-    meet: (peer, lineage, level) => peers.meet(peer, lineage, level),
+    meet: (peer, lineage, featureVersion) => peers.meet(peer, lineage, featureVersion),
     directory: {
       get isEmpty() {
         return core.state.membership.members().length === 0;

@@ -12,6 +12,6 @@ test("a member can be asked about its log while it installs an image of the stor
   const snapshot = { data: latin1ToBytes("image"), metadata };
   core.step({ type: "message", message: { type: "MsgSnap", to: id, from: leader.id, term, snapshot } });
   expect(core.raft.state.log.firstIndex()).toBeGreaterThan(core.applied + 1);
-  expect(core.logLevel).toBe(core.state.membership.level);
+  expect(core.logFeatureVersion).toBe(core.state.membership.featureVersion);
   expect(core.hasPrivateAhead).toBe(false);
 });

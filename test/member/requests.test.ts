@@ -7,7 +7,7 @@ import { isStoreError } from "../../src/base/etcd/errors.js";
 import { Histogram } from "../../src/base/etcd/metrics.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { seededRandom } from "../../src/base/prng.js";
-import { isOwnField, ownLevel } from "../../src/core/apply/own-requests.js";
+import { isOwnField, ownFeatureVersion } from "../../src/core/apply/own-requests.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
 import type { Caller } from "../../src/core/auth/caller.js";
@@ -26,10 +26,12 @@ function setUp() {
   const member = cluster.members[0]!;
   const clock = { nowMs: 1_000 };
   const events: CoreEvent["type"][] = [];
-  const levels = new Map<MemberId, number>();
+  const featureVersions = new Map<MemberId, number>();
   const deps = {
     core: member.core,
-    peers: { about: (id: MemberId) => (id === 1n ? thisMember : { level: levels.get(id) }) },
+    peers: {
+      about: (id: MemberId) => (id === 1n ? thisMember : { featureVersion: featureVersions.get(id) }),
+    },
     driver: fakeDriver((event) => {
       events.push(event.type);
       member.core.step(event);
@@ -40,7 +42,7 @@ function setUp() {
     random: seededRandom(1),
   } as unknown as Parts;
   const options = { memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
-  return { cluster, member, clock, events, levels, requests: new MemberRequests(options, deps) };
+  return { cluster, member, clock, events, featureVersions, requests: new MemberRequests(options, deps) };
 }
 
 function put(key: string): Uint8Array {
@@ -115,12 +117,12 @@ test("none of our own requests enters the log while a member runs etcd, which wo
 });
 
 test("a request that a member does not know enters the log only after all have been updated, and then also without them", () => {
-  const { member, requests, levels } = setUp();
+  const { member, requests, featureVersions } = setUp();
   const propose = () => requests.propose(RequestField.Standby, emptyBytes, patientClient);
   expect(propose).toThrow(/all members run this release of quorate; update or start .*2/);
-  for (const { id } of member.core.state.membership.members()) levels.set(id, ownLevel);
+  for (const { id } of member.core.state.membership.members()) featureVersions.set(id, ownFeatureVersion);
   expect(propose).not.toThrow();
-  levels.clear();
-  member.core.state.membership.raiseLevel(ownLevel);
+  featureVersions.clear();
+  member.core.state.membership.raiseFeatureVersion(ownFeatureVersion);
   expect(propose).not.toThrow();
 });

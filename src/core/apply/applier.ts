@@ -144,7 +144,7 @@ export class Applier {
       throw error;
     }
     const { id, field } = request;
-    this.deps.membership.raiseLevel(ownRequest(field)?.level ?? 0);
+    this.deps.membership.raiseFeatureVersion(ownRequest(field)?.featureVersion ?? 0);
     const outcome = outcomeOf(() => {
       this.deps.standby.checkOpen(field, request.body);
       return this.dispatch(request, index, awaited);

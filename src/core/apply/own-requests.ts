@@ -6,8 +6,8 @@ import { firstOwnField, type OwnField } from "./raft-request.js";
 import { type OwnRequest, requestTable } from "./request-table.js";
 
 /** What this release knows. */
-export const ownLevel = Math.max(
-  ...Object.values(requestTable).map((row) => ("level" in row ? row.level : 0)),
+export const ownFeatureVersion = Math.max(
+  ...Object.values(requestTable).map((row) => ("featureVersion" in row ? row.featureVersion : 0)),
 );
 
 /** Undefined for a request of etcd, and for one of a later release. */

@@ -48,13 +48,13 @@ export interface OwnRequest extends RequestRow {
   readonly subject: string;
   /**
    * What a member needs to know it. A member with a lower level would skip the entry, and have another state for ever. So such a request
-   * is refused until all members have the level. Afterwards the log has the level (`Membership.level`), and members below it are not
+   * is refused until all members have the level. Afterwards the log has the level (`Membership.featureVersion`), and members below it are not
    * spoken with: also one that joins later, or starts again with an older release.
    *
    * 1 is the release of commit ddfe1e73, 2 that of c6811559, 3 that of c430cf51. A request that a published release does not know takes
    * the next number.
    */
-  readonly level: number;
+  readonly featureVersion: number;
 }
 
 const ofStore = { concerns: "store", keys: "none", touched: "few" } as const;
@@ -135,10 +135,10 @@ export const requestTable: { readonly [Field in RequestField]: Row<Field> } = {
   [RequestField.DowngradeInfoSet]: ofMembers,
   [RequestField.DowngradeVersionTest]: withoutEffect,
 
-  [RequestField.UsageLimitSet]: { ...ofStore, subject: "usage limits", level: 1 },
-  [RequestField.Standby]: { ...ofMembers, subject: "standbys and their first clusters", level: 2 },
-  [RequestField.Place]: { ...ofMembers, subject: "changes between two places", level: 3 },
-  [RequestField.Site]: { ...ofMembers, subject: "changes to the known sites", level: 4 },
+  [RequestField.UsageLimitSet]: { ...ofStore, subject: "usage limits", featureVersion: 1 },
+  [RequestField.Standby]: { ...ofMembers, subject: "standbys and their first clusters", featureVersion: 2 },
+  [RequestField.Place]: { ...ofMembers, subject: "changes between two places", featureVersion: 3 },
+  [RequestField.Site]: { ...ofMembers, subject: "changes to the known sites", featureVersion: 4 },
 };
 
 /** Undefined for a request of a later release. */

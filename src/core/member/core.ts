@@ -145,11 +145,12 @@ export class MemberCore {
     return this.ahead.some(isPrivate);
   }
 
-  /** As `Membership.level`, with the entries that are not applied yet. */
-  get logLevel(): number {
+  /** As `Membership.featureVersion`, with the entries that are not applied yet. */
+  get logFeatureVersion(): number {
     return this.ahead.reduce(
-      (level, { data }) => Math.max(level, ownRequest(requestFieldOf(data))?.level ?? 0),
-      this.state.membership.level,
+      (featureVersion, { data }) =>
+        Math.max(featureVersion, ownRequest(requestFieldOf(data))?.featureVersion ?? 0),
+      this.state.membership.featureVersion,
     );
   }
 

@@ -26,10 +26,10 @@ export const planPrefix = "plan/";
 export const clusterVersionKey = "cluster/version";
 /** The version that a downgrade leads to. Absent: there is none. */
 export const downgradeKey = "cluster/downgrade";
-export const levelKey = "cluster/level";
+export const featureVersionKey = "cluster/level";
 
 /** Of the first release that says it. A log without a record has this one. */
-export const firstLevel = 1;
+export const firstFeatureVersion = 1;
 
 export const idKey = (prefix: string, id: MemberId): string => prefix + id.toString(16).padStart(16, "0");
 
@@ -57,7 +57,7 @@ export class Membership {
   private readonly etcds = new Map<MemberId, Index>();
   private version: string | undefined;
   private downgrade: string | undefined;
-  private ownLevel = firstLevel;
+  private ownFeatureVersion = firstFeatureVersion;
 
   constructor(private readonly deps: { readonly records: StateRecords }) {
     for (const [, bytes] of deps.records.listState(memberPrefix)) {
@@ -78,7 +78,7 @@ export class Membership {
     };
     this.version = textOf(clusterVersionKey);
     this.downgrade = textOf(downgradeKey);
-    this.ownLevel = Number(textOf(levelKey) ?? firstLevel);
+    this.ownFeatureVersion = Number(textOf(featureVersionKey) ?? firstFeatureVersion);
   }
 
   /** In ascending order of id, as etcd lists them. */
@@ -124,8 +124,8 @@ export class Membership {
   }
 
   /** The level that a member needs for what the log has had so far (apply/own-requests.ts). */
-  get level(): number {
-    return this.ownLevel;
+  get featureVersion(): number {
+    return this.ownFeatureVersion;
   }
 
   /** Throws the same StoreError as etcd: MemberExist (also for a removed id), PeerURLExist. */
@@ -227,10 +227,10 @@ export class Membership {
   }
 
   /** An entry of this level is applied. */
-  raiseLevel(level: number): void {
-    if (level <= this.ownLevel) return;
-    this.ownLevel = level;
-    this.deps.records.setState(levelKey, utf8Bytes(String(level)));
+  raiseFeatureVersion(featureVersion: number): void {
+    if (featureVersion <= this.ownFeatureVersion) return;
+    this.ownFeatureVersion = featureVersion;
+    this.deps.records.setState(featureVersionKey, utf8Bytes(String(featureVersion)));
   }
 
   private setPlan(id: MemberId, plan: LearnerPlan | undefined): void {

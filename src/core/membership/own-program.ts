@@ -4,18 +4,18 @@ import { StoreError } from "../../base/etcd/errors.js";
 import type { Membership } from "./membership.js";
 
 /**
- * Errors: FailedPrecondition unless all members have this level. `levelOf`: undefined for a member that does not answer. `what` is the
+ * Errors: FailedPrecondition unless all members have this level. `featureVersionOf`: undefined for a member that does not answer. `what` is the
  * subject of a sentence: "usage limits".
  */
-export function requireLevel(
-  level: number,
-  membership: Pick<Membership, "members" | "level">,
-  levelOf: (member: MemberId) => number | undefined,
+export function requireFeatureVersion(
+  featureVersion: number,
+  membership: Pick<Membership, "members" | "featureVersion">,
+  featureVersionOf: (member: MemberId) => number | undefined,
   what: string,
 ): void {
   // The log has it already, and no older member gets the log.
-  if (membership.level >= level) return;
-  const others = membership.members().filter(({ id }) => (levelOf(id) ?? 0) < level);
+  if (membership.featureVersion >= featureVersion) return;
+  const others = membership.members().filter(({ id }) => (featureVersionOf(id) ?? 0) < featureVersion);
   if (others.length === 0) return;
   const names = others.map(({ name, id }) => name || id.toString(16)).join(", ");
   const text = `etcdserver: ${what} need a cluster in which all members run this release of quorate; update or start ${names}`;
@@ -23,7 +23,7 @@ export function requireLevel(
 }
 
 /**
- * Errors: FailedPrecondition if a member runs etcd: the entry would stop it, again at each of its starts. `what`: as for `requireLevel`.
+ * Errors: FailedPrecondition if a member runs etcd: the entry would stop it, again at each of its starts. `what`: as for `requireFeatureVersion`.
  */
 export function requireOwnProgram(membership: Pick<Membership, "members" | "runsEtcd">, what: string): void {
   const others = membership.members().filter(({ id }) => membership.runsEtcd(id));

@@ -1,6 +1,6 @@
 /** How a member reaches the others. Messages may be lost, doubled or reordered; Raft does not mind. */
 import type { MemberId } from "../../base/brand.js";
-import { ownLevel } from "../apply/own-requests.js";
+import { ownFeatureVersion } from "../apply/own-requests.js";
 import type { Message, SnapshotMessage } from "../raft/message.js";
 import type { StoreSnapshot } from "./revision-store.js";
 import type { ReceivedSnapshot } from "./snapshot-store.js";
@@ -46,7 +46,7 @@ export interface PeerState {
   /** Known from the protocol in which the peer answers. Absent while it does not. */
   readonly program?: PeerProgram | undefined;
   /** What the peer's release knows of the log (apply/own-requests.ts). Absent while it does not answer. */
-  readonly level?: number | undefined;
+  readonly featureVersion?: number | undefined;
 }
 
 export const withoutLink: PeerState = { isActive: false, activeMs: 0 };
@@ -56,7 +56,7 @@ export const thisMember: PeerState = {
   isActive: true,
   activeMs: Number.POSITIVE_INFINITY,
   program: "quorate",
-  level: ownLevel,
+  featureVersion: ownFeatureVersion,
 };
 
 export interface PeerTransport {

@@ -15,7 +15,7 @@ import type { Ground } from "../ground.js";
 import type { Settings } from "../settings.js";
 
 /** Releases below this feature level rely on a heartbeat response for 200 ms. */
-const shortRenewalLevel = 4;
+const shortRenewalFeatureVersion = 4;
 /** As `forgetLeaderMs`, for a leader of such a release. */
 const forgetOlderLeaderMs = 275;
 /** The first campaign waits this long, because the other voters forget the leader at about the same time. */
@@ -25,7 +25,7 @@ const campaignsMax = 3;
 
 export class EarlyElection {
   private heartbeatAtMs = 0;
-  /** The last term whose leader is known to have `shortRenewalLevel`. The link forgets that when it closes. */
+  /** The last term whose leader is known to have `shortRenewalFeatureVersion`. The link forgets that when it closes. */
   private currentReleaseTerm: Term = 0;
   private cancel: (() => void) | undefined;
 
@@ -55,7 +55,10 @@ export class EarlyElection {
     if (leader === noMember || leader === this.options.memberId) return;
     this.heartbeatAtMs = clock.monotonicMs();
     this.stop();
-    if (this.currentReleaseTerm !== term && (peers.about(leader).level ?? 0) >= shortRenewalLevel)
+    if (
+      this.currentReleaseTerm !== term &&
+      (peers.about(leader).featureVersion ?? 0) >= shortRenewalFeatureVersion
+    )
       this.currentReleaseTerm = term;
   }
 

@@ -19,7 +19,7 @@ import { needsNesting, nestRanges, unnested } from "../../core/apply/txn-ranges.
 import { loggedIdentity } from "../../core/auth/access.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import type { Effects, ProposedRequests } from "../../core/member/events.js";
-import { requireLevel, requireOwnProgram } from "../../core/membership/own-program.js";
+import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/own-program.js";
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
 import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
@@ -116,7 +116,12 @@ export class MemberRequests implements Requests {
       requireOwnProgram(core.state.membership, own.subject);
       // An etcd member is about to get the log.
       if (core.forwarded.expectsEtcd) throw storeError("NotCapable");
-      requireLevel(own.level, core.state.membership, (id) => this.deps.peers.about(id).level, own.subject);
+      requireFeatureVersion(
+        own.featureVersion,
+        core.state.membership,
+        (id) => this.deps.peers.about(id).featureVersion,
+        own.subject,
+      );
     }
     const isNested = field === RequestField.Txn && needsNesting(core.state.membership);
     // The applier answers each request with its kind of result.

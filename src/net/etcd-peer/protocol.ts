@@ -8,7 +8,7 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { ClusterId } from "../../base/brand.js";
 import { etcdVersion, oldestClusterVersion, quorateVersion } from "../../base/etcd/version.js";
-import { ownLevel } from "../../core/apply/own-requests.js";
+import { ownFeatureVersion } from "../../core/apply/own-requests.js";
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
 import { type PeerCaller, Refusal, type RefusalKind } from "../peer/admission.js";
 import { type Introduction, readId, readUrls } from "../peer/introduction.js";
@@ -28,9 +28,9 @@ export const etcdPaths = {
 } as const;
 
 const releaseHeader = "X-Quorate-Version";
-const levelHeader = "X-Quorate-Level";
+const featureVersionHeader = "X-Quorate-Level";
 /** etcd ignores them. */
-const ownHeaders = { [releaseHeader]: quorateVersion, [levelHeader]: String(ownLevel) };
+const ownHeaders = { [releaseHeader]: quorateVersion, [featureVersionHeader]: String(ownFeatureVersion) };
 
 /** "old quorate": a release that does not speak gRPC with other members. */
 export type HttpProgram = PeerProgram | "old quorate";
@@ -44,7 +44,7 @@ export const ownProgramTexts = {
 } as const;
 
 function programOf(headers: IncomingHttpHeaders): HttpProgram {
-  if (headers[levelHeader.toLowerCase()] !== undefined) return "quorate";
+  if (headers[featureVersionHeader.toLowerCase()] !== undefined) return "quorate";
   return headers[releaseHeader.toLowerCase()] === undefined ? "etcd" : "old quorate";
 }
 
@@ -92,7 +92,7 @@ export function readCaller(headers: IncomingHttpHeaders): HttpCaller {
   return {
     program,
     lineage: undefined,
-    level: 0,
+    featureVersion: 0,
     from: readId(text("x-server-from")),
     to: readId(text("x-raft-to")),
     clusterId: readId(text("x-etcd-cluster-id")),

@@ -35,7 +35,7 @@ export interface AdmissionDeps {
   readonly memberId: MemberId;
   readonly directory: MemberDirectory;
   /** Returns why this member must not speak with `peer`, whose data come from there. */
-  readonly meet: (peer: MemberId, lineage: Lineage | undefined, level: number) => string | undefined;
+  readonly meet: (peer: MemberId, lineage: Lineage | undefined, featureVersion: number) => string | undefined;
 }
 
 /** What a caller has said about itself, as far as it was valid. */
@@ -46,8 +46,8 @@ export interface PeerCaller {
   readonly clusterId: bigint | undefined;
   readonly urls: readonly string[];
   readonly lineage: Lineage | undefined;
-  /** See `readLevel`. Of no meaning for etcd. */
-  readonly level: number;
+  /** See `readFeatureVersion`. Of no meaning for etcd. */
+  readonly featureVersion: number;
 }
 
 /** Who may make a call: a member of the cluster, a process that names the cluster, or any. */
@@ -56,12 +56,12 @@ export type Asker = "member" | "visitor" | "anyone";
 /** Throws Refusal if the caller is not such an asker, or takes this member for another one. */
 export async function admit(caller: PeerCaller, asker: Asker, deps: AdmissionDeps): Promise<void> {
   if (asker === "anyone") return;
-  const { from = noMember, lineage, level } = caller;
+  const { from = noMember, lineage, featureVersion } = caller;
   if (caller.clusterId !== deps.clusterId) throw otherCluster(caller, deps);
   const { directory } = deps;
   // Before a look at its data: a member with other data was removed to be repaired, and waits for this answer.
   if (asker === "member" && directory.isRemoved(from)) throw new Refusal("removed", removedText);
-  const objection = from === noMember ? undefined : deps.meet(from, lineage, level);
+  const objection = from === noMember ? undefined : deps.meet(from, lineage, featureVersion);
   if (objection !== undefined) throw new Refusal("mismatch", objection);
   if (asker === "visitor") return;
 

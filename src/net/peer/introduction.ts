@@ -3,11 +3,11 @@ import type { ClusterId, MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { readPeerUrls } from "../../core/membership/change.js";
 import type { Lineage } from "../../core/membership/lineage.js";
-import { firstLevel } from "../../core/membership/membership.js";
+import { firstFeatureVersion } from "../../core/membership/membership.js";
 
 /** The level of members that do not say it (core/apply/own-requests.ts). */
-export function readLevel(text: string | undefined): number {
-  return /^\d{1,6}$/.test(text ?? "") ? Number(text) : firstLevel;
+export function readFeatureVersion(text: string | undefined): number {
+  return /^\d{1,6}$/.test(text ?? "") ? Number(text) : firstFeatureVersion;
 }
 
 export interface Introduction {

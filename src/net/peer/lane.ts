@@ -7,7 +7,7 @@ import { failpoints } from "../../base/etcd/failpoint.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { ProtoError } from "../../base/protowire.js";
-import { firstLevel } from "../../core/membership/membership.js";
+import { firstFeatureVersion } from "../../core/membership/membership.js";
 import { decodeMessage, type MessageParts } from "../../core/raft/message-codec.js";
 import { PeersDefinition, Reply } from "../../gen/peer.js";
 import type { GrpcChannel, GrpcClientStream } from "../../http2/client.js";
@@ -159,7 +159,7 @@ export class Lane {
 
   private accepted(own: OwnCall, { content }: Reply): void {
     const said = content?.$case === "accepted" ? content.value : undefined;
-    const objection = this.deps.meet(readLineage(said?.lineage), said?.level || firstLevel);
+    const objection = this.deps.meet(readLineage(said?.lineage), said?.level || firstFeatureVersion);
     if (objection !== undefined) throw new RpcStatus(StatusCode.FailedPrecondition, objection);
     own.isAccepted = true;
     this.redial.succeeded();

@@ -39,7 +39,7 @@ export interface LinkDeps {
   /** Each of them in turn; undefined while none is known. */
   readonly nextUrl: () => string | undefined;
   /** Returns why this member must not speak with the peer, whose data come from there. */
-  readonly meet: (lineage: Lineage | undefined, level: number) => string | undefined;
+  readonly meet: (lineage: Lineage | undefined, featureVersion: number) => string | undefined;
   readonly events: LinkEvents;
 }
 

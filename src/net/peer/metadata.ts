@@ -1,9 +1,16 @@
 /** How a member introduces itself in the metadata of its calls (proto/peer.proto). */
-import { ownLevel } from "../../core/apply/own-requests.js";
+import { ownFeatureVersion } from "../../core/apply/own-requests.js";
 import type { CallMetadata } from "../../http2/client.js";
 import type { CallContext } from "../../http2/rpc.js";
 import type { PeerCaller } from "./admission.js";
-import { type Introduction, lineageText, readId, readLevel, readLineage, readUrls } from "./introduction.js";
+import {
+  type Introduction,
+  lineageText,
+  readFeatureVersion,
+  readId,
+  readLineage,
+  readUrls,
+} from "./introduction.js";
 
 /** The two connections to a peer. Long messages take one of them, so that heartbeats and votes never wait behind a large value. */
 export type LaneName = "short" | "long";
@@ -13,7 +20,7 @@ const fromKey = "x-from-member-id";
 const toKey = "x-to-member-id";
 const urlsKey = "x-peer-urls";
 const lineageKey = "x-lineage";
-const levelKey = "x-log-level";
+const featureVersionKey = "x-log-level";
 const laneKey = "x-lane";
 
 export function introductionMetadata(
@@ -26,7 +33,7 @@ export function introductionMetadata(
     [toKey]: to.toString(16),
     [urlsKey]: urls.join(),
     [lineageKey]: lineageText(lineage),
-    [levelKey]: String(ownLevel),
+    [featureVersionKey]: String(ownFeatureVersion),
     ...(lane !== undefined && { [laneKey]: lane }),
   };
 }
@@ -40,7 +47,7 @@ export function readCaller(call: Pick<CallContext, "metadata">): PeerCaller {
     to,
     urls: readUrls(call.metadata(urlsKey)),
     lineage: readLineage(call.metadata(lineageKey)),
-    level: readLevel(call.metadata(levelKey)),
+    featureVersion: readFeatureVersion(call.metadata(featureVersionKey)),
   };
 }
 

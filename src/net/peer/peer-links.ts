@@ -51,7 +51,7 @@ export interface PeerLinksDeps<Other extends Link> {
   readonly member: (id: MemberId) => MemberRecord | undefined;
   readonly acquaintances: Acquaintances;
   /** The level that a peer needs (core/apply/own-requests.ts). */
-  readonly logLevel: () => number;
+  readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */
   readonly hasQuorum: () => boolean;
   readonly events: Pick<PeerEvents, "message" | "unreachable" | "gone" | "removed">;
@@ -62,7 +62,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   /** Those in the list of members. The others are visitors. */
   private listed: ReadonlySet<MemberId> = new Set();
   /** As the peers have said. */
-  private readonly levels = new Map<MemberId, number>();
+  private readonly featureVersions = new Map<MemberId, number>();
   private readonly stopProbes: () => void;
   private isClosed = false;
 
@@ -144,7 +144,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   about(id: MemberId): PeerState {
     if (id === this.options.memberId) return thisMember;
     const state = this.links.get(id)?.state ?? withoutLink;
-    return state.isActive ? { ...state, level: this.levels.get(id) } : state;
+    return state.isActive ? { ...state, featureVersion: this.featureVersions.get(id) } : state;
   }
 
   /** Number of active links to members. */
@@ -192,10 +192,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   }
 
   /** Returns why this member must not speak with `peer`. */
-  meet(peer: MemberId, lineage: Lineage | undefined, level: number): string | undefined {
+  meet(peer: MemberId, lineage: Lineage | undefined, featureVersion: number): string | undefined {
     // etcd has no lineage. What it must not get is known elsewhere (`feedsEtcd`).
-    if (lineage !== undefined) this.levels.set(peer, level);
-    if (lineage !== undefined && level < this.deps.logLevel())
+    if (lineage !== undefined) this.featureVersions.set(peer, featureVersion);
+    if (lineage !== undefined && featureVersion < this.deps.logFeatureVersion())
       return `member ${peer.toString(16)} has a release that does not know everything in the log of this cluster; update it`;
     const { acquaintances, member, hasQuorum } = this.deps;
     return acquaintances.meet(peer, lineage, member(peer), hasQuorum());
@@ -219,7 +219,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   private drop(id: MemberId): void {
     this.links.get(id)?.close();
     this.links.delete(id);
-    this.levels.delete(id);
+    this.featureVersions.delete(id);
     if (!this.listed.has(id)) this.deps.metrics.forget(id);
   }
 
@@ -230,7 +230,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     const link = new PeerLink(peer, {
       ...this.deps,
       introduction,
-      meet: (lineage, level) => this.meet(peer.id, lineage, level),
+      meet: (lineage, featureVersion) => this.meet(peer.id, lineage, featureVersion),
       refused: (reason) => {
         this.deps.acquaintances.refusal = reason;
       },

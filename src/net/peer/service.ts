@@ -7,7 +7,7 @@ import { failpoints, sleepAt } from "../../base/etcd/failpoint.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
-import { ownLevel } from "../../core/apply/own-requests.js";
+import { ownFeatureVersion } from "../../core/apply/own-requests.js";
 import type { Lineage } from "../../core/membership/lineage.js";
 import type { AnswerOf, PeerAnswers, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { Peer, PeerEvents } from "../../core/ports/peer-transport.js";
@@ -92,7 +92,9 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
       const lane = readLane(call);
       const lineage = lineageText(deps.lineage);
       sink.write([
-        Reply.encode({ content: { $case: "accepted", value: { lineage, level: ownLevel } } }).finish(),
+        Reply.encode({
+          content: { $case: "accepted", value: { lineage, level: ownFeatureVersion } },
+        }).finish(),
       ]);
       const own = new RepliedCall(sink, deps.metrics.counter("etcd_network_peer_sent_bytes_total", peer.id));
       if (!deps.links.attach(peer, lane, own)) return;

@@ -14,7 +14,7 @@ import {
   scheduledCompactionKey,
 } from "../../core/member/replicated-state.js";
 import { encodeMember, type MemberRecord } from "../../core/membership/member-record.js";
-import { idKey, levelKey, memberPrefix } from "../../core/membership/membership.js";
+import { featureVersionKey, idKey, memberPrefix } from "../../core/membership/membership.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";
@@ -88,7 +88,7 @@ export async function startTimeline(
     store.setState(standbyKey, StandbyState.encode(record).finish());
   } else store.setState(standbyKey, undefined);
   // Replayed entries have raised it, but the new log does not have them.
-  store.setState(levelKey, undefined);
+  store.setState(featureVersionKey, undefined);
   if (bump > 0) {
     store.setState(revisionKey, encodeNumber(revision + bump));
     store.setState(scheduledCompactionKey, encodeNumber(revision + bump));

@@ -20,7 +20,7 @@ import { decodeMember } from "../../core/membership/member-record.js";
 import {
   clusterVersionKey,
   downgradeKey,
-  levelKey,
+  featureVersionKey,
   memberPrefix,
   planPrefix,
   removedPrefix,
@@ -101,7 +101,7 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
       return metaPair(metaKeys.scheduledCompaction, compactionValue(value));
     case finishedCompactionKey:
       return metaPair(metaKeys.finishedCompaction, compactionValue(value));
-    case levelKey:
+    case featureVersionKey:
       // A restored cluster has a log of its own.
       return undefined;
     case standbyKey:

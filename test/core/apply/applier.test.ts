@@ -5,11 +5,11 @@ import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import type { StoreError } from "../../../src/base/etcd/errors.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { encodeLeaseCheckpoints, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
-import { ownLevel } from "../../../src/core/apply/own-requests.js";
+import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";
 import type { LoggedIdentity } from "../../../src/core/auth/caller.js";
-import { firstLevel, Membership } from "../../../src/core/membership/membership.js";
+import { firstFeatureVersion, Membership } from "../../../src/core/membership/membership.js";
 import {
   AlarmRequest_AlarmAction,
   AlarmType,
@@ -292,8 +292,8 @@ describe("while authentication is on", () => {
 test("the state keeps the level that a member needs for the log, so that no older release gets it later", () => {
   const state = new State();
   state.apply(RequestField.UsageLimitSet, emptyBytes);
-  expect(state.membership.level).toBe(firstLevel);
+  expect(state.membership.featureVersion).toBe(firstFeatureVersion);
   // The entry counts although it is refused here.
   state.apply(RequestField.Site, emptyBytes);
-  expect(new Membership({ records: state.records }).level).toBe(ownLevel);
+  expect(new Membership({ records: state.records }).featureVersion).toBe(ownFeatureVersion);
 });

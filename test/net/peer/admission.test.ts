@@ -15,7 +15,7 @@ test("a removed member hears that before anything about its data", async () => {
     },
   };
   const ids = { from: 2n, to: 1n, clusterId: 1n };
-  const caller: PeerCaller = { program: "quorate", urls: [], lineage: undefined, level: 0, ...ids };
+  const caller: PeerCaller = { program: "quorate", urls: [], lineage: undefined, featureVersion: 0, ...ids };
   await expect(admit(caller, "member", deps)).rejects.toMatchObject({ kind: "removed" });
   await expect(admit({ ...caller, from: 3n }, "member", deps)).rejects.toMatchObject({ kind: "mismatch" });
 });

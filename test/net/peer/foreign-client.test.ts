@@ -3,7 +3,7 @@
 import { Metadata, status } from "@grpc/grpc-js";
 import { afterEach, expect, test } from "vitest";
 import { newMessage } from "../../../src/base/new-message.js";
-import { ownLevel } from "../../../src/core/apply/own-requests.js";
+import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import {
   Chunk,
   HeldBlocks,
@@ -57,7 +57,10 @@ test("takes raft's messages, and replies to a member that it cannot call", async
   const replies: Reply[] = [];
   stream.on("error", () => {}).on("data", (bytes: Buffer) => replies.push(Reply.decode(bytes)));
   await expect.poll(() => replies.length).toBe(1);
-  expect(replies[0]!.content).toEqual({ $case: "accepted", value: { lineage: "2 -", level: ownLevel } });
+  expect(replies[0]!.content).toEqual({
+    $case: "accepted",
+    value: { lineage: "2 -", level: ownFeatureVersion },
+  });
 
   const heartbeat = { type: MessageType.MsgHeartbeat, from: 1n, to: 2n, term: 3n, commit: 4n };
   stream.write(Buffer.from(Message.encode(newMessage(Message, heartbeat)).finish()));

@@ -9,7 +9,7 @@ import { limits } from "../../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
 import { Acquaintances, type Lineage } from "../../../src/core/membership/lineage.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
-import { firstLevel } from "../../../src/core/membership/membership.js";
+import { firstFeatureVersion } from "../../../src/core/membership/membership.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import type {
   BackupReport,
@@ -83,7 +83,7 @@ export interface MemberOptions {
   /** The id of its data. */
   readonly dataId?: string;
   /** The level that its log needs. */
-  readonly logLevel?: number;
+  readonly logFeatureVersion?: number;
   readonly port?: number;
   readonly cluster?: bigint;
   /** Where it says that it is. */
@@ -140,8 +140,8 @@ export class Member {
       clusterId: cluster,
       memberId: this.id,
       lineage: acquaintances,
-      meet: (peer: MemberId, theirs: Lineage | undefined, level: number) =>
-        this.links.meet(peer, theirs, level),
+      meet: (peer: MemberId, theirs: Lineage | undefined, featureVersion: number) =>
+        this.links.meet(peer, theirs, featureVersion),
       refusals: new RefusalLog(this.logger),
       directory: {
         get isEmpty() {
@@ -238,7 +238,7 @@ export class Member {
         isRemoved,
         member: (id) => (members.has(id) ? served(id) : undefined),
         acquaintances,
-        logLevel: () => options.logLevel ?? firstLevel,
+        logFeatureVersion: () => options.logFeatureVersion ?? firstFeatureVersion,
         hasQuorum: () => false,
         events: {
           message: (message) => this.messages.put(message),

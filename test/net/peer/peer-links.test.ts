@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { MemberId } from "../../../src/base/brand.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
-import { ownLevel } from "../../../src/core/apply/own-requests.js";
+import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import type { MemberChange } from "../../../src/core/membership/change.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import type { StoreSnapshot } from "../../../src/core/ports/revision-store.js";
@@ -674,12 +674,15 @@ describe("members of quorate", () => {
   });
 
   test("a member whose release does not know the whole log is refused, and hears that it needs an update", async () => {
-    const one = await member(1n, { logLevel: ownLevel + 1 });
+    const one = await member(1n, { logFeatureVersion: ownFeatureVersion + 1 });
     const two = await member(2n);
     one.meets(two);
     two.meets(one);
     expect(await two.refused.take()).toMatch(/^member 2 has a release that does not know .* update it/);
-    expect([one.links.about(2n).level, two.links.about(1n).level]).toEqual([undefined, undefined]);
+    expect([one.links.about(2n).featureVersion, two.links.about(1n).featureVersion]).toEqual([
+      undefined,
+      undefined,
+    ]);
   });
 
   describe("changes of the members go to the leader", () => {
