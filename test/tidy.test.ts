@@ -10,7 +10,7 @@ import { describe, expect, test } from "vitest";
 const root = resolve(import.meta.dirname, "..");
 
 /** A layer imports only layers above it in this list (ARCHITECTURE.md, "Layers"). */
-const rooms = [
+const layers = [
   "base",
   "gen",
   "http2",
@@ -43,7 +43,7 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Extras are guests: beside the commands, only these lists know them. */
-const knowExtras = ["src/server/extras.ts", "src/server/programs.ts"];
+const knowExtensions = ["src/server/extensions.ts", "src/server/programs.ts"];
 
 /** Only these folders may import `base/runtime`. */
 const runtimeUsers = ["src/base/runtime/", "src/server/", "src/http2/", "src/cli/"];
@@ -119,7 +119,7 @@ function code(file: string): string {
     .replace(/(^|\s)\/\/.*$/gm, "");
 }
 
-function roomOf(file: string): string {
+function layerOf(file: string): string {
   return file.split("/")[1] ?? "";
 }
 
@@ -132,7 +132,7 @@ const sources = tracked("src/*.ts").filter((file) => !file.startsWith("src/gen/"
 
 describe("rooms", () => {
   test("every folder of src is a known room", () => {
-    const unknown = sources.filter((file) => file.split("/").length > 2 && !rooms.includes(roomOf(file)));
+    const unknown = sources.filter((file) => file.split("/").length > 2 && !layers.includes(layerOf(file)));
     expect(unknown).toEqual([]);
   });
 
@@ -143,9 +143,9 @@ describe("rooms", () => {
         .filter(([folder]) => file.startsWith(folder))
         .flatMap(([, patterns]) => patterns.map((pattern) => new RegExp(`^${pattern}`)));
       for (const imported of importsOf(file)) {
-        const isBelow = rooms.indexOf(roomOf(imported)) > rooms.indexOf(roomOf(file));
-        const isGuest = roomOf(imported) === "extras" && knowExtras.includes(file);
-        if ((isBelow && !isGuest) || hidden.some((pattern) => pattern.test(imported)))
+        const isBelow = layers.indexOf(layerOf(imported)) > layers.indexOf(layerOf(file));
+        const isExtension = layerOf(imported) === "extras" && knowExtensions.includes(file);
+        if ((isBelow && !isExtension) || hidden.some((pattern) => pattern.test(imported)))
           broken.push(`${file} imports ${imported}`);
       }
     }
@@ -153,13 +153,13 @@ describe("rooms", () => {
   });
 
   test("only the files on the list know an extra by name, and no extra knows another", () => {
-    const extraOf = (file: string): string | undefined => /^src\/extras\/[^/]+/.exec(file)?.[0];
+    const extensionOf = (file: string): string | undefined => /^src\/extras\/[^/]+/.exec(file)?.[0];
     const knowing = sources.filter(
       (file) =>
-        rooms.indexOf(roomOf(file)) <= rooms.indexOf("extras") &&
-        importsOf(file).some((imported) => ![undefined, extraOf(file)].includes(extraOf(imported))),
+        layers.indexOf(layerOf(file)) <= layers.indexOf("extras") &&
+        importsOf(file).some((imported) => ![undefined, extensionOf(file)].includes(extensionOf(imported))),
     );
-    expect(knowing).toEqual(knowExtras);
+    expect(knowing).toEqual(knowExtensions);
   });
 
   test("what the last release needs stands in folders that only their neighbours know", () => {
@@ -242,7 +242,7 @@ describe("limits", () => {
 
   test("outside of these files are known to one room only", () => {
     const isFar = (name: string, user: string, file: string): boolean =>
-      roomOf(user) !== roomOf(file) && new RegExp(`^import [^;]*\\b${name}\\b`, "m").test(code(user));
+      layerOf(user) !== layerOf(file) && new RegExp(`^import [^;]*\\b${name}\\b`, "m").test(code(user));
     const shared = sources
       .filter((file) => !file.endsWith("/limits.ts"))
       .flatMap((file) =>

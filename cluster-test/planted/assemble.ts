@@ -1,7 +1,7 @@
 /** Takes the place of src/member/assemble.ts in a build with planted bugs. QUORATE_PLANTED_BUG names the bug. */
 
 import { assembleMember as assemble } from "../../src/member/assemble.js";
-import type { MemberPeers } from "../../src/member/ground.js";
+import type { MemberPeers } from "../../src/member/context.js";
 import type { RunningMember } from "../../src/member/member.js";
 import type { MemberPorts } from "../../src/member/ports.js";
 import type { AssembleOptions } from "../../src/member/settings.js";

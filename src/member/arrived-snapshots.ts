@@ -4,7 +4,7 @@ import { utf8Text } from "../base/bytes.js";
 import type { Effects } from "../core/member/events.js";
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import type { SnapshotMessage } from "../core/raft/message.js";
-import type { Ground } from "./ground.js";
+import type { PartContext } from "./context.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 interface ArrivedSnapshot {
@@ -17,7 +17,7 @@ interface ArrivedSnapshot {
 export class ArrivedSnapshots {
   private readonly snapshots = new Map<Index, ArrivedSnapshot>();
 
-  constructor(private readonly deps: Ground<"core" | "driver"> & { readonly keeper: StoreKeeper }) {
+  constructor(private readonly deps: PartContext<"core" | "driver"> & { readonly keeper: StoreKeeper }) {
     deps.driver.on("behind", (effects) => {
       if (this.snapshots.size > 0) this.discardUnwanted(effects);
     });

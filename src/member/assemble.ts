@@ -21,11 +21,11 @@ import { LeaderWatch } from "./cluster/leader-watch.js";
 import { LearnerPlans, planIntervalMs } from "./cluster/learner-plans.js";
 import { MemberChanges } from "./cluster/member-changes.js";
 import { MemberPrograms, programsIntervalMs } from "./cluster/member-programs.js";
+import type { MemberPeers, PartContext } from "./context.js";
 import { CorruptionChecks } from "./corruption/corruption-checks.js";
 import { Hashes } from "./corruption/hash.js";
 import { Driver } from "./driver.js";
 import { ApplyPause, withFailpoints } from "./failpoints.js";
-import type { Ground, MemberPeers } from "./ground.js";
 import { HealthMonitor } from "./health/health-monitor.js";
 import { MemberHealth } from "./health/member-health.js";
 import { PeerProbes } from "./health/peer-probes.js";
@@ -78,50 +78,50 @@ export async function assembleMember<Peers extends MemberPeers>(
   applyPause.onEnd(() => driver.schedule());
   driver.onTick((nowMs) => sessions.tick(nowMs));
   const peers = connect(loaded, ports, { core, driver });
-  const ground = { ...ports, ...observer, core, driver, log, peers };
+  const context = { ...ports, ...observer, core, driver, log, peers };
 
   // The store and the log.
   const joining = new Joining(core, acquaintances);
   const backlog = new LogBacklog();
-  const keeper = new StoreKeeper(ports.store, { ...ground, backlog, joining, rebuild });
-  const snapshots = new ArrivedSnapshots({ ...ground, keeper });
-  const output = new RaftOutput(own, { ...ground, backlog, ...withFailpoints({ ...ground, snapshots }) });
-  const compactor = new Compactor({ ...ground, keeper });
-  const stores = new StoreSwitch(own, { ...ground, keeper });
+  const keeper = new StoreKeeper(ports.store, { ...context, backlog, joining, rebuild });
+  const snapshots = new ArrivedSnapshots({ ...context, keeper });
+  const output = new RaftOutput(own, { ...context, backlog, ...withFailpoints({ ...context, snapshots }) });
+  const compactor = new Compactor({ ...context, keeper });
+  const stores = new StoreSwitch(own, { ...context, keeper });
 
   // Requests of clients.
   const electionMs = options.electionTicks * options.heartbeatMs;
-  const leaders = new LeaderWatch({ electionMs, startedMs: clock.monotonicMs() }).follow(ground);
-  const requests = new MemberRequests(own, { ...ground, leaders });
-  const leases = new LeaseRouter(own, { ...ground, leaders, requests });
-  const hub = openWatchHub({ ...ground, keeper });
-  const keys = new LocalKeys(own, { ...ground, keeper, hub });
+  const leaders = new LeaderWatch({ electionMs, startedMs: clock.monotonicMs() }).follow(context);
+  const requests = new MemberRequests(own, { ...context, leaders });
+  const leases = new LeaseRouter(own, { ...context, leaders, requests });
+  const hub = openWatchHub({ ...context, keeper });
+  const keys = new LocalKeys(own, { ...context, keeper, hub });
   const access = new LocalAccess(core, sessions);
-  const timelines = new MemberTimelines({ ...ground, requests });
+  const timelines = new MemberTimelines({ ...context, requests });
 
   // The members of the cluster.
-  const cluster = new ClusterControl(own, { ...ground, leaders });
-  const decisions = new ChangeDecisions(own, { ...ground, cluster, requests, keeper });
-  const changes = new MemberChanges(own, { ...ground, decisions, leaders });
-  const plans = new LearnerPlans(own, { ...ground, decisions, requests });
-  const versions = new ClusterVersions(own, { ...ground, requests });
-  const programs = new MemberPrograms(own, { ...ground, requests });
-  const publisher = new Publisher(own, { ...ground, requests });
+  const cluster = new ClusterControl(own, { ...context, leaders });
+  const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper });
+  const changes = new MemberChanges(own, { ...context, decisions, leaders });
+  const plans = new LearnerPlans(own, { ...context, decisions, requests });
+  const versions = new ClusterVersions(own, { ...context, requests });
+  const programs = new MemberPrograms(own, { ...context, requests });
+  const publisher = new Publisher(own, { ...context, requests });
 
   // Degraded and dead members.
   const health = new MemberHealth(own, { requests });
-  const probes = new PeerProbes({ timeoutMs: electionMs }, ground);
-  const monitor = new HealthMonitor(own, { ...ground, health, probes, backlog, output, requests, cluster });
-  const election = new EarlyElection(own, ground);
+  const probes = new PeerProbes({ timeoutMs: electionMs }, context);
+  const monitor = new HealthMonitor(own, { ...context, health, probes, backlog, output, requests, cluster });
+  const election = new EarlyElection(own, context);
 
   // Upkeep.
-  const warnings = new RaftWarnings(own, ground);
-  const hashes = new Hashes({ ...ground, keeper, requests });
-  const checks = new CorruptionChecks(own, { ...ground, hashes, requests });
-  const backups = openBackups(identity, ports, { ...ground, keeper, requests, cluster });
-  new LogCompactor({ ...ground, keeper, output, archive: backups });
-  const upkeep = new LocalUpkeep(own, { ...ground, keeper, cluster, compactor, hashes, requests, backups });
-  const answers = peerAnswers(own, { ...ground, leases, decisions, hashes, backups, stores, monitor });
+  const warnings = new RaftWarnings(own, context);
+  const hashes = new Hashes({ ...context, keeper, requests });
+  const checks = new CorruptionChecks(own, { ...context, hashes, requests });
+  const backups = openBackups(identity, ports, { ...context, keeper, requests, cluster });
+  new LogCompactor({ ...context, keeper, output, archive: backups });
+  const upkeep = new LocalUpkeep(own, { ...context, keeper, cluster, compactor, hashes, requests, backups });
+  const answers = peerAnswers(own, { ...context, leases, decisions, hashes, backups, stores, monitor });
 
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines },
@@ -130,8 +130,8 @@ export async function assembleMember<Peers extends MemberPeers>(
   };
   observer.assembled(parts);
   driver.on("behind", (effects) => observer.turned(effects));
-  followMembers(identity, ground);
-  const stopTimers = startTimers(own, { ...ground, ...parts, plans, programs, monitor, election });
+  followMembers(identity, context);
+  const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor, election });
   return new RunningMember(identity, { parts, access, upkeep, publisher, stopTimers, log, fail });
 }
 
@@ -157,7 +157,7 @@ function stateBuilder(
 function connect<Peers extends MemberPeers>(
   { identity, acquaintances }: Pick<OpenedLog, "identity" | "acquaintances">,
   ports: MemberPorts<Peers>,
-  { core, driver }: Ground<"core" | "driver">,
+  { core, driver }: PartContext<"core" | "driver">,
 ): Peers {
   return ports.peers(identity, {
     isRemoved: (id) => core.state.membership.isRemoved(id),
@@ -179,7 +179,7 @@ function connect<Peers extends MemberPeers>(
 /** Keeps a link to each member that the log names. */
 function followMembers(
   { memberId }: MemberIdentity,
-  { core, driver, peers, removed }: Ground<"core" | "driver" | "peers"> & Pick<MemberPorts, "removed">,
+  { core, driver, peers, removed }: PartContext<"core" | "driver" | "peers"> & Pick<MemberPorts, "removed">,
 ): void {
   const meet = (): void => {
     const { membership } = core.state;
@@ -195,7 +195,7 @@ function followMembers(
 function openBackups(
   identity: MemberIdentity,
   ports: Pick<MemberPorts, "backups">,
-  parts: Omit<SavedMember, keyof MemberIdentity> & Ground<"driver">,
+  parts: Omit<SavedMember, keyof MemberIdentity> & PartContext<"driver">,
 ): MemberBackups {
   const backups = ports.backups({ ...identity, ...parts });
   parts.driver.on("note", ({ applied }) => {
@@ -204,7 +204,7 @@ function openBackups(
   return backups;
 }
 
-interface TimedParts extends MemberParts, Ground<"clock" | "logger" | "fail"> {
+interface TimedParts extends MemberParts, PartContext<"clock" | "logger" | "fail"> {
   readonly plans: LearnerPlans;
   readonly programs: MemberPrograms;
   readonly monitor: HealthMonitor;

@@ -5,12 +5,12 @@
  * In etcd, one loop ticks, sends and saves. So a sleep before or after a save pauses the driver too.
  */
 import { type FailpointName, failpoints, sleepAt } from "../base/etcd/failpoint.js";
-import type { Ground } from "./ground.js";
+import type { PartContext } from "./context.js";
 import type { OutputPorts } from "./raft-output.js";
 
 type Done = Promise<void> | undefined;
 
-export function withFailpoints(ports: OutputPorts & Ground<"core" | "driver">): OutputPorts {
+export function withFailpoints(ports: OutputPorts & PartContext<"core" | "driver">): OutputPorts {
   const { core, driver, log, peers, snapshots } = ports;
   let sleep: Done;
 

@@ -13,15 +13,15 @@ import type { MvccStore } from "../core/mvcc/store.js";
 import type { TxnReading } from "../core/mvcc/txn-reading.js";
 import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { WatchOutlet, WatchStream } from "../core/mvcc/watch/watch-stream.js";
+import type { PartContext } from "./context.js";
 import type { KeyNames, Keys } from "./contract.js";
-import type { Ground } from "./ground.js";
 import type { Settings } from "./settings.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 export class LocalKeys implements Keys {
   constructor(
     private readonly options: Settings<"quotaBytes">,
-    private readonly deps: Ground<"core"> & { readonly keeper: StoreKeeper; readonly hub: WatchHub },
+    private readonly deps: PartContext<"core"> & { readonly keeper: StoreKeeper; readonly hub: WatchHub },
   ) {}
 
   /** Dead revisions do not count: the store drops them by itself, and no client could make it do so. */

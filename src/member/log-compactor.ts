@@ -1,14 +1,15 @@
 /** Cuts the log where the store is durable: flushes the store, marks that place in the log, and drops old entries and segments. */
 import type { LogArchive } from "../core/ports/backups.js";
 import type { SnapshotRecord } from "../core/ports/durable-log.js";
-import type { Ground } from "./ground.js";
+import type { PartContext } from "./context.js";
 import type { RaftOutput } from "./raft-output.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 /** Heartbeats between two cuts of a log that fills the disk and stays as large. Otherwise the next cut needs no pause. */
 const earlyCompactionTicks = 20;
 
-export interface LogCompactorDeps extends Ground<"core" | "driver" | "log" | "logger" | "room" | "fail"> {
+export interface LogCompactorDeps
+  extends PartContext<"core" | "driver" | "log" | "logger" | "room" | "fail"> {
   readonly keeper: StoreKeeper;
   readonly output: RaftOutput;
   readonly archive: LogArchive;

@@ -15,6 +15,7 @@ import type { ClusterControl } from "./cluster/cluster-control.js";
 import type { ClusterVersions } from "./cluster/cluster-versions.js";
 import type { LeaderWatch } from "./cluster/leader-watch.js";
 import type { MemberChanges } from "./cluster/member-changes.js";
+import type { MemberPeers } from "./context.js";
 import type {
   Access,
   AppliedLog,
@@ -34,7 +35,6 @@ import type {
 import type { CorruptionChecks } from "./corruption/corruption-checks.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { Driver } from "./driver.js";
-import type { MemberPeers } from "./ground.js";
 import type { MemberHealth } from "./health/member-health.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { LocalKeys } from "./local-keys.js";

@@ -4,8 +4,8 @@ import { offeredVersion } from "../core/membership/cluster-version.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
+import type { PartContext } from "./context.js";
 import type { Hashes } from "./corruption/hash.js";
-import type { Ground } from "./ground.js";
 import type { HealthMonitor } from "./health/health-monitor.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { Settings } from "./settings.js";
@@ -22,7 +22,7 @@ export function peerAnswers(
     stores,
     monitor,
     clock,
-  }: Ground<"core" | "clock"> & {
+  }: PartContext<"core" | "clock"> & {
     readonly leases: LeaseRouter;
     readonly decisions: ChangeDecisions;
     readonly hashes: Hashes;

@@ -9,7 +9,7 @@ import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog, RecoveredLog } from "../core/ports/durable-log.js";
 import type { PeerEvents } from "../core/ports/peer-transport.js";
 import type { RevisionStore } from "../core/ports/revision-store.js";
-import type { MemberPeers, Meters, Surroundings } from "./ground.js";
+import type { MemberPeers, Meters, Surroundings } from "./context.js";
 import type { MemberParts } from "./member.js";
 import type { MemberIdentity } from "./settings.js";
 import type { Founder } from "./start/bootstrap.js";

@@ -10,7 +10,7 @@ import type { PendingAppend } from "../core/member/events.js";
 import type { DurableLog, SnapshotRecord } from "../core/ports/durable-log.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { Message } from "../core/raft/message.js";
-import type { Ground } from "./ground.js";
+import type { PartContext } from "./context.js";
 import type { Batch, LogBacklog } from "./log-backlog.js";
 import type { Settings } from "./settings.js";
 
@@ -21,7 +21,7 @@ export interface OutputPorts {
   readonly snapshots: { install(index: Index): Promise<void> };
 }
 
-export interface RaftOutputDeps extends OutputPorts, Ground<"core" | "driver" | "flush" | "clock"> {
+export interface RaftOutputDeps extends OutputPorts, PartContext<"core" | "driver" | "flush" | "clock"> {
   readonly backlog: LogBacklog;
 }
 

@@ -13,7 +13,7 @@ import type { ReplicatedState } from "../core/member/replicated-state.js";
 import type { RevisionStore, StoreSnapshot, StoreView } from "../core/ports/revision-store.js";
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import type { Message } from "../core/raft/message.js";
-import type { Ground } from "./ground.js";
+import type { PartContext } from "./context.js";
 import type { LogBacklog } from "./log-backlog.js";
 import type { Joining } from "./start/joining.js";
 
@@ -31,7 +31,8 @@ const copiesWritten = 2;
  */
 const dropUnreadTicks = 120;
 
-export interface StoreKeeperDeps extends Ground<"core" | "driver" | "peers" | "logger" | "room" | "fail"> {
+export interface StoreKeeperDeps
+  extends PartContext<"core" | "driver" | "peers" | "logger" | "room" | "fail"> {
   readonly backlog: Pick<LogBacklog, "whenDurable">;
   readonly joining: Pick<Joining, "obstacle">;
   /** Builds the state in memory over a store that was just installed. */

@@ -23,9 +23,9 @@ import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import { commonPosition, positionOf, writesAfter } from "../core/timeline/history.js";
 import type { GivenUpWrites } from "../gen/quorate.js";
 import { askOthers } from "./ask-others.js";
+import type { PartContext } from "./context.js";
 import type { Stores } from "./contract.js";
 import { DivergedWrites } from "./diverged-writes.js";
-import type { Ground } from "./ground.js";
 import { pause } from "./pause.js";
 import { type RepeatedTask, repeat } from "./repeat.js";
 import type { Settings } from "./settings.js";
@@ -58,7 +58,7 @@ export class StoreSwitch implements Stores {
 
   constructor(
     private readonly options: Settings<"memberId">,
-    private readonly deps: Ground<
+    private readonly deps: PartContext<
       "core" | "driver" | "peers" | "nextStores" | "saveWrites" | "clock" | "logger" | "fail"
     > & { readonly keeper: StoreKeeper },
   ) {

@@ -10,14 +10,14 @@ import { RequestField } from "../core/apply/raft-request.js";
 import { ownServer } from "../core/auth/caller.js";
 import { type History, isNamed } from "../core/timeline/history.js";
 import { StandbyEntry } from "../gen/quorate.js";
+import type { PartContext } from "./context.js";
 import type { Requests, Timelines } from "./contract.js";
-import type { Ground } from "./ground.js";
 
 export class MemberTimelines implements Timelines {
   /** The proposal under way. A hundred clients that ask at once cause one entry. */
   private naming: Promise<unknown> | undefined;
 
-  constructor(private readonly deps: Ground<"core" | "random"> & { readonly requests: Requests }) {}
+  constructor(private readonly deps: PartContext<"core" | "random"> & { readonly requests: Requests }) {}
 
   get history(): History {
     const { standby, mvcc } = this.deps.core.state;

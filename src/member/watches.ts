@@ -2,11 +2,11 @@
 import { limits } from "../base/limits.js";
 import { clientMemory } from "../base/memory-budget.js";
 import { WatchHub } from "../core/mvcc/watch/watch-hub.js";
-import type { Ground } from "./ground.js";
+import type { PartContext } from "./context.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 export function openWatchHub(
-  deps: Ground<"core" | "driver" | "flush"> & { readonly keeper: StoreKeeper },
+  deps: PartContext<"core" | "driver" | "flush"> & { readonly keeper: StoreKeeper },
 ): WatchHub {
   const { core, driver, keeper } = deps;
   let isScheduled = false;
@@ -37,7 +37,7 @@ export function openWatchHub(
  * doubles (6.8 to 12.7 ms on a busy machine). With many watches the answers go first, so that the writers can prepare
  * their next requests meanwhile. Ten writers to a key with 1,000 watches then make 570,000 events a second, not 450,000.
  */
-export function deliverEvents(hub: WatchHub, { driver, flush }: Ground<"driver" | "flush">): void {
+export function deliverEvents(hub: WatchHub, { driver, flush }: PartContext<"driver" | "flush">): void {
   let areMany = false;
   driver.on("early events", () => {
     areMany = hub.fanOut > limits.watchesServedFirstMax;

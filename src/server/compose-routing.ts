@@ -18,14 +18,14 @@ import { connectToAny } from "../net/peer/ask.js";
 import type { ConnectPeer } from "../net/peer/lane.js";
 import { introductionMetadata, readCaller } from "../net/peer/metadata.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
-import type { Guest } from "./extra.js";
+import type { ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
 
 interface RoutingDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly registry: MetricRegistry;
-  readonly guests: readonly Guest[];
+  readonly instances: readonly ExtensionInstance[];
   readonly connect: ConnectPeer;
 }
 
@@ -41,7 +41,7 @@ export function openRouting(
   member: RunningMember<PeerLinks<EtcdLink>>,
   deps: RoutingDeps,
 ): Routing {
-  const { clock, logger, guests } = deps;
+  const { clock, logger, instances } = deps;
   const { clusterId, memberId, health } = member;
   const urlsOf = (id: bigint) => member.cluster.members().find((known) => known.id === id)?.peerUrls ?? [];
   // The peer port, because there a member is known as one, and may speak for its clients.
@@ -67,7 +67,7 @@ export function openRouting(
   const stopReports = reportDegradation(health, deps);
   const stopping = new StoppingDetour();
   return {
-    router: new Router([stopping, ...guests.flatMap(({ detour }) => detour ?? []), degraded], deps),
+    router: new Router([stopping, ...instances.flatMap(({ detour }) => detour ?? []), degraded], deps),
     refuseNewCalls: () => {
       stopping.begin();
       member.refuseNewRequests();

@@ -32,7 +32,7 @@ import { withRefusals } from "../net/peer/refusal-status.js";
 import { type PeerServiceDeps, peerMethods } from "../net/peer/service.js";
 import { admitFromClient, admitFromPeer } from "./compose-routing.js";
 import { type SnapshotReceiverDeps, snapshotReceiver } from "./data-dir/snapshot-receiver.js";
-import type { Endpoints, Ground, Guest, Offer } from "./extra.js";
+import type { Endpoints, ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { ServerUrl } from "./flags/urls.js";
 import type { ListenOptions } from "./network/listeners.js";
@@ -44,27 +44,27 @@ export interface Port {
   readonly options: ListenOptions;
 }
 
-interface ClientDeps extends Pick<Ground, "clock" | "logger" | "registry" | "mapError"> {
+interface ClientDeps extends Pick<ExtensionContext, "clock" | "logger" | "registry" | "mapError"> {
   readonly calls: CallRegistry;
   readonly requestTimes: RequestTimes;
   readonly tokens: Tokens;
   readonly router: Router;
-  readonly guests: readonly Guest[];
-  readonly offers: readonly Offer[];
+  readonly instances: readonly ExtensionInstance[];
+  readonly allHooks: readonly ExtensionHooks[];
   /** Those of the extras. */
   readonly methods: readonly ServiceMethod[];
 }
 
 /** What a member serves to clients. The first port is that of --listen-client-urls. `member`: as the extras have wrapped it. */
 export function clientPorts(config: ServerConfig, member: Member, deps: ClientDeps): readonly Port[] {
-  const { calls, logger, registry, mapError, offers, guests } = deps;
+  const { calls, logger, registry, mapError, allHooks, instances } = deps;
   const receiveBytesMax = clientRequestBytesMax(config);
   const { corsOrigins, hostWhitelist } = config.http;
   const { methods, jsonPaths } = clientMethods(config, member, { ...deps, receiveBytesMax });
   const refreshMetrics = (): void => {
-    for (const offer of offers) offer.refreshMetrics?.();
+    for (const hooks of allHooks) hooks.refreshMetrics?.();
   };
-  const refusal = refusalOf(guests);
+  const refusal = refusalOf(instances);
   const admit = admitFromClient(config, member);
   const otherMethod = (path: string) => deps.router.forwarded(path, admit, receiveBytesMax);
   const service = new GrpcService({ methods, otherMethod, mapError, receiveBytesMax }, calls);
@@ -77,11 +77,11 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
         )
       : undefined,
     corsOrigins,
-    ownOrigins: offers.some(({ hasPages }) => hasPages)
+    ownOrigins: allHooks.some(({ hasPages }) => hasPages)
       ? () => member.cluster.members().flatMap(({ clientUrls }) => clientUrls)
       : undefined,
     hostWhitelist,
-    endpoints: new Map(offers.flatMap(({ endpoints = [] }) => [...endpoints])),
+    endpoints: new Map(allHooks.flatMap(({ endpoints = [] }) => [...endpoints])),
     refreshMetrics,
     refusal,
   });
@@ -97,18 +97,18 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     { urls: config.listenClientUrls, options: { ...common, service, http } },
     port(config.listenClientHttpUrls, handler),
     port(config.listenMetricsUrls, httpAlone(new Map())),
-    ...offers
+    ...allHooks
       .flatMap(({ ownPort }) => ownPort ?? [])
       .map(({ urls, endpoints }) => port(urls, httpAlone(endpoints))),
   ];
 }
 
 /** Why another cluster takes the writes; undefined: this one does. */
-function refusalOf(guests: readonly Guest[]): () => string | undefined {
-  const asked = guests.filter(({ refusal }) => refusal !== undefined);
+function refusalOf(instances: readonly ExtensionInstance[]): () => string | undefined {
+  const asked = instances.filter(({ refusal }) => refusal !== undefined);
   return () => {
-    for (const guest of asked) {
-      const refusal = guest.refusal!();
+    for (const instance of asked) {
+      const refusal = instance.refusal!();
       if (refusal !== undefined) return refusal;
     }
     return undefined;
@@ -121,7 +121,7 @@ function clientMethods(
   member: Member,
   deps: ClientDeps & { readonly receiveBytesMax: number },
 ) {
-  const { clock, registry, requestTimes, tokens, guests } = deps;
+  const { clock, registry, requestTimes, tokens, instances } = deps;
   const options = {
     txnOpsMax: config.txnOpsMax,
     progressNotifyMs: config.watchProgressNotifyMs,
@@ -137,12 +137,12 @@ function clientMethods(
       ...times,
       passwords,
       random: Math.random,
-      refusal: refusalOf(guests),
+      refusal: refusalOf(instances),
     }),
     ...deps.methods,
   ];
   const wrapped = declared.map((method) =>
-    guests.reduce((inner, guest) => guest.wrapMethod?.(inner, member) ?? inner, method),
+    instances.reduce((inner, instance) => instance.wrapMethod?.(inner, member) ?? inner, method),
   );
   const byCertificate = config.clientTls.clientCertAuth;
   const services = served(wrapped, {
@@ -168,7 +168,7 @@ interface PeerServicesDeps extends SnapshotReceiverDeps {
   readonly logger: Logger;
   readonly tokens: Tokens;
   readonly router: Router;
-  readonly mapError: Ground["mapError"];
+  readonly mapError: ExtensionContext["mapError"];
 }
 
 /** What other members call on the peer URLs. */

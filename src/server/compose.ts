@@ -32,7 +32,7 @@ import { dropDataAside } from "./data-dir/set-aside.js";
 import { nextStores } from "./data-dir/snapshot-receiver.js";
 import { defragAtStart } from "./data-dir/start-defrag.js";
 import { damageStops, errorMapper } from "./error-mapper.js";
-import type { Ground, Guest, Offer } from "./extra.js";
+import type { ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import { isUnix, parseServerUrl, withPort } from "./flags/urls.js";
 import type { Host } from "./host.js";
@@ -124,7 +124,7 @@ async function openAll(
   const fail = (error: unknown): void => failure.resolve(error);
   const removed = (): void => removal.resolve();
   const mapError = damageStops(errorMapper(logger), fail);
-  const ground = {
+  const context = {
     clock,
     // The seed comes from the system's random source. A start time could repeat after the clock was set back.
     random: seededRandom(randomBytes(8).readBigUInt64LE()),
@@ -136,11 +136,11 @@ async function openAll(
     fail,
   };
 
-  const tokensOf = readTokenConfig(config.auth.token, ground);
-  const guests: Guest[] = [];
-  for (const open of config.extras) guests.push(opened.add(await open(ground)));
+  const tokensOf = readTokenConfig(config.auth.token, context);
+  const instances: ExtensionInstance[] = [];
+  for (const open of config.extensions) instances.push(opened.add(await open(context)));
   const addresses = new KnownAddresses(config, { log: logger });
-  const common = { ...ground, host, comesAs, requestTimes, removed, guests, addresses };
+  const common = { ...context, host, comesAs, requestTimes, removed, instances, addresses };
   const calls = { registry, withDurations: config.metrics === "extensive" };
   // Their ports open last. They close after the member, because its last answers are errors for the requests that it gave up.
   const { holdsProcess } = host;
@@ -149,20 +149,23 @@ async function openAll(
   const { member, bootstrap, storeDeps, connect } = opened.add(await openMember(config, common));
   await checkData(config, member, logger);
 
-  const tokens = guests.reduce(
-    (inner, guest) => guest.wrapTokens?.(inner, member) ?? inner,
+  const tokens = instances.reduce(
+    (inner, instance) => instance.wrapTokens?.(inner, member) ?? inner,
     tokensOf(member),
   );
   const { router, refuseNewCalls } = opened.add(openRouting(config, member, { ...common, connect }));
-  const peers = peerServices(config, member, { ...ground, storeDeps, tokens, router });
+  const peers = peerServices(config, member, { ...context, storeDeps, tokens, router });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);
   opened.add({ close: dropDataAside(config, { clock, logger, isVoter: () => isVoter(member) }) });
-  const requests = guests.reduce((inner, guest) => guest.wrapRequests?.(inner) ?? inner, member.requests);
+  const requests = instances.reduce(
+    (inner, instance) => instance.wrapRequests?.(inner) ?? inner,
+    member.requests,
+  );
   const seen: Member = { ...member, requests, header: (revision) => member.header(revision) };
-  const joined = { ...ground, member: seen };
-  const offers: Offer[] = [];
-  for (const guest of guests) offers.push(opened.add((await guest.join?.(joined)) ?? {}));
-  const methods = guests.flatMap((guest) => guest.methods?.(joined) ?? []);
+  const joined = { ...context, member: seen };
+  const allHooks: ExtensionHooks[] = [];
+  for (const instance of instances) allHooks.push(opened.add((await instance.join?.(joined)) ?? {}));
+  const methods = instances.flatMap((instance) => instance.methods?.(joined) ?? []);
   const failed = failure.then((error) => asError(withAdvice(error, knownTo(member))));
   // A failure or a stop ends the wait; the caller handles both.
   const stopped = new Promise<void>((resolve) => onAbort(host.stopSignal, resolve));
@@ -173,7 +176,7 @@ async function openAll(
     calls,
     tokens,
     router,
-    offers,
+    allHooks,
     methods,
   }))
     opening.push(await listeners.open(urls, config.clientTls, options));
@@ -268,7 +271,7 @@ class OpenedParts {
 
 /** What all steps use. */
 type Common = Omit<MemberPortsDeps, "applyObserver" | "bootstrap" | "dialers"> &
-  Pick<Ground, "clock" | "measured"> & {
+  Pick<ExtensionContext, "clock" | "measured"> & {
     readonly comesAs: MemberIdentity | undefined;
     readonly addresses: KnownAddresses;
   };
@@ -328,7 +331,7 @@ function isVoter({ cluster, memberId }: Member): boolean {
 }
 
 /** Says how much room the file system of a directory has. */
-function diskOf(directory: string): Ground["disk"] {
+function diskOf(directory: string): ExtensionContext["disk"] {
   return async () => {
     const { totalBytes, freeBytes } = await spaceOf(directory);
     return { sizeBytes: totalBytes, freeBytes };

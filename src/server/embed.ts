@@ -10,7 +10,7 @@ import type { Member } from "../member/contract.js";
 import { endAlarm } from "../member/upkeep/alarm-request.js";
 import { type RunningServer, startServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
-import { extras } from "./extras.js";
+import { extensions } from "./extensions.js";
 import { ConfigError } from "./flags/config-error.js";
 import { loadConfig } from "./flags/load-config.js";
 import type { ServerConfig } from "./flags/server-config.js";
@@ -44,7 +44,7 @@ export async function embedMember(
 
 async function configOf(flags: Readonly<Record<string, string>>, logger: Logger): Promise<ServerConfig> {
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
-  const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extras });
+  const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extensions });
   switch (loaded.kind) {
     case "run":
       for (const { level, message, fields } of loaded.notices) logger[level]("server/flags", message, fields);

@@ -12,7 +12,7 @@ import { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { PeerLinks } from "../net/peer/peer-links.js";
 import { PeerMetrics } from "../net/peer/peer-metrics.js";
 import type { Bootstrap } from "./bootstrap/bootstrap.js";
-import type { Guest, TurnState } from "./extra.js";
+import type { ExtensionInstance, TurnState } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import { urlTexts } from "./flags/urls.js";
 import type { Host } from "./host.js";
@@ -28,7 +28,7 @@ export interface MemberPortsDeps {
   readonly registry: MetricRegistry;
   readonly requestTimes: RequestTimes;
   readonly applyObserver: ApplyObserver;
-  readonly guests: readonly Guest[];
+  readonly instances: readonly ExtensionInstance[];
   readonly bootstrap: Pick<Bootstrap, "founders">;
   readonly dialers: PeerDialers;
   readonly removed: () => void;
@@ -40,11 +40,11 @@ export function memberPorts(
   storage: Pick<MemberPorts, "store" | "log" | "room" | "nextStores" | "saveWrites">,
   deps: MemberPortsDeps,
 ): MemberPorts<PeerLinks<EtcdLink>> {
-  const { host, random, logger, registry, guests, bootstrap, dialers, removed, fail } = deps;
+  const { host, random, logger, registry, instances, bootstrap, dialers, removed, fail } = deps;
   const { clock, heap } = host;
   return {
     ...storage,
-    backups: guests.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
+    backups: instances.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
     memoryShortage: () => heap?.shortage,
     founders: (own) => bootstrap.founders(own),
     peers: (identity, { feedsEtcd, ...asked }) =>
@@ -81,7 +81,7 @@ export function memberPorts(
 }
 
 function memberObserver({
-  guests,
+  instances,
   host,
   registry,
   requestTimes,
@@ -91,7 +91,7 @@ function memberObserver({
     keys: registry.histogram("etcd_mvcc_hash_rev_duration_seconds"),
     store: registry.histogram("etcd_mvcc_hash_duration_seconds"),
   };
-  const listeners = guests.filter(({ turned }) => turned !== undefined);
+  const listeners = instances.filter(({ turned }) => turned !== undefined);
   let state: () => TurnState;
   let countMemory: () => void;
   return {
@@ -120,7 +120,7 @@ function memberObserver({
     turned: (effects) => {
       host.turned();
       countMemory();
-      for (const guest of listeners) guest.turned!(effects, state);
+      for (const instance of listeners) instance.turned!(effects, state);
     },
     hashed: (what, durationMs) => hashes[what].observe(durationMs / 1_000),
     promotionRefused: (code) =>

@@ -1,4 +1,4 @@
-/** Programs beside the member, `etcd <name> …`. Like extras.ts, this file alone knows them. Each is loaded when it starts. */
+/** Programs beside the member, `etcd <name> …`. Like extensions.ts, this file alone knows them. Each is loaded when it starts. */
 interface Program {
   readonly name: string;
   /** For `etcd --help`. */

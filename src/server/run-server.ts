@@ -13,7 +13,7 @@ import { type RunningServer, startServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
 import { successorOfDamaged } from "./data-dir/removal.js";
 import { setDataAside } from "./data-dir/set-aside.js";
-import { extras } from "./extras.js";
+import { extensions } from "./extensions.js";
 import { DiscoveryError } from "./flags/config-error.js";
 import { FlagTable } from "./flags/flag-table.js";
 import type { Notice } from "./flags/flag-values.js";
@@ -41,10 +41,10 @@ Buffer.poolSize = 64 * 1024;
 /** Runs a member until a signal stops it. `args` are flags, without the names of interpreter and program. */
 export async function runServer(args: readonly string[]): Promise<void> {
   const defaultHost = findDefaultHost();
-  const loaded = await loadConfig({ args, environment: process.env, defaultHost, extras });
+  const loaded = await loadConfig({ args, environment: process.env, defaultHost, extensions });
   switch (loaded.kind) {
     case "help":
-      process.stdout.write(`${usageText}${flagsText(new FlagTable(extras))}`);
+      process.stdout.write(`${usageText}${flagsText(new FlagTable(extensions))}`);
       return;
     case "version":
       process.stdout.write(versionText());
@@ -85,7 +85,7 @@ async function runMember(
   try {
     logCommand(log, args);
     logNotices(log, notices);
-    for (const { prepareProcess } of extras) await prepareProcess?.(process.env, log);
+    for (const { prepareProcess } of extensions) await prepareProcess?.(process.env, log);
     const host = processHost(life, log);
     let server: RunningServer | undefined;
     startIdleCollector(garbageCollector(), () => server?.member.parts.keeper.store.cachedBytes ?? 0);

@@ -24,7 +24,7 @@ import { errorText } from "../net/api/error-table.js";
 import { SlowRequests } from "../net/api/slow-requests.js";
 import type { RevisionStoreObserver } from "../storage/leveldb/store-observer.js";
 import type { WalObserver } from "../storage/wal/wal.js";
-import type { Guest, Measurements } from "./extra.js";
+import type { ExtensionInstance, Measurements } from "./extension.js";
 import { type FeatureGates, featureNames, featureSpecs } from "./flags/feature-gates.js";
 
 /** Of the Raft log. */
@@ -102,11 +102,11 @@ export function applyObserver(
     readonly registry: MetricRegistry;
     readonly clock: Pick<Clock, "monotonicMs">;
     readonly logger: Logger;
-    readonly guests: readonly Guest[];
+    readonly instances: readonly ExtensionInstance[];
   },
 ): ApplyObserver {
   const { registry, clock, logger } = deps;
-  const listeners = deps.guests.filter(({ applied }) => applied !== undefined);
+  const listeners = deps.instances.filter(({ applied }) => applied !== undefined);
   const times = new RequestTimes((op, success) =>
     registry.histogram("etcd_server_apply_duration_seconds", "v3", op, success),
   );
@@ -121,7 +121,7 @@ export function applyObserver(
       const nowMs = clock.monotonicMs();
       const tookMs = nowMs - sinceMs;
       sinceMs = nowMs;
-      for (const guest of listeners) guest.applied!(request, tookMs);
+      for (const instance of listeners) instance.applied!(request, tookMs);
       const name = requestName(field);
       times.observe(name, !(outcome instanceof StoreError) || isStoreError(outcome, "Compacted"), tookMs);
       if (tookMs <= options.slowMs) return;

@@ -7,7 +7,7 @@ import {
   parseLocalOptions,
   readyText,
 } from "../../src/cli/local-cluster/local-members.js";
-import { extras } from "../../src/server/extras.js";
+import { extensions } from "../../src/server/extensions.js";
 import { FlagTable } from "../../src/server/flags/flag-table.js";
 import { FlagValues } from "../../src/server/flags/flag-values.js";
 import { parseArguments } from "../../src/server/flags/parse-arguments.js";
@@ -28,7 +28,7 @@ describe("the local cluster", () => {
     );
     expect(distinct.size).toBe(15);
     for (const member of members) {
-      const values = new FlagValues(new FlagTable(extras));
+      const values = new FlagValues(new FlagTable(extensions));
       expect(parseArguments(memberArguments(member, members), values).rest).toEqual([]);
       expect(values.text("initial-cluster")).toBe(
         "m1=http://127.0.0.1:2380,m2=http://127.0.0.1:22380,m3=http://127.0.0.1:32380",

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { flagTexts } from "../../src/embedded/flag-texts.js";
-import { extras } from "../../src/server/extras.js";
+import { extensions } from "../../src/server/extensions.js";
 import type { FlagKind, FlagSpec } from "../../src/server/flags/flag-spec.js";
 import { FlagTable } from "../../src/server/flags/flag-table.js";
 import { repositoryRoot } from "../support/server-binary.js";
@@ -22,7 +22,7 @@ const types: Readonly<Partial<Record<FlagKind, string>>> = {
   origins: listType,
 };
 
-const flags = new FlagTable(extras).groups
+const flags = new FlagTable(extensions).groups
   .filter(({ title }) => title !== leftOutGroup)
   .flatMap((group) => group.flags)
   .filter(({ name, kind, noEffect }) => !leftOut.has(name) && kind !== "ignored" && noEffect === undefined);

@@ -13,7 +13,7 @@ import {
 import { HeldRevisions } from "../../src/core/mvcc/held-revisions.js";
 import { ampleRoom } from "../../src/core/ports/disk-room.js";
 import type { RevisionAlive } from "../../src/core/ports/revision-store.js";
-import type { MemberPeers } from "../../src/member/ground.js";
+import type { MemberPeers } from "../../src/member/context.js";
 import { RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
 import type { StoreKeeper } from "../../src/member/store-keeper.js";
 import { Compactor } from "../../src/member/upkeep/compactor.js";

@@ -37,7 +37,7 @@ function drive(
   const clock = { monotonicMs: () => 0, every: () => () => {} } as unknown as Parts["clock"];
   const options = { memberId: cluster.leader.id, heartbeatMs: 100, fsync: true };
   const driver = new Driver(options, { core, clock, fail: (error) => failures.push(error) });
-  const ground = {
+  const context = {
     core,
     driver,
     log,
@@ -46,7 +46,7 @@ function drive(
     peers: { send: () => {} },
     flush,
   } as unknown as Parts;
-  new RaftOutput(options, { ...ground, ...withFailpoints(ground) });
+  new RaftOutput(options, { ...context, ...withFailpoints(context) });
   driver.on("answers", (effects) => turns.push(effects));
   cluster.leader.applyPause.onEnd(() => driver.schedule());
   return { driver, core, turns, failures };

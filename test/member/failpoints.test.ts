@@ -216,7 +216,7 @@ test("a member that cuts its own log reaches no failpoint of a received snapshot
   await new Promise<void>((resolve) => {
     const driver = fakeDriver();
     const log = { append: () => undefined, release: async () => resolve() };
-    const ground = {
+    const context = {
       core,
       driver,
       log,
@@ -226,10 +226,10 @@ test("a member that cuts its own log reaches no failpoint of a received snapshot
       logger: silentLogger,
       room: ampleRoom,
     } as unknown as Parts;
-    const keeper = new StoreKeeper(store as unknown as RevisionStore, ground as unknown as StoreKeeperDeps);
+    const keeper = new StoreKeeper(store as unknown as RevisionStore, context as unknown as StoreKeeperDeps);
     Object.assign(driver, { turnNow: () => {} });
-    const output = new RaftOutput({ memberId: 1n, fsync: true }, { ...ground, ...withFailpoints(ground) });
-    new LogCompactor({ ...ground, keeper, output, archive: noBackups });
+    const output = new RaftOutput({ memberId: 1n, fsync: true }, { ...context, ...withFailpoints(context) });
+    new LogCompactor({ ...context, keeper, output, archive: noBackups });
     driver.report({ logCompactionDue: true });
   });
   await new Promise((resolve) => setImmediate(resolve));

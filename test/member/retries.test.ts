@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { storeError } from "../../src/base/etcd/errors.js";
 import { silentLogger } from "../../src/base/logger.js";
-import type { MemberPeers } from "../../src/member/ground.js";
+import type { MemberPeers } from "../../src/member/context.js";
 import { RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
 import { Publisher } from "../../src/member/start/publisher.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";

@@ -1,7 +1,7 @@
 /** docs/reference/flags.md, from the flag tables of the member and of the proxies. */
 import { type FlagSpec as CommandFlag, defaultValueText } from "../../src/base/go/flags.js";
 import { gateway, grpcProxy } from "../../src/extras/proxy/flags.js";
-import { extras } from "../../src/server/extras.js";
+import { extensions } from "../../src/server/extensions.js";
 import { type FeatureSpec, featureNames, featureSpecs } from "../../src/server/flags/feature-gates.js";
 import type { FlagKind, FlagSpec } from "../../src/server/flags/flag-spec.js";
 import { FlagTable } from "../../src/server/flags/flag-table.js";
@@ -59,7 +59,7 @@ export const flagsPage = page(
 A member's flag can also be set by an environment variable: \`--data-dir\` is \`ETCD_DATA_DIR\`. As in etcd, the member does not start if both are
 set. Durations use Go's notation (\`100ms\`, \`1m30s\`), and lists are separated by commas. Flags that are accepted only for compatibility with
 etcd log a warning.`,
-  ...new FlagTable(extras).groups.flatMap(({ title, flags }) => [`## ${title}`, memberFlagTable(flags)]),
+  ...new FlagTable(extensions).groups.flatMap(({ title, flags }) => [`## ${title}`, memberFlagTable(flags)]),
   "## Feature gates",
   "Set them as in `--feature-gates=InitialCorruptCheck=true,LeaseCheckpoint=false`.",
   table(["Gate", "Stage", "Default", "Note"], gates),

@@ -30,7 +30,7 @@ type Loaded = Extract<LoadedConfig, { readonly kind: "run" }>;
 
 async function load(name: string, ...flags: readonly string[]): Promise<Loaded> {
   const args = [`--name=${name}`, `--data-dir=${join(directory.path, name)}`, ...flags];
-  const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extras: [] });
+  const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extensions: [] });
   if (loaded.kind !== "run") throw new Error(JSON.stringify(loaded));
   return loaded;
 }

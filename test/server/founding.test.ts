@@ -27,7 +27,7 @@ async function checkData(
   stored: readonly MemberRecord[],
   ...flags: readonly string[]
 ): Promise<readonly unknown[]> {
-  const loaded = await loadConfig({ args: flags, environment: {}, defaultHost: undefined, extras: [] });
+  const loaded = await loadConfig({ args: flags, environment: {}, defaultHost: undefined, extensions: [] });
   if (loaded.kind !== "run") throw new Error(JSON.stringify(loaded));
   const unknown: unknown[] = [];
   const warn: Logger["warn"] = (_caller, _message, fields) => {

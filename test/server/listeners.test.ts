@@ -34,7 +34,7 @@ afterEach(async () => {
 async function open(url: string, ...tlsFlags: readonly string[]): Promise<ServerConfig> {
   const flags = ["--name=m1", `--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`];
   const args = [...flags, `--data-dir=${directory.path}`, ...tlsFlags];
-  const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extras: [] });
+  const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extensions: [] });
   if (loaded.kind !== "run") throw new Error(JSON.stringify(loaded));
   const config = withAutoTls(loaded.config, log);
   listeners = new Listeners(config.tlsPolicy, { log, holdsProcess: true, resolver: systemResolver });

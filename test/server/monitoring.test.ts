@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { runToEnd } from "../support/child-process.js";
-import { everyMetric } from "../support/ground.js";
+import { everyMetric } from "../support/extension-context.js";
 import { findProgram, repositoryRoot } from "../support/server-binary.js";
 
 const directory = join(repositoryRoot, "examples/monitoring");

@@ -180,7 +180,7 @@ describe("applied entries", () => {
       ...silentLogger,
       warn: (_, text, fields) => warnings.push(`${text} ${fields?.request}`),
     };
-    const observer = applyObserver({ slowMs: 100 }, { registry, clock, logger, guests: [] });
+    const observer = applyObserver({ slowMs: 100 }, { registry, clock, logger, instances: [] });
     observer.begin();
     nowMs += 2;
     observer.applied({ id: 1n, field: RequestField.Put, outcome: { kind: "done" } });

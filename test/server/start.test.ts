@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { etcdVersion, quorateVersion } from "../../src/base/etcd/version.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { prepareDataDir } from "../../src/server/data-dir/data-dir.js";
-import { extras } from "../../src/server/extras.js";
+import { extensions } from "../../src/server/extensions.js";
 import { FlagTable } from "../../src/server/flags/flag-table.js";
 import { flagsText } from "../../src/server/flags/help.js";
 import { describeStartFailure } from "../../src/server/process/process-life.js";
@@ -97,7 +97,7 @@ test("--version prints etcd's version in the first line, and quorate's version i
 });
 
 test("the help text has every group and the known features", () => {
-  const text = flagsText(new FlagTable(extras));
+  const text = flagsText(new FlagTable(extensions));
   for (const part of ["Member:", "Unsafe feature:", "  --data-dir ''", "LeaseCheckpoint=true|false"]) {
     expect(text).toContain(part);
   }

@@ -14,7 +14,7 @@ import { postJson } from "../support/http-post.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
 function load(...args: readonly string[]): Promise<LoadedConfig> {
-  return loadConfig({ args, environment: {}, defaultHost: undefined, extras: [] });
+  return loadConfig({ args, environment: {}, defaultHost: undefined, extensions: [] });
 }
 
 test("serves puts, gets, watches and leases, and knows no flag or call of an extra", async () => {

@@ -1,6 +1,6 @@
 /** A process of a member, as its simulated disk and network and the checks see it. member-process.ts is the one that runs. */
 import type { MemberId } from "../../src/base/brand.js";
-import type { MemberPeers } from "../../src/member/ground.js";
+import type { MemberPeers } from "../../src/member/context.js";
 import type { MemberParts, RunningMember } from "../../src/member/member.js";
 import type { Founder } from "../../src/member/start/bootstrap.js";
 import type { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";

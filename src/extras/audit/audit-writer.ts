@@ -8,7 +8,7 @@ import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { Ground } from "../../server/extra.js";
+import type { ExtensionContext } from "../../server/extension.js";
 import { LogTimestamps } from "../../server/log/log-format.js";
 import { Audit, type AuditOptions } from "./audit.js";
 import { AuditFile, type AuditFileOptions, type AuditOutput } from "./audit-file.js";
@@ -138,7 +138,7 @@ export const auditMetrics = {
 /** Errors: ConfigError if the file cannot be opened. */
 export async function openAudit(
   options: AuditOptions & AuditFileOptions,
-  { clock, logger, registry }: Pick<Ground, "clock" | "logger" | "registry">,
+  { clock, logger, registry }: Pick<ExtensionContext, "clock" | "logger" | "registry">,
 ): Promise<{ readonly log: Audit; readonly close: () => Promise<void> }> {
   const timestamps = new LogTimestamps();
   const timestamp = (): string => timestamps.now();

@@ -1,7 +1,7 @@
 /** Keeps what a member did in the last hour, for the charts of the dashboard. */
 import { countOf, countsSince, percentileMs } from "../../base/duration-counts.js";
 import { residentBytes } from "../../base/resident-bytes.js";
-import type { MemberGround } from "../../server/extra.js";
+import type { MemberExtensionContext } from "../../server/extension.js";
 
 const sampleIntervalMs = 10_000;
 const samplesMax = 360;
@@ -46,7 +46,7 @@ interface Totals {
   readonly syncs: readonly number[];
 }
 
-export type LoadHistoryDeps = Pick<MemberGround, "clock" | "member" | "measured" | "disk">;
+export type LoadHistoryDeps = Pick<MemberExtensionContext, "clock" | "member" | "measured" | "disk">;
 
 export class LoadHistory {
   private readonly kept: LoadSample[] = [];

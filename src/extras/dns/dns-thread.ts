@@ -9,7 +9,7 @@ import type { LeaseId } from "../../base/brand.js";
 import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import { ownServer } from "../../core/auth/caller.js";
-import type { MemberGround } from "../../server/extra.js";
+import type { MemberExtensionContext } from "../../server/extension.js";
 import type { FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
 import { dnsLimits } from "./limits.js";
 import { RecordFeed } from "./record-feed.js";
@@ -36,7 +36,7 @@ export class DnsThread {
 
   constructor(
     private readonly config: DnsSettings,
-    private readonly deps: MemberGround,
+    private readonly deps: MemberExtensionContext,
   ) {
     this.metrics = deps.registry.with(dnsMetrics);
   }

@@ -7,7 +7,7 @@ import { respond } from "../../http2/respond.js";
 import type { ErrorMapper } from "../../http2/rpc.js";
 import type { HttpRequest, HttpResponse } from "../../http2/server-contract.js";
 import type { Endpoint } from "../../net/api/http/health.js";
-import type { Ground } from "../../server/extra.js";
+import type { ExtensionContext } from "../../server/extension.js";
 import { type FleetLock, type StillAsked, UnknownGroupError } from "./fleet-lock.js";
 import { rebootLimits } from "./limits.js";
 import { ConflictError } from "./reboot-store.js";
@@ -39,7 +39,7 @@ export const requestMetrics = {
 export function fleetLockEndpoints(
   base: string,
   lock: FleetLock,
-  { registry, logger, mapError }: Pick<Ground, "registry" | "logger" | "mapError">,
+  { registry, logger, mapError }: Pick<ExtensionContext, "registry" | "logger" | "mapError">,
 ): ReadonlyMap<string, Endpoint> {
   const metrics = registry.with(requestMetrics);
   const taking = metrics.counter("airlock_v1_pre_reboot_incoming_requests_total");

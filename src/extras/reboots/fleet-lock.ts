@@ -7,7 +7,7 @@ import { storeError } from "../../base/etcd/errors.js";
 import { anonymous, type Caller } from "../../core/auth/caller.js";
 import type { Member } from "../../member/contract.js";
 import { formatId } from "../../member/ids.js";
-import type { MemberGround } from "../../server/extra.js";
+import type { MemberExtensionContext } from "../../server/extension.js";
 import { memberRebootStore, readPairs, readWithoutWaiters } from "./member-store.js";
 import { changeStore, type RebootStore } from "./reboot-store.js";
 import { type Group, heldSinceMs, type Pair, readGroup } from "./rules/group.js";
@@ -34,7 +34,7 @@ export class FleetLock {
 
   constructor(
     private readonly options: FleetLockOptions,
-    private readonly deps: Pick<MemberGround, "member" | "clock" | "logger">,
+    private readonly deps: Pick<MemberExtensionContext, "member" | "clock" | "logger">,
   ) {
     this.store = memberRebootStore(deps.member, () => fleetLockCaller(options.user, deps.member));
   }

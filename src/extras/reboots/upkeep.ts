@@ -11,7 +11,7 @@
 import { StoreError } from "../../base/etcd/errors.js";
 import { formatId } from "../../member/ids.js";
 import { repeat } from "../../member/repeat.js";
-import type { MemberGround } from "../../server/extra.js";
+import type { MemberExtensionContext } from "../../server/extension.js";
 import { fleetLockCaller } from "./fleet-lock.js";
 import { memberRebootStore, readOwn, readWithoutWaiters } from "./member-store.js";
 import { ConflictError, changeStore, type RebootStore } from "./reboot-store.js";
@@ -44,7 +44,7 @@ export class RebootUpkeep {
 
   constructor(
     private readonly options: Omit<RebootSettings, "listenUrls">,
-    private readonly deps: MemberGround,
+    private readonly deps: MemberExtensionContext,
   ) {
     this.flagGroups = new Map(options.groups);
     this.store = memberRebootStore(deps.member, () => fleetLockCaller(options.user, deps.member));

@@ -4,7 +4,7 @@ import { clientLimits } from "../../client/limits.js";
 import { connectOptions, TlsSettings } from "../../client/tls-settings.js";
 import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
 import { ForwardTarget } from "../../net/api/routing/target.js";
-import type { Ground } from "../../server/extra.js";
+import type { ExtensionContext } from "../../server/extension.js";
 import type { Forwarding } from "./detour.js";
 import { standbyLimits } from "./limits.js";
 import type { StandbySettings } from "./settings.js";
@@ -14,7 +14,7 @@ const keepalive = { keepaliveIntervalMs: 6_000, keepaliveTimeoutMs: 3_000, pings
 
 export function forwardingOf(
   { connect: { tls }, forwards, checksClients }: StandbySettings,
-  { clock, logger }: Pick<Ground, "clock" | "logger">,
+  { clock, logger }: Pick<ExtensionContext, "clock" | "logger">,
 ): Forwarding {
   let secure: TlsSettings | undefined;
   const connect = async (text: string): Promise<GrpcChannel> => {

@@ -9,7 +9,7 @@ import { ProtoError } from "../../base/protowire.js";
 import { decodeRaftRequest } from "../../core/apply/raft-request.js";
 import type { Effects } from "../../core/member/events.js";
 import { type Entry, EntryType } from "../../core/raft/types.js";
-import type { TurnState } from "../../server/extra.js";
+import type { TurnState } from "../../server/extension.js";
 
 type Part =
   /** Until the leader has put the request into the log, and this member has the entry. */

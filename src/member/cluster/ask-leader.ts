@@ -1,7 +1,7 @@
 /** Repeats a question to the leader, whichever member leads, until a leader answers it. */
 import type { MemberId } from "../../base/brand.js";
 import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import { pause } from "../pause.js";
 import type { LeaderWatch } from "./leader-watch.js";
 
@@ -22,7 +22,7 @@ export async function askLeader<Answer>(
     leaders,
     clock,
     isStopped,
-  }: Ground<"clock"> & { readonly leaders: LeaderWatch; readonly isStopped: () => boolean },
+  }: PartContext<"clock"> & { readonly leaders: LeaderWatch; readonly isStopped: () => boolean },
 ): Promise<Answer> {
   while (true) {
     if (isStopped()) throw storeError("Stopped");

@@ -20,7 +20,7 @@ import type { Membership } from "../../core/membership/membership.js";
 import { type ClusterView, checkStrictly } from "../../core/membership/strict-checks.js";
 import type { ChangeDecision, ChangeRequest } from "../../core/ports/peer-rpcs.js";
 import { type ConfChange, ConfChangeType } from "../../core/raft/changes/conf-change.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import { memberIdOf } from "../ids.js";
 import { pause } from "../pause.js";
 import type { MemberRequests } from "../requests/requests.js";
@@ -53,7 +53,7 @@ export class ChangeDecisions {
 
   constructor(
     private readonly options: Settings<"memberId" | "learnersMax" | "strictChanges">,
-    private readonly deps: Ground<"core" | "peers" | "clock" | "promotionRefused"> & {
+    private readonly deps: PartContext<"core" | "peers" | "clock" | "promotionRefused"> & {
       readonly cluster: ClusterControl;
       readonly requests: MemberRequests;
       readonly keeper: StoreKeeper;

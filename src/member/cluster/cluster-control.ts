@@ -6,8 +6,8 @@ import type { Caller } from "../../core/auth/caller.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
 import { askOthers } from "../ask-others.js";
+import type { PartContext } from "../context.js";
 import type { Cluster } from "../contract.js";
-import type { Ground } from "../ground.js";
 import type { Settings } from "../settings.js";
 import type { LeaderWatch } from "./leader-watch.js";
 
@@ -21,7 +21,9 @@ const settledMsMax = 500;
 export class ClusterControl implements Cluster {
   constructor(
     private readonly options: Settings<"memberId" | "requestTimeoutMs">,
-    private readonly deps: Ground<"core" | "driver" | "peers" | "clock"> & { readonly leaders: LeaderWatch },
+    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock"> & {
+      readonly leaders: LeaderWatch;
+    },
   ) {}
 
   get leader(): MemberId {

@@ -16,8 +16,8 @@ import {
 import type { Membership } from "../../core/membership/membership.js";
 import { ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../../gen/membership.js";
 import { askOthers } from "../ask-others.js";
+import type { PartContext } from "../context.js";
 import type { Versions } from "../contract.js";
-import type { Ground } from "../ground.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
 
@@ -31,7 +31,7 @@ export class ClusterVersions implements Versions {
 
   constructor(
     private readonly options: Settings<"memberId" | "clusterVersion">,
-    private readonly deps: Ground<"core" | "peers" | "logger"> & { readonly requests: MemberRequests },
+    private readonly deps: PartContext<"core" | "peers" | "logger"> & { readonly requests: MemberRequests },
   ) {}
 
   async validateDowngrade(target: string, caller: Caller): Promise<string> {

@@ -11,7 +11,7 @@ import type { MemberId, Term } from "../../base/brand.js";
 import { forgetLeaderMs } from "../../core/member/leader-leases.js";
 import { noMember } from "../../core/raft/message.js";
 import { jointVoterIds } from "../../core/raft/quorum.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
 
 /** Releases below this feature level rely on a heartbeat response for 200 ms. */
@@ -31,7 +31,7 @@ export class EarlyElection {
 
   constructor(
     private readonly options: Settings<"memberId" | "heartbeatMs" | "preVote" | "degradedMitigation">,
-    private readonly deps: Ground<"core" | "driver" | "clock" | "logger" | "peers">,
+    private readonly deps: PartContext<"core" | "driver" | "clock" | "logger" | "peers">,
   ) {
     const { core, driver } = deps;
     driver.onHeartbeat((from) => {

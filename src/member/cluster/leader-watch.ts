@@ -2,7 +2,7 @@
 import type { MemberId } from "../../base/brand.js";
 import { type StoreError, storeError } from "../../base/etcd/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 
 type LeaderTest = (leader: MemberId) => boolean;
 
@@ -32,7 +32,7 @@ export class LeaderWatch {
   }
 
   /** Follows the turns of a member. */
-  follow({ core, driver, clock }: Ground<"core" | "driver" | "clock">): this {
+  follow({ core, driver, clock }: PartContext<"core" | "driver" | "clock">): this {
     driver.on("note", ({ leaderChanged }) => {
       if (leaderChanged) this.changed(core.raft.state.leader, clock.monotonicMs());
     });

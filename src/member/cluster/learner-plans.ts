@@ -11,7 +11,7 @@ import type { Caller } from "../../core/auth/caller.js";
 import type { LearnerPlan } from "../../core/membership/member-record.js";
 import { checkReplace } from "../../core/membership/strict-checks.js";
 import { ConfChangeTransition, ConfChangeType } from "../../core/raft/changes/conf-change.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import { pause } from "../pause.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
@@ -28,7 +28,7 @@ export class LearnerPlans {
 
   constructor(
     private readonly options: Settings<"memberId">,
-    private readonly deps: Ground<"core" | "clock" | "logger"> & {
+    private readonly deps: PartContext<"core" | "clock" | "logger"> & {
       readonly decisions: ChangeDecisions;
       readonly requests: MemberRequests;
     },

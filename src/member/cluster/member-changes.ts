@@ -6,8 +6,8 @@ import type { Caller } from "../../core/auth/caller.js";
 import type { ChangedMembers, MemberChange } from "../../core/membership/change.js";
 import { requireOwnProgram } from "../../core/membership/own-program.js";
 import type { ChangeDecision } from "../../core/ports/peer-rpcs.js";
+import type { PartContext } from "../context.js";
 import type { Changes } from "../contract.js";
-import type { Ground } from "../ground.js";
 import { pause } from "../pause.js";
 import type { Settings } from "../settings.js";
 import { askLeader } from "./ask-leader.js";
@@ -27,7 +27,7 @@ export class MemberChanges implements Changes {
 
   constructor(
     private readonly options: Settings<"memberId" | "requestTimeoutMs">,
-    private readonly deps: Ground<"core" | "peers" | "clock"> & {
+    private readonly deps: PartContext<"core" | "peers" | "clock"> & {
       readonly decisions: ChangeDecisions;
       readonly leaders: LeaderWatch;
     },

@@ -13,7 +13,7 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { type MemberRecord, withEtcdSince } from "../../core/membership/member-record.js";
 import { ClusterMemberAttrSetRequest } from "../../gen/membership.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
 
@@ -26,7 +26,7 @@ export class MemberPrograms {
 
   constructor(
     private readonly options: Settings<"memberId">,
-    private readonly deps: Ground<"core" | "peers" | "logger"> & { readonly requests: MemberRequests },
+    private readonly deps: PartContext<"core" | "peers" | "logger"> & { readonly requests: MemberRequests },
   ) {}
 
   /** To be called regularly, but not while an earlier call is under way. */

@@ -16,8 +16,8 @@ import type { AlarmRecord } from "../../core/apply/alarms.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { askOthers } from "../ask-others.js";
+import type { PartContext } from "../context.js";
 import type { HashKvResult } from "../contract.js";
-import type { Ground } from "../ground.js";
 import { formatId } from "../ids.js";
 import { pause } from "../pause.js";
 import { repeat } from "../repeat.js";
@@ -45,7 +45,7 @@ export class CorruptionChecks {
   constructor(
     /** With an interval of 0, a check is never made. */
     private readonly options: Settings<"memberId" | "corruptCheckMs" | "compactHashCheckMs">,
-    private readonly deps: Ground<"core" | "peers" | "clock" | "logger" | "fail"> & {
+    private readonly deps: PartContext<"core" | "peers" | "clock" | "logger" | "fail"> & {
       readonly hashes: Hashes;
       readonly requests: MemberRequests;
     },

@@ -10,8 +10,8 @@ import { sortInSteps } from "../../base/step-sort.js";
 import { otherMember } from "../../core/auth/caller.js";
 import { finishedCompactionKey } from "../../core/member/replicated-state.js";
 import type { PeerHash, PeerHashRequest } from "../../core/ports/peer-rpcs.js";
+import type { PartContext } from "../context.js";
 import type { Asker, HashKvResult } from "../contract.js";
-import type { Ground } from "../ground.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { StoreKeeper } from "../store-keeper.js";
 
@@ -23,7 +23,7 @@ export class Hashes {
   private last: Promise<unknown> = Promise.resolve();
 
   constructor(
-    private readonly deps: Ground<"core"> & {
+    private readonly deps: PartContext<"core"> & {
       readonly keeper: StoreKeeper;
       readonly requests: MemberRequests;
     },
@@ -103,7 +103,7 @@ export class Hashes {
 const patientAsker: Asker = { onCancel: () => {} };
 
 async function hashStore(
-  deps: Ground<"core"> & { readonly keeper: StoreKeeper },
+  deps: PartContext<"core"> & { readonly keeper: StoreKeeper },
   isWanted: () => boolean,
 ): Promise<number> {
   while (true) {
@@ -129,7 +129,7 @@ async function hashStore(
  */
 async function tryHashKv(
   revision: Revision,
-  { core, keeper }: Ground<"core"> & { readonly keeper: StoreKeeper },
+  { core, keeper }: PartContext<"core"> & { readonly keeper: StoreKeeper },
   isWanted: () => boolean,
 ): Promise<HashKvResult | undefined> {
   if (!isWanted()) throw storeError("Canceled");

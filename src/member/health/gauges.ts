@@ -1,5 +1,5 @@
 /** Measures this member's disk and CPU for the health detector. */
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 
 /** Samples that a figure is made of. One outlier changes neither their median nor their minimum. */
 const sampleCount = 5;
@@ -50,7 +50,7 @@ export class CpuWaitGauge {
   private cancel: (() => void) | undefined;
   private count = 0;
 
-  constructor(private readonly deps: Ground<"clock" | "cpuTimeMs">) {}
+  constructor(private readonly deps: PartContext<"clock" | "cpuTimeMs">) {}
 
   /** Takes one sample, unless one is under way. */
   sample(): void {

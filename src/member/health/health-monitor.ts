@@ -9,7 +9,7 @@ import type { Vitals } from "../../core/health/vitals.js";
 import { noMember } from "../../core/raft/message.js";
 import { jointVoterIds } from "../../core/raft/quorum.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import type { LogBacklog } from "../log-backlog.js";
 import type { RaftOutput } from "../raft-output.js";
 import type { MemberRequests } from "../requests/requests.js";
@@ -28,7 +28,7 @@ const busySteps = 10;
 const transferPauseSteps = 100;
 
 export interface HealthMonitorDeps
-  extends Ground<"core" | "driver" | "clock" | "cpuTimeMs" | "logger" | "fail"> {
+  extends PartContext<"core" | "driver" | "clock" | "cpuTimeMs" | "logger" | "fail"> {
   readonly health: MemberHealth;
   readonly probes: PeerProbes;
   readonly backlog: LogBacklog;

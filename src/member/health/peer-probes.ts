@@ -2,7 +2,7 @@
 import type { MemberId } from "../../base/brand.js";
 import { isStoreError } from "../../base/etcd/errors.js";
 import type { ProbedPeer, Vitals } from "../../core/health/vitals.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 
 export class PeerProbes {
   /** Empty while this member does not probe. */
@@ -11,7 +11,7 @@ export class PeerProbes {
 
   constructor(
     private readonly options: { readonly timeoutMs: number },
-    private readonly deps: Ground<"peers">,
+    private readonly deps: PartContext<"peers">,
   ) {}
 
   /** Returns what is known of `voters`, and probes them again. Without voters, it forgets the answers. */

@@ -21,8 +21,8 @@ import type { Effects } from "../../core/member/events.js";
 import type { LeaseTimes } from "../../core/ports/peer-rpcs.js";
 import { askLeader, type Deadline } from "../cluster/ask-leader.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
+import type { PartContext } from "../context.js";
 import type { Leases } from "../contract.js";
-import type { Ground } from "../ground.js";
 import type { MemberRequests } from "../requests/requests.js";
 import { Waiter, WaitTable } from "../requests/waiters.js";
 import type { Settings } from "../settings.js";
@@ -44,7 +44,7 @@ export class LeaseRouter implements Leases {
 
   constructor(
     private readonly options: Settings<"memberId" | "requestTimeoutMs" | "renewalTimeoutMs" | "heartbeatMs">,
-    private readonly deps: Ground<"core" | "driver" | "peers" | "clock"> & {
+    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock"> & {
       readonly leaders: LeaderWatch;
       readonly requests: MemberRequests;
     },

@@ -23,8 +23,8 @@ import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
 import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
+import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";
-import type { Ground } from "../ground.js";
 import type { Settings } from "../settings.js";
 import { RequestIds } from "./request-ids.js";
 import { Waiter, WaitTable } from "./waiters.js";
@@ -80,7 +80,7 @@ export class MemberRequests implements Requests {
 
   constructor(
     private readonly options: Settings<"memberId" | "requestBytesMax" | "requestTimeoutMs">,
-    private readonly deps: Ground<"core" | "driver" | "peers" | "clock" | "random" | "requestTimes"> & {
+    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "random" | "requestTimes"> & {
       readonly leaders: LeaderWatch;
     },
   ) {

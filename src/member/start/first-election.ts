@@ -4,7 +4,7 @@
  * pre-votes keep it from disturbing a leader in any case.
  */
 
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
 
 /** A new member waits for this before it leads: mostly one that a test starts. */
@@ -15,7 +15,7 @@ const looksMax = 500;
 /** Call the result to stop looking. */
 export function hurryFirstElection(
   options: Settings<"electionTicks" | "advanceFirstElection">,
-  { core, driver, peers, clock }: Ground<"core" | "driver" | "peers" | "clock">,
+  { core, driver, peers, clock }: PartContext<"core" | "driver" | "peers" | "clock">,
 ): () => void {
   let looks = 0;
   let stop = (): void => {};

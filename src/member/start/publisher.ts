@@ -9,7 +9,7 @@ import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { Membership } from "../../core/membership/membership.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest } from "../../gen/membership.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import { pause } from "../pause.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
@@ -23,7 +23,7 @@ export class Publisher {
 
   constructor(
     private readonly options: Settings<"memberId" | "name" | "clusterVersion">,
-    private readonly deps: Ground<"core" | "peers" | "clock" | "logger"> & {
+    private readonly deps: PartContext<"core" | "peers" | "clock" | "logger"> & {
       readonly requests: MemberRequests;
     },
   ) {}

@@ -13,7 +13,7 @@ import {
 } from "../../core/member/replicated-state.js";
 import { MvccStore } from "../../core/mvcc/store.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 
 const caller = "member/restore";
 const progressIntervalMs = 1_000;
@@ -25,7 +25,7 @@ const revisionsPerTurn = 4_096;
 export async function restoreState(
   store: RevisionStore,
   flags: AppliedFlags,
-  deps: Ground<"clock" | "logger" | "leaseMetrics"> & { readonly sessions: Sessions },
+  deps: PartContext<"clock" | "logger" | "leaseMetrics"> & { readonly sessions: Sessions },
 ): Promise<ReplicatedState> {
   const { clock, logger } = deps;
   const leases = new LeaseTable({ records: store, metrics: deps.leaseMetrics });

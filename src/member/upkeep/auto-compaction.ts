@@ -9,7 +9,7 @@ import { ownServer } from "../../core/auth/caller.js";
 import type { Retention, Sight } from "../../core/member/retention.js";
 import { KeepPeriod, KeepRevisions } from "../../core/member/retention.js";
 import { CompactionRequest } from "../../gen/etcdserver.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import { repeat } from "../repeat.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { AutoCompaction } from "../settings.js";
@@ -19,7 +19,7 @@ const caller = "member/auto-compaction";
 /** Call the result to stop. */
 export function autoCompact(
   config: AutoCompaction,
-  deps: Ground<"core" | "clock" | "logger" | "fail"> & { readonly requests: MemberRequests },
+  deps: PartContext<"core" | "clock" | "logger" | "fail"> & { readonly requests: MemberRequests },
 ): () => void {
   if (config.mode === "off") return () => {};
   const { core, clock, logger } = deps;

@@ -18,7 +18,7 @@ import {
 } from "../../core/member/replicated-state.js";
 import { CompactionHash } from "../../core/mvcc/compaction-hash.js";
 import type { HeldRevisions } from "../../core/mvcc/held-revisions.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import { pause } from "../pause.js";
 import type { StoreKeeper } from "../store-keeper.js";
 
@@ -29,7 +29,7 @@ export class Compactor {
   private stopped = false;
 
   constructor(
-    private readonly deps: Ground<"core" | "clock" | "logger" | "driver" | "room" | "fail"> & {
+    private readonly deps: PartContext<"core" | "clock" | "logger" | "driver" | "room" | "fail"> & {
       readonly keeper: StoreKeeper;
     },
   ) {

@@ -5,9 +5,9 @@ import type { AlarmRecord } from "../../core/apply/alarms.js";
 import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
+import type { Hashed, PartContext } from "../context.js";
 import type { Asker, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
 import type { Hashes } from "../corruption/hash.js";
-import type { Ground, Hashed } from "../ground.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
 import type { StoreKeeper } from "../store-keeper.js";
@@ -18,7 +18,7 @@ export class LocalUpkeep implements Upkeep {
 
   constructor(
     private readonly options: Settings<"clusterId" | "memberId" | "name" | "quotaBytes">,
-    private readonly deps: Ground<"core" | "clock" | "room" | "memoryShortage" | "hashed"> & {
+    private readonly deps: PartContext<"core" | "clock" | "room" | "memoryShortage" | "hashed"> & {
       readonly keeper: StoreKeeper;
       readonly cluster: ClusterControl;
       readonly compactor: Compactor;

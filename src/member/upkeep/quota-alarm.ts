@@ -10,7 +10,7 @@ import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import type { LocalKeys } from "../local-keys.js";
 import { repeat } from "../repeat.js";
 import type { MemberRequests } from "../requests/requests.js";
@@ -33,7 +33,7 @@ const roomPartMin = 1 / 4;
 /** Call the result to stop. */
 export function keepQuotaAlarm(
   options: Settings<"memberId" | "autoDisarm" | "quotaBytes" | "requestBytesMax">,
-  deps: Ground<"core" | "clock" | "logger" | "fail"> & {
+  deps: PartContext<"core" | "clock" | "logger" | "fail"> & {
     readonly keys: LocalKeys;
     readonly requests: MemberRequests;
   },

@@ -4,7 +4,7 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import { noMember } from "../../core/raft/message.js";
-import type { Ground } from "../ground.js";
+import type { PartContext } from "../context.js";
 import { formatId } from "../ids.js";
 import type { Settings } from "../settings.js";
 
@@ -19,7 +19,7 @@ export class RaftWarnings {
 
   constructor(
     private readonly options: Settings<"memberId" | "heartbeatMs">,
-    private readonly deps: Ground<"core" | "driver" | "logger">,
+    private readonly deps: PartContext<"core" | "driver" | "logger">,
   ) {
     deps.driver.on("note", ({ leaderChanged }) => {
       if (leaderChanged) this.logLeader();

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { formatDurationMs, GoValueError, parseDurationMs, splitOnce } from "../../base/go/values.js";
 import { limits } from "../../base/limits.js";
 import type { AssembleOptions, AutoCompaction } from "../../member/settings.js";
-import { type Extra, opener } from "../extra.js";
+import { type Extension, opener } from "../extension.js";
 import { buildTls, buildTlsPolicy } from "./build-tls.js";
 import { ConfigError } from "./config-error.js";
 import { dataDirOf } from "./data-dir-flag.js";
@@ -27,7 +27,7 @@ export interface BuildContext {
   readonly fromFile: boolean;
   /** The address to advertise if the member listens on all interfaces. Undefined if it is unknown. */
   readonly defaultHost: string | undefined;
-  readonly extras: readonly Extra[];
+  readonly extensions: readonly Extension[];
 }
 
 /** Errors: ConfigError with etcd's message for the first invalid setting. */
@@ -111,7 +111,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     txnOpsMax: values.number("max-txn-ops"),
     untestedEtcd: values.bool("allow-untested-etcd"),
     /** How to open each extra, with its settings. */
-    extras: context.extras.map((extra) => opener(extra, values)),
+    extensions: context.extensions.map((extension) => opener(extension, values)),
     /** A compaction sleeps `sleepMs` each time that it has read `revisions` more. */
     compactionPace: {
       revisions: values.positive("compaction-batch-limit"),

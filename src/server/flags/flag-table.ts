@@ -33,8 +33,8 @@ export class FlagTable {
   /** All flags, and the settings that only a configuration file can have. */
   readonly settings: ReadonlyMap<string, FlagSpec>;
 
-  constructor(extras: readonly { readonly flags?: FlagGroup }[]) {
-    this.groups = [...ownGroups, ...extras.flatMap(({ flags = [] }) => flags)];
+  constructor(extensions: readonly { readonly flags?: FlagGroup }[]) {
+    this.groups = [...ownGroups, ...extensions.flatMap(({ flags = [] }) => flags)];
     const flags = [...this.groups.flatMap((group) => group.flags), ...hiddenFlags];
     this.flags = new Map(flags.map((spec) => [spec.name, spec]));
     this.settings = new Map([...flags, ...fileSettings].map((spec) => [spec.name, spec]));

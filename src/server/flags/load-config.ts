@@ -2,7 +2,7 @@
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { limits } from "../../base/limits.js";
-import type { Extra } from "../extra.js";
+import type { Extension } from "../extension.js";
 import { programs } from "../programs.js";
 import { buildServerConfig } from "./build-config.js";
 import { ConfigError } from "./config-error.js";
@@ -31,12 +31,12 @@ interface LoadSources {
   readonly environment: Environment;
   /** See `BuildContext`. */
   readonly defaultHost: string | undefined;
-  readonly extras: readonly Extra[];
+  readonly extensions: readonly Extension[];
 }
 
 export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
-  const { extras, defaultHost } = sources;
-  const flags = new FlagTable(extras);
+  const { extensions, defaultHost } = sources;
+  const flags = new FlagTable(extensions);
   const values = new FlagValues(flags);
   const notices: Notice[] = [];
   try {
@@ -55,7 +55,7 @@ export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
     if (path === "") notices.push(...applyEnvironment(sources.environment, values));
     else notices.push(...(await applyConfigFile(path, effective)));
     notices.push(...inertNotices(effective));
-    const context = { fromFile: path !== "", defaultHost, extras };
+    const context = { fromFile: path !== "", defaultHost, extensions };
     const config = buildServerConfig(effective, context);
     notices.push(...effective.advice);
     return { kind: "run", config, notices };

@@ -7,17 +7,17 @@ import { simpleTokens } from "../../../src/net/api/auth/tokens.js";
 import { rpcPaths } from "../../../src/net/api/json/gateway.js";
 import { apiMethods } from "../../../src/net/api/methods.js";
 import type { ServiceMethod } from "../../../src/net/api/service.js";
-import { opener } from "../../../src/server/extra.js";
-import { extras } from "../../../src/server/extras.js";
+import { opener } from "../../../src/server/extension.js";
+import { extensions } from "../../../src/server/extensions.js";
 import { FlagTable } from "../../../src/server/flags/flag-table.js";
 import { FlagValues } from "../../../src/server/flags/flag-values.js";
-import { testGround } from "../../support/ground.js";
+import { testContext } from "../../support/extension-context.js";
 
-const flags = new FlagValues(new FlagTable(extras));
-const guests = await Promise.all(extras.map((extra) => opener(extra, flags)(testGround())));
+const flags = new FlagValues(new FlagTable(extensions));
+const instances = await Promise.all(extensions.map((extension) => opener(extension, flags)(testContext())));
 
 export function everyMethod(member: Member): readonly ServiceMethod[] {
-  const ground = testGround();
+  const ground = testContext();
   const times = new RequestTimes(() => new Histogram([]));
   const hasher = { threads: 1, hash: async () => "" };
   const options = {
@@ -38,7 +38,7 @@ export function everyMethod(member: Member): readonly ServiceMethod[] {
   };
   return [
     ...apiMethods(member, options, deps),
-    ...guests.flatMap((guest) => guest.methods?.({ ...ground, member }) ?? []),
+    ...instances.flatMap((instance) => instance.methods?.({ ...ground, member }) ?? []),
   ];
 }
 

@@ -12,7 +12,7 @@ import type { ServerConfig } from "../../../src/server/flags/server-config.js";
 import { DnsServer } from "../../support/dns-server.js";
 
 async function configOf(...args: readonly string[]): Promise<ServerConfig> {
-  const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extras: [] });
+  const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extensions: [] });
   if (loaded.kind !== "run") throw new Error(JSON.stringify(loaded));
   return loaded.config;
 }

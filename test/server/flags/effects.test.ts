@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
-import { extras } from "../../../src/server/extras.js";
+import { extensions } from "../../../src/server/extensions.js";
 import { type FeatureSpec, featureNames, featureSpecs } from "../../../src/server/flags/feature-gates.js";
 import { FlagTable } from "../../../src/server/flags/flag-table.js";
 import { FlagValues } from "../../../src/server/flags/flag-values.js";
@@ -44,9 +44,11 @@ test("each flag is read, or warns that it has no effect", async () => {
   );
   onTestFinished(() => void vi.restoreAllMocks());
   for (const args of situations)
-    expect((await loadConfig({ args, environment: {}, defaultHost: undefined, extras })).kind).toBe("run");
+    expect((await loadConfig({ args, environment: {}, defaultHost: undefined, extensions })).kind).toBe(
+      "run",
+    );
   const read = new Set(["feature-gates", ...readers.flatMap(({ mock }) => mock.calls.map(([name]) => name))]);
-  const specs = [...new FlagTable(extras).settings.values()];
+  const specs = [...new FlagTable(extensions).settings.values()];
   expect(
     specs.filter(({ name, noEffect }) => noEffect === undefined && !read.has(name)).map(({ name }) => name),
   ).toEqual([]);

@@ -4,7 +4,7 @@ import { type LoadedConfig, loadConfig } from "../../../src/server/flags/load-co
 import type { ServerConfig } from "../../../src/server/flags/server-config.js";
 
 export function load(args: readonly string[], environment: Environment = {}): Promise<LoadedConfig> {
-  return loadConfig({ args, environment, defaultHost: "192.0.2.7", extras: [] });
+  return loadConfig({ args, environment, defaultHost: "192.0.2.7", extensions: [] });
 }
 
 export async function configOf(

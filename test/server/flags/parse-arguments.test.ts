@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { extras } from "../../../src/server/extras.js";
+import { extensions } from "../../../src/server/extensions.js";
 import { FlagTable } from "../../../src/server/flags/flag-table.js";
 import { FlagValues } from "../../../src/server/flags/flag-values.js";
 import { parseArguments, UsageError } from "../../../src/server/flags/parse-arguments.js";
@@ -18,7 +18,7 @@ const ownFlagNames = [
   ...["audit-log", "audit-log-calls", "audit-log-key-bytes", "audit-log-file-bytes", "audit-log-keep"],
 ];
 
-const table = new FlagTable(extras);
+const table = new FlagTable(extensions);
 
 function parsed(...args: readonly string[]): FlagValues {
   const values = new FlagValues(table);

@@ -5,7 +5,7 @@ import { Histogram, MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { LongMessage } from "../../../src/base/long-message.js";
 import { RequestTimes } from "../../../src/core/apply/request-times.js";
-import { standbyGuest } from "../../../src/extras/standby/extra.js";
+import { standbyInstance } from "../../../src/extras/standby/extension.js";
 import type { StandbyPorts } from "../../../src/extras/standby/ports.js";
 import { type RpcMethod, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
@@ -21,7 +21,7 @@ import { Router } from "../../../src/net/api/routing/router.js";
 import { served } from "../../../src/net/api/service.js";
 import { timelineMethods } from "../../../src/net/api/timelines.js";
 import { watchMethods } from "../../../src/net/api/watch.js";
-import type { MemberGround } from "../../../src/server/extra.js";
+import type { MemberExtensionContext } from "../../../src/server/extension.js";
 import { Dice } from "../dice.js";
 import type { MemberProcess } from "../member-process.js";
 import type { AnyStream } from "../services.js";
@@ -51,7 +51,7 @@ export class MemberServer {
     const { member } = process.running!;
     const registry = new MetricRegistry();
     const { random } = Dice.of(deps.seed, `server ${process.name} ${process.life}`);
-    const ground: Omit<MemberGround, "member"> = {
+    const context: Omit<MemberExtensionContext, "member"> = {
       clock,
       random,
       registry,
@@ -68,15 +68,15 @@ export class MemberServer {
       fail: deps.failed,
     };
     const connect = { tls: undefined, auth: undefined };
-    const guest = standbyGuest(
+    const instance = standbyInstance(
       { urls: deps.standbyOf, connect, isPractice: false },
       { ...deps.ports, clock },
     );
-    const requests = guest.wrapRequests!(member.requests);
+    const requests = instance.wrapRequests!(member.requests);
     const seen: Member = { ...member, requests, header: (revision) => member.header(revision) };
-    const joined = { ...ground, member: seen };
-    const offer = guest.join!(joined);
-    process.running!.driver.on("behind", (effects) => guest.turned!(effects, undefined as never));
+    const joined = { ...context, member: seen };
+    const offer = instance.join!(joined);
+    process.running!.driver.on("behind", (effects) => instance.turned!(effects, undefined as never));
     this.leave = "close" in offer ? offer.close : undefined;
     const declared = [
       ...kvMethods(seen, { txnOpsMax: 128 }, { clock, times, rangeTimes: times }),
@@ -92,10 +92,10 @@ export class MemberServer {
       }),
       ...timelineMethods(seen),
       ...maintenanceMethods(seen, { serverVersion: "3.7.0", whileDefragmenting: (work) => work() }),
-      ...guest.methods!(joined),
+      ...instance.methods!(joined),
     ];
     const services = served(
-      declared.map((method) => guest.wrapMethod!(method, seen)),
+      declared.map((method) => instance.wrapMethod!(method, seen)),
       {
         member: seen,
         identification: new Identification(
@@ -107,7 +107,7 @@ export class MemberServer {
         leaderLoss: new LeaderLoss({ electionMs: 1_000 }, { member: seen, clock }),
       },
     );
-    const router = new Router([guest.detour!], { clock, registry });
+    const router = new Router([instance.detour!], { clock, registry });
     for (const method of router.routed(declared, services)) this.methods.set(method.path, asStream(method));
   }
 

@@ -2,12 +2,12 @@
 
 import { readFileSync } from "node:fs";
 import { builtFile } from "../../base/built-file.js";
-import type { Extra } from "../../server/extra.js";
+import type { Extension } from "../../server/extension.js";
 import { choiceFlag, flag } from "../../server/flags/flag-spec.js";
 import { LoadHistory } from "./load-history.js";
 import { dashboardEndpoints } from "./pages.js";
 
-export const dashboard: Extra = {
+export const dashboard: Extension = {
   flags: {
     title: "Dashboard",
     flags: [
@@ -24,12 +24,12 @@ export const dashboard: Extra = {
     const mode = values.text("dashboard");
     if (mode === "off" && !values.bool("enable-dashboard")) return () => ({});
     return () => ({
-      join: (ground) => {
-        const history = new LoadHistory(ground);
+      join: (context) => {
+        const history = new LoadHistory(context);
         const readOnly = mode === "read-only";
         const load = (afterMs: number): string => JSON.stringify(history.after(afterMs));
         return {
-          endpoints: dashboardEndpoints(ground.member, { readOnly, files: dashboardFiles(), load }),
+          endpoints: dashboardEndpoints(context.member, { readOnly, files: dashboardFiles(), load }),
           hasPages: true,
           close: history.stop,
         };

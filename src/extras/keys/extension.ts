@@ -8,11 +8,11 @@ import { reading } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { resultFor } from "../../net/api/long-work.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
-import type { Extra } from "../../server/extra.js";
+import type { Extension } from "../../server/extension.js";
 import * as listing from "./key-list.js";
 import { keyListLimits } from "./limits.js";
 
-export const keys: Extra = {
+export const keys: Extension = {
   configure: () => () => ({ methods: ({ member }) => [keyListMethod(member)] }),
 };
 

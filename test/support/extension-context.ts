@@ -3,12 +3,12 @@ import { type MetricCatalogue, metricCatalogue } from "../../src/base/etcd/metri
 import { MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { seededRandom } from "../../src/base/prng.js";
-import type { Ground } from "../../src/server/extra.js";
-import { extras } from "../../src/server/extras.js";
+import type { ExtensionContext } from "../../src/server/extension.js";
+import { extensions } from "../../src/server/extensions.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { LoggedRequestTimes } from "../../src/server/show-metrics.js";
 
-export function testGround(): Ground {
+export function testContext(): ExtensionContext {
   const registry = new MetricRegistry();
   const unexpected = (error: unknown): never => {
     throw error;
@@ -29,5 +29,5 @@ export function testGround(): Ground {
 export const everyMetric: MetricCatalogue = Object.assign(
   {},
   metricCatalogue,
-  ...extras.map(({ metrics }) => metrics),
+  ...extensions.map(({ metrics }) => metrics),
 );

@@ -11,13 +11,13 @@ import { wireMember } from "../../net/api/cluster.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { heard } from "../../net/api/hear.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
-import type { Extra, MemberGround } from "../../server/extra.js";
+import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { ProcessorWait } from "../../storage/wal/processor-wait.js";
 import { BusyNames, nobody } from "./busy-names.js";
 
-export const load: Extra = {
-  configure: () => (ground) => {
-    const busy = new BusyNames(ground.clock);
+export const load: Extension = {
+  configure: () => (context) => {
+    const busy = new BusyNames(context.clock);
     const processor = new ProcessorWait();
     return {
       wrapMethod: (method) => {
@@ -43,7 +43,7 @@ export const load: Extra = {
 function memberLoad(
   busyNames: BusyNames,
   processor: ProcessorWait,
-  { member, clock, disk, measured }: MemberGround,
+  { member, clock, disk, measured }: MemberExtensionContext,
 ): ServiceMethod {
   return unary(LoadDefinition, "memberLoad", {
     json: ["member/load"],
@@ -89,7 +89,7 @@ function memberLoad(
   });
 }
 
-function slowRequests({ member, measured }: MemberGround): ServiceMethod {
+function slowRequests({ member, measured }: MemberExtensionContext): ServiceMethod {
   return unary(RecordsDefinition, "slowRequests", {
     json: ["slow-requests"],
     needs: { voter: false, caller: "admin" },

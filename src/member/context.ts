@@ -55,11 +55,11 @@ export interface Meters {
   promotionRefused(code: ChangeRefusal): void;
 }
 
-interface WholeGround extends Surroundings, Meters {
+interface WholeContext extends Surroundings, Meters {
   readonly core: MemberCore;
   readonly driver: Driver;
   readonly log: DurableLog;
   readonly peers: MemberPeers;
 }
 
-export type Ground<Name extends keyof WholeGround = keyof WholeGround> = Pick<WholeGround, Name>;
+export type PartContext<Name extends keyof WholeContext = keyof WholeContext> = Pick<WholeContext, Name>;

@@ -3,7 +3,7 @@
 import { gauge } from "../../base/etcd/metric-catalogue.js";
 import { respondText } from "../../http2/respond.js";
 import type { Endpoint } from "../../net/api/http/health.js";
-import type { Extra, MemberGround } from "../../server/extra.js";
+import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { fleetLockEndpoints, requestMetrics } from "./endpoints.js";
 import { FleetLock } from "./fleet-lock.js";
 import { readOwn, readPairs } from "./member-store.js";
@@ -23,23 +23,23 @@ const metrics = {
   quorate_reboot_waiting_machines: gauge("Machines that were refused and wait to reboot", ["group"]),
 };
 
-export const reboots: Extra = {
+export const reboots: Extension = {
   flags: rebootFlags,
   metrics,
   configure: (values) => {
     const settings = readRebootSettings(values);
     return () => ({
-      join: (ground) => {
-        const lock = new FleetLock(settings, ground);
+      join: (context) => {
+        const lock = new FleetLock(settings, context);
         return {
-          endpoints: fleetLockEndpoints("/fleetlock", lock, ground),
+          endpoints: fleetLockEndpoints("/fleetlock", lock, context),
           // These are the paths of airlock.
           ownPort: {
             urls: settings.listenUrls,
-            endpoints: new Map([...fleetLockEndpoints("", lock, ground), ["/-/healthy", healthy]]),
+            endpoints: new Map([...fleetLockEndpoints("", lock, context), ["/-/healthy", healthy]]),
           },
-          refreshMetrics: () => refreshMetrics(ground),
-          close: new RebootUpkeep(settings, ground).start(),
+          refreshMetrics: () => refreshMetrics(context),
+          close: new RebootUpkeep(settings, context).start(),
         };
       },
     });
@@ -57,7 +57,7 @@ const gauges = [
   "quorate_reboot_longest_wait_seconds",
 ] as const;
 
-function refreshMetrics({ registry, member, clock }: MemberGround): void {
+function refreshMetrics({ registry, member, clock }: MemberExtensionContext): void {
   const shown = registry.with(metrics);
   const nowMs = clock.nowMs();
   for (const name of gauges) shown.forget(name);

@@ -7,7 +7,7 @@ import type { StatusResponse } from "../../gen/etcdserver.js";
 import type { Tokens } from "../../net/api/auth/tokens.js";
 import type { ServiceMethod } from "../../net/api/service.js";
 import { type TroubleKind, withTroubles } from "../../net/api/troubles.js";
-import type { Extra, Guest, MemberGround } from "../../server/extra.js";
+import type { Extension, ExtensionInstance, MemberExtensionContext } from "../../server/extension.js";
 import { StandbyCommands } from "./commands.js";
 import { Conditions } from "./conditions.js";
 import { type Forwarding, StandbyDetour } from "./detour.js";
@@ -26,29 +26,29 @@ import { Switchover } from "./switchover.js";
 import type { Flag } from "./transition.js";
 import { Verification } from "./verification.js";
 
-export const standby: Extra = {
+export const standby: Extension = {
   flags: standbyFlags,
   metrics: standbyMetrics,
   configure: (values) => {
     const settings = readStandbySettings(values);
-    return (ground) =>
-      standbyGuest(
+    return (context) =>
+      standbyInstance(
         settings,
-        { ...serverPorts(settings), clock: ground.clock },
-        { forwarding: forwardingOf(settings, ground), ttlMs: settings.tokenTtlMs },
+        { ...serverPorts(settings), clock: context.clock },
+        { forwarding: forwardingOf(settings, context), ttlMs: settings.tokenTtlMs },
       );
   },
 };
 
 /** `primarySide`: absent in the simulator, which forwards no calls between sites. */
-export function standbyGuest(
+export function standbyInstance(
   settings: SourceSettings,
   ports: StandbyPorts & { readonly clock: Clock },
   primarySide?: { readonly forwarding: Forwarding; readonly ttlMs: number },
-): Guest {
+): ExtensionInstance {
   let parts: Parts | undefined;
-  const partsOn = (ground: MemberGround): Parts => {
-    if (parts?.member !== ground.member) parts = partsOf(settings, ground, ports);
+  const partsOn = (context: MemberExtensionContext): Parts => {
+    if (parts?.member !== context.member) parts = partsOf(settings, context, ports);
     return parts;
   };
   const detour = new StandbyDetour(ports.clock, primarySide?.forwarding);
@@ -81,22 +81,22 @@ export function standbyGuest(
       method.path === "/etcdserverpb.Maintenance/Status"
         ? reporting(method, () => parts?.status.troubles() ?? [])
         : method,
-    methods: (ground) => {
-      const { primary, status, commands } = partsOn(ground);
+    methods: (context) => {
+      const { primary, status, commands } = partsOn(context);
       return [
         ...primary.methods,
         status.method,
         ...commands.methods,
-        tokenUserMethod(ground.member, () => ownTokens),
+        tokenUserMethod(context.member, () => ownTokens),
       ];
     },
-    join: (ground) => {
-      const joined = partsOn(ground);
+    join: (context) => {
+      const joined = partsOn(context);
       const { roles, status, switchover, conditions, source } = joined;
-      detour.follow(ground.member, roles);
+      detour.follow(context.member, roles);
       roles.start(tasksOf(joined));
       return {
-        refreshMetrics: () => status.showMetrics(ground.registry.with(standbyMetrics)),
+        refreshMetrics: () => status.showMetrics(context.registry.with(standbyMetrics)),
         close: async () => {
           roles.stop();
           detour.close();
@@ -123,12 +123,12 @@ function reporting(method: ServiceMethod, troubles: () => readonly TroubleKind[]
 
 type Parts = ReturnType<typeof partsOf>;
 
-function partsOf(settings: SourceSettings, ground: MemberGround, ports: StandbyPorts) {
+function partsOf(settings: SourceSettings, context: MemberExtensionContext, ports: StandbyPorts) {
   const { urls } = settings;
-  const conditions = new Conditions(ground.clock);
-  const source = sourceOf(settings, ground, ports);
-  const roles = new RoleMachine({ flag: flagOf(settings), urls }, { ...ground, conditions });
-  const common = { ...ground, ...ports, conditions, source, roles };
+  const conditions = new Conditions(context.clock);
+  const source = sourceOf(settings, context, ports);
+  const roles = new RoleMachine({ flag: flagOf(settings), urls }, { ...context, conditions });
+  const common = { ...context, ...ports, conditions, source, roles };
   const primary = new Primary(common);
   const replicator = new Replicator(common);
   const verification = new Verification({ ...common, urls, hasStandby: () => primary.hasStandby });
@@ -137,7 +137,7 @@ function partsOf(settings: SourceSettings, ground: MemberGround, ports: StandbyP
   const switchover = new Switchover({ ...common, status, replicator });
   const commands = new StandbyCommands(settings, { ...common, status, replicator, switchover });
   return {
-    ...{ member: ground.member, conditions, source, roles },
+    ...{ member: context.member, conditions, source, roles },
     ...{ primary, replicator, verification, probe, status, switchover, commands },
   };
 }
@@ -162,7 +162,7 @@ function flagOf({ urls: [first] }: SourceSettings): Flag {
 
 function sourceOf(
   settings: SourceSettings,
-  { clock, member }: MemberGround,
+  { clock, member }: MemberExtensionContext,
   { connect }: StandbyPorts,
 ): Source {
   if (flagOf(settings) === "directory") return new DirectorySource(settings.urls[0]!, clock);

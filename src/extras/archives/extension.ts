@@ -1,11 +1,11 @@
 /** Backups of the cluster: snapshots, and the log between them (backups.ts). */
 
-import type { Extra } from "../../server/extra.js";
+import type { Extension } from "../../server/extension.js";
 import { flag } from "../../server/flags/flag-spec.js";
 import { localDisk } from "../../storage/backups/backup-disk.js";
 import { openBackups } from "./backups.js";
 
-export const archives: Extra = {
+export const archives: Extension = {
   flags: {
     title: "Backups",
     flags: [
@@ -26,9 +26,9 @@ export const archives: Extra = {
       kept: values.positive("backup-keep"),
       name: values.text("name"),
     };
-    return (ground) =>
+    return (context) =>
       options.directory === ""
         ? {}
-        : { backups: (member) => openBackups(options, member, { ...ground, disk: localDisk }) };
+        : { backups: (member) => openBackups(options, member, { ...context, disk: localDisk }) };
   },
 };

@@ -8,7 +8,7 @@ import { followed, type Later } from "../../base/later.js";
 import type { Requests } from "../../member/contract.js";
 import { heard } from "../../net/api/hear.js";
 import type { ServiceMethod } from "../../net/api/service.js";
-import type { Extra } from "../../server/extra.js";
+import type { Extension } from "../../server/extension.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { SpanExporter } from "./span-exporter.js";
 import { newTraceId, readParent } from "./trace-context.js";
@@ -29,7 +29,7 @@ const tracingMetrics = {
   ),
 };
 
-export const tracing: Extra = {
+export const tracing: Extension = {
   metrics: tracingMetrics,
   configure: (values) => {
     if (!values.bool("enable-distributed-tracing")) return () => ({});
@@ -42,12 +42,12 @@ export const tracing: Extra = {
       throw new ConfigError(`--distributed-tracing-sampling-rate must be from 0 to ${callsPerRate}`);
     const serviceName = values.text("distributed-tracing-service-name");
     const instanceId = values.text("distributed-tracing-instance-id");
-    return (ground) => {
-      const lost = ground.registry.with(tracingMetrics).counter("quorate_lost_spans_total");
+    return (context) => {
+      const lost = context.registry.with(tracingMetrics).counter("quorate_lost_spans_total");
       const options = { host, port: Number(port), serviceName, instanceId };
-      const exporter = new SpanExporter(options, { clock: ground.clock, logger: ground.logger, lost });
-      ground.registry.hasExemplars = true;
-      const tracer = new Tracer(rate / callsPerRate, exporter, ground.registry.with(tracingMetrics));
+      const exporter = new SpanExporter(options, { clock: context.clock, logger: context.logger, lost });
+      context.registry.hasExemplars = true;
+      const tracer = new Tracer(rate / callsPerRate, exporter, context.registry.with(tracingMetrics));
       return {
         wrapRequests: tracedReads,
         wrapMethod: (method) => tracer.method(method),

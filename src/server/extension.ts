@@ -1,6 +1,6 @@
 /**
  * Whatever etcd does not have is an extra: a guest with a folder of its own in src/extras/. The rest of the code does not know its
- * name. extras.ts lists them all, and a member works without any of them.
+ * name. extensions.ts lists them all, and a member works without any of them.
  *
  * A member goes through three steps with each extra: `configure` reads its flags, `open` comes before the member opens its data, and
  * `join` when the member works but no client has come yet.
@@ -27,30 +27,30 @@ import type { FlagGroup } from "./flags/flag-spec.js";
 import type { FlagValues } from "./flags/flag-values.js";
 import type { ServerUrl } from "./flags/urls.js";
 
-export interface Extra {
+export interface Extension {
   readonly flags?: FlagGroup;
   /** An extra uses them through `registry.with`. Those without labels are shown from the start. */
   readonly metrics?: MetricCatalogue;
   /** Called once in a process that a member has to itself, before the member starts. Errors: ConfigError. */
   readonly prepareProcess?: (environment: Environment, log: Logger) => Promise<unknown>;
   /** Reads its settings. Errors: ConfigError. */
-  readonly configure: (values: FlagValues) => OpenExtra;
+  readonly configure: (values: FlagValues) => OpenExtension;
 }
 
 /** Errors: ConfigError, and those of the system. The member then does not start. */
-export type OpenExtra = (ground: Ground) => Guest | Promise<Guest>;
+export type OpenExtension = (context: ExtensionContext) => ExtensionInstance | Promise<ExtensionInstance>;
 
 /** Returns how to open an extra with the settings of the flags. Its metrics are shown also if these switch it off. Errors: ConfigError. */
-export function opener({ configure, metrics = {} }: Extra, values: FlagValues): OpenExtra {
+export function opener({ configure, metrics = {} }: Extension, values: FlagValues): OpenExtension {
   const open = configure(values);
-  return (ground) => {
-    ground.registry.with(metrics);
-    return open(ground);
+  return (context) => {
+    context.registry.with(metrics);
+    return open(context);
   };
 }
 
 /** What an extra stands on. */
-export interface Ground {
+export interface ExtensionContext {
   readonly clock: Clock;
   /** Gives other numbers at each start. Not for secrets. */
   readonly random: Random;
@@ -65,7 +65,7 @@ export interface Ground {
   readonly fail: (error: unknown) => void;
 }
 
-export interface MemberGround extends Ground {
+export interface MemberExtensionContext extends ExtensionContext {
   readonly member: Member;
 }
 
@@ -88,7 +88,7 @@ export interface TurnState {
 }
 
 /** An open extra. Each part is optional. */
-export interface Guest {
+export interface ExtensionInstance {
   /** Archives the log of the member. One extra at most does. */
   readonly backups?: MemberPorts["backups"];
   /** Called after each turn of the member, with the entries that it applied. */
@@ -109,14 +109,14 @@ export interface Guest {
    * The calls that the extra adds to the API. They are asked for without a running member too, so this starts nothing: `join` does. A
    * call that flags switch off is served, and refuses its callers.
    */
-  methods?(ground: MemberGround): readonly ServiceMethod[];
-  join?(ground: MemberGround): Offer | Promise<Offer>;
+  methods?(context: MemberExtensionContext): readonly ServiceMethod[];
+  join?(context: MemberExtensionContext): ExtensionHooks | Promise<ExtensionHooks>;
   /** Called when the member has ended. */
   close?(): unknown;
 }
 
 /** What an extra offers to clients beside its calls. */
-export interface Offer {
+export interface ExtensionHooks {
   /** They stand beside `join`. */
   readonly methods?: never;
   /** By path, at the client URLs. */

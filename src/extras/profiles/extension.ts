@@ -3,7 +3,7 @@ import { shownArguments } from "../../base/shown-arguments.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { onlyGet, respond, respondError, respondText } from "../../http2/respond.js";
 import type { Endpoint } from "../../net/api/http/health.js";
-import type { Extra } from "../../server/extra.js";
+import type { Extension } from "../../server/extension.js";
 import { encodeProfile, type Profile } from "./pprof-format.js";
 import { ProcessProfiler, waitingThings } from "./profiler.js";
 
@@ -13,7 +13,7 @@ const secondsDefault = 30;
 /** The longest measurement that a client can ask for. */
 const secondsMax = 300;
 
-export const profiles: Extra = {
+export const profiles: Extension = {
   configure: (values) => {
     if (!values.bool("enable-pprof")) return () => ({});
     return async ({ clock }) => {

@@ -4,7 +4,7 @@ import { RecordsDefinition } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
-import type { Extra, MemberGround } from "../../server/extra.js";
+import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { choiceFlag, flag } from "../../server/flags/flag-spec.js";
 import { auditedMethod, logEndedLeases } from "./audit.js";
 import { searchAuditLog } from "./audit-reader.js";
@@ -12,7 +12,7 @@ import { auditMetrics, openAudit } from "./audit-writer.js";
 import { AuditedRequests } from "./audited-requests.js";
 import { auditLimits } from "./limits.js";
 
-export const audit: Extra = {
+export const audit: Extension = {
   flags: {
     title: "Audit log",
     flags: [
@@ -43,10 +43,10 @@ export const audit: Extra = {
       fileBytesMax: values.positive("audit-log-file-bytes"),
       filesKept: values.positive("audit-log-keep"),
     } as const;
-    const methods = ({ member }: MemberGround) => [auditSearch(member, path)];
-    return async (ground) => {
+    const methods = ({ member }: MemberExtensionContext) => [auditSearch(member, path)];
+    return async (context) => {
       if (path === "") return { methods };
-      const { log, close } = await openAudit(options, ground);
+      const { log, close } = await openAudit(options, context);
       return {
         methods,
         close,

@@ -15,13 +15,13 @@ import type { About } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { heard } from "../../net/api/hear.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
-import type { Extra } from "../../server/extra.js";
+import type { Extension } from "../../server/extension.js";
 import { limitMetrics, RequestRates } from "./request-rates.js";
 
-export const limits: Extra = {
+export const limits: Extension = {
   metrics: limitMetrics,
-  configure: () => (ground) => {
-    const rates = new RequestRates(ground);
+  configure: () => (context) => {
+    const rates = new RequestRates(context);
     return {
       wrapMethod: (method, { access }) =>
         method.limited === false
