@@ -9,7 +9,7 @@ import { setImmediate as yieldTurn } from "node:timers/promises";
 import { limits } from "../../src/base/limits.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { seededRandom } from "../../src/base/prng.js";
-import { ampleRoom } from "../../src/core/ports/disk-room.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { openRevisionStore } from "../../src/storage/leveldb/open-revision-store.js";
 import type { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
@@ -20,7 +20,7 @@ const deps = {
   logger: silentLogger,
   yieldTurn,
   restAfter: () => yieldTurn(),
-  room: ampleRoom,
+  headroom: ampleRoom,
   clock: { monotonicMs: () => performance.now() },
   observer: silentStoreObserver,
 };

@@ -31,7 +31,7 @@ async function measure(directory: string, batch: number): Promise<(Figure | Timi
     clock: { monotonicMs: () => performance.now() },
     logger: silentLogger,
     observer: { wrote: () => {}, syncing: () => {}, synced: (ms: number) => void syncsMs.push(ms) },
-    makeRoom: () => false,
+    releaseReserve: () => false,
   };
   const { log } = await createWal(directory, { metadata: Uint8Array.of(8, 1), segmentBytes }, deps);
   let index = 0;

@@ -1,6 +1,6 @@
 /**
  * The one budget for the memory that clients can make this process hold: connections, requests, answers, sorts, watches, leases and
- * users. Each connection has an account, and whatever is held for it is charged there. Keys are not charged (heap-room.ts).
+ * users. Each connection has an account, and whatever is held for it is charged there. Keys are not charged (heap-headroom.ts).
  *
  * Three rules keep a greedy client from starving the others:
  * 1. Up to three quarters of the budget, every request is admitted.

@@ -10,7 +10,7 @@ import type { LeaseMetrics } from "../core/lease/lease-metrics.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ChangeRefusal } from "../core/membership/change.js";
 import type { Clock } from "../core/ports/clock.js";
-import type { DiskRoom } from "../core/ports/disk-room.js";
+import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
 import type { PeerAsker } from "../core/ports/peer-rpcs.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
@@ -24,7 +24,7 @@ export interface MemberPeers extends PeerTransport, PeerAsker {
 
 /** The ports that parts use as they are. */
 export interface Surroundings {
-  readonly room: DiskRoom;
+  readonly headroom: DiskHeadroom;
   readonly nextStores: NextStores;
   /** Saves writes that no cluster will have any more, in a file of the data directory with this name. Returns its path there. */
   readonly saveWrites: (name: string, lines: AsyncIterable<Uint8Array>) => Promise<string>;

@@ -9,7 +9,7 @@ import type { StoreKeeper } from "./store-keeper.js";
 const earlyCompactionTicks = 20;
 
 export interface LogCompactorDeps
-  extends PartContext<"core" | "driver" | "log" | "logger" | "room" | "fail"> {
+  extends PartContext<"core" | "driver" | "log" | "logger" | "headroom" | "fail"> {
   readonly keeper: StoreKeeper;
   readonly output: RaftOutput;
   readonly archive: LogArchive;
@@ -30,7 +30,7 @@ export class LogCompactor {
 
   /** Cuts the log before --snapshot-count if it fills the disk. */
   private compactLargeLog(): void {
-    const { logIsLarge } = this.deps.room;
+    const { logIsLarge } = this.deps.headroom;
     this.ticksToEarlyCompaction = logIsLarge ? this.ticksToEarlyCompaction - 1 : 0;
     if (!logIsLarge || this.ticksToEarlyCompaction > 0) return;
     this.ticksToEarlyCompaction = earlyCompactionTicks;

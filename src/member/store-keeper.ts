@@ -32,7 +32,7 @@ const copiesWritten = 2;
 const dropUnreadTicks = 120;
 
 export interface StoreKeeperDeps
-  extends PartContext<"core" | "driver" | "peers" | "logger" | "room" | "fail"> {
+  extends PartContext<"core" | "driver" | "peers" | "logger" | "headroom" | "fail"> {
   readonly backlog: Pick<LogBacklog, "whenDurable">;
   readonly joining: Pick<Joining, "obstacle">;
   /** Builds the state in memory over a store that was just installed. */
@@ -230,7 +230,7 @@ export class StoreKeeper {
     const { pendingBytes } = this.current;
     if (this.flushing !== undefined || this.closed || this.busy || pendingBytes === 0) return;
     // On a full disk, the changes wait in memory, so that the reserve stays for other needs. They are safe in the log.
-    if (!this.deps.room.fits(pendingBytes, "kept")) return;
+    if (!this.deps.headroom.fits(pendingBytes, "kept")) return;
     this.startFlush().catch(reportedByFlush);
   }
 
@@ -241,8 +241,8 @@ export class StoreKeeper {
   private startFlush(): Promise<void> {
     this.ticksPending = 0;
     // Not even the reserve suffices. The log has the changes, and callers wait for a flush that a later heartbeat starts.
-    if (!this.deps.room.fits(copiesWritten * this.current.pendingBytes, "used")) return Promise.resolve();
-    const flush = this.deps.room
+    if (!this.deps.headroom.fits(copiesWritten * this.current.pendingBytes, "used")) return Promise.resolve();
+    const flush = this.deps.headroom
       .lend(() => this.current.flush((index) => this.deps.backlog.whenDurable(index)))
       .finally(() => {
         this.flushing = undefined;

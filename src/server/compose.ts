@@ -26,7 +26,7 @@ import { clientPorts, peerServices } from "./compose-services.js";
 import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
 import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
 import { writesSaver } from "./data-dir/given-up-file.js";
-import { compactionRest, openRoom, openStorage } from "./data-dir/open-storage.js";
+import { compactionRest, openHeadroom, openStorage } from "./data-dir/open-storage.js";
 import { successorOf } from "./data-dir/removal.js";
 import { dropDataAside } from "./data-dir/set-aside.js";
 import { nextStores } from "./data-dir/snapshot-receiver.js";
@@ -86,7 +86,7 @@ const newRequestsMsMax = 500;
 const closeGraceMs = 100;
 
 /** Time between two looks at the free disk space. They take 0.1 ms. */
-const roomCheckMs = 500;
+const headroomCheckMs = 500;
 
 /**
  * With `comesAs`, it starts without data, in place of a removed member. Rejects with ConfigError, DamageError, RefusalError, or an error
@@ -287,25 +287,30 @@ interface OpenedMember extends OpenedPart {
 /** Opens the data directory, and the member that works on it. */
 async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMember> {
   const { host, clock, logger, registry } = deps;
-  const room = openRoom(config, logger);
+  const headroom = openHeadroom(config, logger);
   const restAfter = compactionRest(config.compactionPace, clock);
   const observed = storeObserver(registry, clock);
-  const storeDeps = { logger, clock, observer: observed, yieldTurn: nextTurn, restAfter, room };
+  const storeDeps = { logger, clock, observer: observed, yieldTurn: nextTurn, restAfter, headroom };
   const dialers = peerDialers(config, host, deps);
   const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger }, deps.comesAs);
   const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };
-  const storage = await openStorage(config, { storeDeps, room, wal, bootstrap });
+  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap });
   const observer = applyObserver({ slowMs: config.warningApplyMs }, deps);
   const ports = memberPorts(
     config,
-    { ...storage, room, nextStores: nextStores(config, storeDeps), saveWrites: writesSaver(config.dataDir) },
+    {
+      ...storage,
+      headroom,
+      nextStores: nextStores(config, storeDeps),
+      saveWrites: writesSaver(config.dataDir),
+    },
     { ...deps, dialers, bootstrap, applyObserver: observer },
   );
   const member = await assembleMember(config.member, ports).catch((error: unknown) => {
     throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
   });
-  room.prepare();
-  const stopChecks = clock.every(roomCheckMs, () => room.check());
+  headroom.prepare();
+  const stopChecks = clock.every(headroomCheckMs, () => headroom.check());
   const close = async (): Promise<void> => {
     stopChecks();
     await member.stop();

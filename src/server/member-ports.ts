@@ -37,7 +37,7 @@ export interface MemberPortsDeps {
 
 export function memberPorts(
   config: ServerConfig,
-  storage: Pick<MemberPorts, "store" | "log" | "room" | "nextStores" | "saveWrites">,
+  storage: Pick<MemberPorts, "store" | "log" | "headroom" | "nextStores" | "saveWrites">,
   deps: MemberPortsDeps,
 ): MemberPorts<PeerLinks<EtcdLink>> {
   const { host, random, logger, registry, instances, bootstrap, dialers, removed, fail } = deps;

@@ -26,7 +26,7 @@ import type { Host } from "./host.js";
 import { type LogWriter, openLogWriter } from "./log/log-writer.js";
 import { findDefaultHost } from "./network/default-host.js";
 import { startEarlyOptimization } from "./process/early-optimization.js";
-import { HeapRoom } from "./process/heap-room.js";
+import { HeapHeadroom } from "./process/heap-headroom.js";
 import { startIdleCollector } from "./process/idle-collector.js";
 import { nodeClock } from "./process/node-clock.js";
 import { raisePriority } from "./process/priority.js";
@@ -160,7 +160,7 @@ async function announce(config: ServerConfig, life: ProcessLife, log: LogWriter)
 function processHost(life: ProcessLife, log: LogWriter): Host {
   return {
     clock: nodeClock,
-    heap: new HeapRoom("member", log),
+    heap: new HeapHeadroom("member", log),
     holdsProcess: true,
     stopSignal: life.ending,
     turned: () => {},

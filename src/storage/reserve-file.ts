@@ -1,25 +1,25 @@
-/** The room on a real disk (disk-room.ts): its free space, the file `<data-dir>/member/reserve`, and what may grow. */
+/** The room on a real disk (disk-headroom.ts): its free space, the file `<data-dir>/member/reserve`, and what may grow. */
 import { randomFillSync } from "node:crypto";
 import { appendFileSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { allocateBytes } from "../base/bytes.js";
 import { limits } from "../base/limits.js";
-import type { RoomDisk } from "./disk-room.js";
+import type { ReserveDisk } from "./disk-headroom.js";
 import { type Space, spaceOfNow } from "./disk-space.js";
 import { sortedSegments } from "./wal/segment-name.js";
 
-export interface RoomPaths {
+export interface ReservePaths {
   /** `<data-dir>/member/store` */
   readonly storeDir: string;
   /** May be on another disk. */
   readonly walDir: string;
 }
 
-export class ReserveFile implements RoomDisk {
+export class ReserveFile implements ReserveDisk {
   private readonly path: string;
   private sizeBytes: number;
 
-  constructor(private readonly paths: RoomPaths) {
+  constructor(private readonly paths: ReservePaths) {
     this.path = join(dirname(paths.storeDir), "reserve");
     this.sizeBytes = sizeOf(this.path);
   }

@@ -11,7 +11,7 @@ import {
   type ReplicatedState,
 } from "../../src/core/member/replicated-state.js";
 import { HeldRevisions } from "../../src/core/mvcc/held-revisions.js";
-import { ampleRoom } from "../../src/core/ports/disk-room.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import type { RevisionAlive } from "../../src/core/ports/revision-store.js";
 import type { MemberPeers } from "../../src/member/context.js";
 import { RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
@@ -47,7 +47,7 @@ test("a compaction that is decided while an older one runs frees nothing before 
   };
   const compactor = new Compactor({
     driver: fakeDriver(),
-    room: ampleRoom,
+    headroom: ampleRoom,
     keeper: {
       busy: false,
       store,
@@ -101,7 +101,7 @@ function compactorOf(compact: (upTo: Revision) => Promise<void>) {
     keeper,
     core: { state, applied: 1 } as Parts["core"],
     driver: fakeDriver(),
-    room: ampleRoom,
+    headroom: ampleRoom,
     clock: nodeClock,
     logger: silentLogger,
   };

@@ -5,7 +5,7 @@ import { Later } from "../../src/base/later.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import type { CoreEvent } from "../../src/core/member/events.js";
-import { ampleRoom } from "../../src/core/ports/disk-room.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import { withFailpoints } from "../../src/member/failpoints.js";
 import { LeaseRouter } from "../../src/member/leases/lease-router.js";
@@ -175,7 +175,7 @@ test("applyAfterOpenSnapshot: the image is installed as the store, and the state
     core,
     driver: fakeDriver(),
     logger: silentLogger,
-    room: ampleRoom,
+    headroom: ampleRoom,
     rebuild: async () => {
       order.push("rebuilt");
       return core.state;
@@ -224,7 +224,7 @@ test("a member that cuts its own log reaches no failpoint of a received snapshot
       backlog: new LogBacklog(),
       flush: () => {},
       logger: silentLogger,
-      room: ampleRoom,
+      headroom: ampleRoom,
     } as unknown as Parts;
     const keeper = new StoreKeeper(store as unknown as RevisionStore, context as unknown as StoreKeeperDeps);
     Object.assign(driver, { turnNow: () => {} });

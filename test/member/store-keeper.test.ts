@@ -5,7 +5,7 @@
 import { expect, test } from "vitest";
 import { DamageError } from "../../src/base/etcd/errors.js";
 import { silentLogger } from "../../src/base/logger.js";
-import { ampleRoom } from "../../src/core/ports/disk-room.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import type { PeerTransport } from "../../src/core/ports/peer-transport.js";
 import type { RevisionStore, StoreSnapshot } from "../../src/core/ports/revision-store.js";
 import type { Message } from "../../src/core/raft/message.js";
@@ -19,7 +19,7 @@ import { type FakeDriver, fakeDriver, type Parts } from "./fakes.js";
 /** A leader's store keeper with `store`. Errors that must stop the member go to `failures`. */
 function keeperOf(
   store: Partial<RevisionStore>,
-  room = ampleRoom,
+  headroom = ampleRoom,
   peers: Partial<PeerTransport> = {},
 ): {
   readonly keeper: StoreKeeper;
@@ -36,7 +36,7 @@ function keeperOf(
     peers: peers as Parts["peers"],
     rebuild: async () => cluster.leader.core.state,
     logger: silentLogger,
-    room,
+    headroom,
     fail: (error) => failures.push(error),
   };
   const idle: Partial<RevisionStore> = {
@@ -69,7 +69,7 @@ test.for(Object.entries(triggers))("a failed flush stops the member if %s", asyn
 
 test("on a full disk a flush is put off until there is room, and gets the reserve if something waits for it", async () => {
   let flushes = 0;
-  const room = { kept: false, used: false };
+  const headroom = { kept: false, used: false };
   const store = {
     flush: async () => {
       flushes++;
@@ -77,28 +77,28 @@ test("on a full disk a flush is put off until there is room, and gets the reserv
     },
     dropUnread: () => {},
   };
-  const { keeper, driver } = keeperOf(store, { ...ampleRoom, fits: (_bytes, reserve) => room[reserve] });
+  const { keeper, driver } = keeperOf(store, { ...ampleRoom, fits: (_bytes, reserve) => headroom[reserve] });
   const wait = () => triggers["changes have waited for a long time"]!(keeper, driver);
   wait();
   expect(flushes).toBe(0);
   triggers["a caller waits for the flush"]!(keeper, driver);
   await new Promise((resolve) => setImmediate(resolve));
   expect(flushes).toBe(0);
-  room.used = true;
+  headroom.used = true;
   keeper.tick();
   await new Promise((resolve) => setImmediate(resolve));
   expect(flushes).toBe(1);
-  room.kept = true;
+  headroom.kept = true;
   wait();
   expect(flushes).toBe(2);
 });
 
 test("a log that fills the disk is cut each time it is large again, but seldom if a cut does not make it small", async () => {
-  const room = { ...ampleRoom, logIsLarge: true };
+  const headroom = { ...ampleRoom, logIsLarge: true };
   const cuts: number[] = [];
   let heartbeat = 0;
   // A cut begins with a flush, and nothing else is pending.
-  const { driver } = keeperOf({ pendingBytes: 0, flush: async () => void cuts.push(heartbeat) }, room);
+  const { driver } = keeperOf({ pendingBytes: 0, flush: async () => void cuts.push(heartbeat) }, headroom);
   const heartbeats = async (count: number) => {
     for (const end = heartbeat + count; heartbeat < end; heartbeat++) {
       driver.passTick();
@@ -107,9 +107,9 @@ test("a log that fills the disk is cut each time it is large again, but seldom i
   };
   await heartbeats(21);
   expect(cuts).toEqual([0, 20]);
-  room.logIsLarge = false;
+  headroom.logIsLarge = false;
   await heartbeats(1);
-  room.logIsLarge = true;
+  headroom.logIsLarge = true;
   await heartbeats(5);
   expect(cuts).toEqual([0, 20, 22]);
 });
@@ -186,7 +186,7 @@ test("`etcdctl defrag` at a member that is receiving another store defragments t
   const installed = keeper.install(received, () => {});
   const deps: Partial<Parts> = {
     keeper,
-    room: ampleRoom,
+    headroom: ampleRoom,
     compactor: { finished: async () => {} } as Parts["compactor"],
   };
   const upkeep = new LocalUpkeep({} as never, deps as Parts);

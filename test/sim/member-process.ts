@@ -12,7 +12,7 @@ import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import type { Effects } from "../../src/core/member/events.js";
 import { Acquaintances } from "../../src/core/membership/lineage.js";
 import type { MemberBackups } from "../../src/core/ports/backups.js";
-import { ampleRoom } from "../../src/core/ports/disk-room.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import type { LogAppend, RecoveredLog } from "../../src/core/ports/durable-log.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import type { Role } from "../../src/core/raft/node.js";
@@ -130,7 +130,7 @@ export class MemberProcess implements Process {
       clock: this.clock,
       observer: silentStoreObserver,
       ordered: store.openFor(this.sleep),
-      room: { ...ampleRoom, isTight: this.hasFullDisk() },
+      headroom: { ...ampleRoom, isTight: this.hasFullDisk() },
     });
   }
 
@@ -207,7 +207,7 @@ export class MemberProcess implements Process {
     return {
       store,
       log: Promise.resolve(opened),
-      room: { ...ampleRoom, logIsLarge: this.hasFullDisk() },
+      headroom: { ...ampleRoom, logIsLarge: this.hasFullDisk() },
       nextStores: new SimulatedNextStores(this, deps),
       saveWrites: (name, lines) => saveLines(this, `given-up/${name}.jsonl`, lines),
       backups: (member) => deps.backups?.(this, member) ?? noBackups,

@@ -57,7 +57,7 @@ test("the data directory, member/, its log and its store are synced at the first
     clock: { monotonicMs: () => 0 },
     logger: silentLogger,
     observer: { wrote: () => {}, syncing: () => {}, synced: () => {} },
-    makeRoom: () => false,
+    releaseReserve: () => false,
   };
   const { log } = await createWal(walDir, { metadata: Uint8Array.of(1), segmentBytes: 4_096 }, deps);
   expect(synced.at(-1)).toBe(directory.path);

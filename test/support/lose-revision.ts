@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { silentLogger } from "../../src/base/logger.js";
 import { nextTurn } from "../../src/base/next-turn.js";
-import { ampleRoom } from "../../src/core/ports/disk-room.js";
+import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { openRevisionStore } from "../../src/storage/leveldb/open-revision-store.js";
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
@@ -18,7 +18,7 @@ export async function loseRevision({ dataDir }: Pick<MemberPlan, "dataDir">, mai
       observer: silentStoreObserver,
       yieldTurn: nextTurn,
       restAfter: nextTurn,
-      room: ampleRoom,
+      headroom: ampleRoom,
     },
   );
   await store.compact(main, (record) => record.main !== main);

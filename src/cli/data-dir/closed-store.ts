@@ -2,7 +2,7 @@
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { nextTurn } from "../../base/next-turn.js";
-import { ampleRoom } from "../../core/ports/disk-room.js";
+import { ampleRoom } from "../../core/ports/disk-headroom.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { nodeClock } from "../../server/process/node-clock.js";
 import { openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
@@ -23,7 +23,7 @@ export async function withClosedStore<Result>(
       observer: silentStoreObserver,
       yieldTurn: nextTurn,
       restAfter: nextTurn,
-      room: ampleRoom,
+      headroom: ampleRoom,
     },
   );
   try {

@@ -144,7 +144,7 @@ async function writeLog(
       clock: nodeClock,
       logger: silentLogger,
       observer: { wrote() {}, syncing() {}, synced() {} },
-      makeRoom: () => false,
+      releaseReserve: () => false,
     },
   );
   const hardState = { term: snapshotRecord.term, vote: 0n, commit: snapshotRecord.index };

@@ -41,7 +41,7 @@ export async function load(
     const { confState } = state;
     const { memoryLog, append } = reconcile(recovered, { applied: store.durableApplied, confState });
     if (append !== undefined) await opened.log.append([append], { mustSync: true });
-    else if (ports.room.logIsLarge) await compactLog(opened.log, { ...store.durableApplied, confState });
+    else if (ports.headroom.logIsLarge) await compactLog(opened.log, { ...store.durableApplied, confState });
     if (forceNewCluster && memoryLog.lastIndex() > 0) {
       const applied = store.durableApplied.index;
       const timeline = { hasId: state.standby.histories.length > 0, nextId: randomId(ports.random) };

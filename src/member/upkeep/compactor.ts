@@ -29,7 +29,7 @@ export class Compactor {
   private stopped = false;
 
   constructor(
-    private readonly deps: PartContext<"core" | "clock" | "logger" | "driver" | "room" | "fail"> & {
+    private readonly deps: PartContext<"core" | "clock" | "logger" | "driver" | "headroom" | "fail"> & {
       readonly keeper: StoreKeeper;
     },
   ) {
@@ -79,7 +79,7 @@ export class Compactor {
   }
 
   private async run(revision: Revision): Promise<void> {
-    const { keeper, clock, logger, room } = this.deps;
+    const { keeper, clock, logger, headroom } = this.deps;
     const state = this.deps.core.state;
     const startedMs = clock.monotonicMs();
     const { compactedBefore } = state.mvcc;
@@ -100,7 +100,7 @@ export class Compactor {
     while (!this.stopped && state.mvcc.pruneSlice(revision)) await nextTurn();
     const { store } = keeper;
     if (this.stopped || state !== this.deps.core.state) return;
-    await room.lend(() =>
+    await headroom.lend(() =>
       store.compact(revision, (record) => {
         const isAlive = state.mvcc.isAlive(record, revision);
         hash?.take(record, isAlive);

@@ -18,7 +18,7 @@ export class LocalUpkeep implements Upkeep {
 
   constructor(
     private readonly options: Settings<"clusterId" | "memberId" | "name" | "quotaBytes">,
-    private readonly deps: PartContext<"core" | "clock" | "room" | "memoryShortage" | "hashed"> & {
+    private readonly deps: PartContext<"core" | "clock" | "headroom" | "memoryShortage" | "hashed"> & {
       readonly keeper: StoreKeeper;
       readonly cluster: ClusterControl;
       readonly compactor: Compactor;
@@ -58,7 +58,7 @@ export class LocalUpkeep implements Upkeep {
   }
 
   shortage(bytes: number): string | undefined {
-    return this.deps.memoryShortage() ?? this.deps.room.shortage(bytes);
+    return this.deps.memoryShortage() ?? this.deps.headroom.shortage(bytes);
   }
 
   compactionFinished(): Promise<void> {
@@ -82,12 +82,12 @@ export class LocalUpkeep implements Upkeep {
   }
 
   private async defragmentNow(): Promise<void> {
-    const { keeper, compactor, room } = this.deps;
+    const { keeper, compactor, headroom } = this.deps;
     await compactor.finished();
     // As in etcd, a member that is receiving another store defragments that one.
     await keeper.installed();
     const { store } = keeper;
-    await room.lend(() => store.defragment());
+    await headroom.lend(() => store.defragment());
   }
 
   private async timed<Result>(what: Hashed, hash: () => Promise<Result>): Promise<Result> {

@@ -23,12 +23,12 @@ const lookIntervalMs = 1_000;
  * A member must have room this many times in a row. Scripts for etcd make room and then disarm the alarm themselves, and they
  * expect to find it.
  */
-const looksWithRoomMin = 10;
+const checksWithSpaceMin = 10;
 /**
  * The largest request must fit, or it would raise the alarm again at once. In a store with a very small quota, this part of
  * the quota is enough.
  */
-const roomPartMin = 1 / 4;
+const freePartMin = 1 / 4;
 
 /** Call the result to stop. */
 export function keepQuotaAlarm(
@@ -40,12 +40,12 @@ export function keepQuotaAlarm(
 ): () => void {
   const { core, keys, requests, logger } = deps;
   const { memberId, quotaBytes, requestBytesMax } = options;
-  const roomBytes = quotaBytes < 0 ? 0 : Math.min(2 * requestBytesMax, quotaBytes * roomPartMin);
-  let looksWithRoom = 0;
+  const roomBytes = quotaBytes < 0 ? 0 : Math.min(2 * requestBytesMax, quotaBytes * freePartMin);
+  let checksWithSpace = 0;
   let spaceBefore = Number.POSITIVE_INFINITY;
 
   const isOver = (raisedBy: MemberId): boolean => {
-    if (raisedBy === memberId) return looksWithRoom >= looksWithRoomMin;
+    if (raisedBy === memberId) return checksWithSpace >= checksWithSpaceMin;
     return core.raft.state.role === "leader" && core.state.membership.member(raisedBy) === undefined;
   };
   const propose = async (
@@ -78,7 +78,7 @@ export function keepQuotaAlarm(
     if (grewAboveQuota && alarms.length === 0) return propose("raise", memberId, isStopped);
     if (!options.autoDisarm) return;
     const isFull = alarms.some((one) => one.memberId === memberId);
-    looksWithRoom = isFull && spaceLeftBytes > roomBytes ? looksWithRoom + 1 : 0;
+    checksWithSpace = isFull && spaceLeftBytes > roomBytes ? checksWithSpace + 1 : 0;
     for (const { memberId: raisedBy } of alarms)
       if (isOver(raisedBy)) await propose("end", raisedBy, isStopped);
   };

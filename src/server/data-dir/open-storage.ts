@@ -11,7 +11,7 @@ import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { pause } from "../../member/pause.js";
 import type { OpenedLog } from "../../member/ports.js";
 import { decodeIdentity, encodeIdentity } from "../../member/start/log-identity.js";
-import { ReservedRoom } from "../../storage/disk-room.js";
+import { ReservedHeadroom } from "../../storage/disk-headroom.js";
 import { openInstalledStore, openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
 import type { RevisionStoreDeps } from "../../storage/leveldb/store-deps.js";
 import { refusal } from "../../storage/refusal.js";
@@ -27,8 +27,8 @@ import { existingLineage, newLineage } from "./lineage-file.js";
 
 interface OpenStorageDeps {
   readonly storeDeps: RevisionStoreDeps;
-  readonly room: ReservedRoom;
-  readonly wal: Omit<WalDeps, "makeRoom">;
+  readonly headroom: ReservedHeadroom;
+  readonly wal: Omit<WalDeps, "releaseReserve">;
   /** Says which member this is if there is no log yet. */
   readonly bootstrap: Pick<Bootstrap, "identity">;
 }
@@ -38,8 +38,8 @@ export function storeDirectory(config: ServerConfig): string {
 }
 
 /** The room on the disk of the member. */
-export function openRoom(config: ServerConfig, logger: Logger): ReservedRoom {
-  return new ReservedRoom(
+export function openHeadroom(config: ServerConfig, logger: Logger): ReservedHeadroom {
+  return new ReservedHeadroom(
     new ReserveFile({ storeDir: storeDirectory(config), walDir: config.walDir }),
     logger,
   );
@@ -53,10 +53,10 @@ export async function openStorage(
   config: ServerConfig,
   deps: OpenStorageDeps,
 ): Promise<{ readonly store: RevisionStore; readonly log: Promise<OpenedLog> }> {
-  const { bootstrap, room, storeDeps } = deps;
+  const { bootstrap, headroom, storeDeps } = deps;
   const storeDir = storeDirectory(config);
-  const wal = { ...deps.wal, makeRoom: () => room.giveUp() };
-  const opening = room.lend(() => openRevisionStore(storeDir, storeOptions, storeDeps));
+  const wal = { ...deps.wal, releaseReserve: () => headroom.giveUp() };
+  const opening = headroom.lend(() => openRevisionStore(storeDir, storeOptions, storeDeps));
   const log = openOrCreateLog(config, opening, { bootstrap, wal }).catch((error: unknown) => {
     throw asRefusal(config.walDir, error);
   });

@@ -9,7 +9,7 @@ import { equalBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { DiskRoom } from "../../core/ports/disk-room.js";
+import type { DiskHeadroom } from "../../core/ports/disk-headroom.js";
 import type { Block } from "./block-codec.js";
 import { headsOf } from "./block-heads.js";
 import { blockName } from "./block-table.js";
@@ -27,7 +27,7 @@ export class BlockCheck {
     private readonly store: { readonly content: DurableContent; readonly turns: WriteTurns },
     private readonly deps: {
       readonly clock: Pick<Clock, "monotonicMs">;
-      readonly room: Pick<DiskRoom, "fits">;
+      readonly headroom: Pick<DiskHeadroom, "fits">;
     },
   ) {}
 
@@ -56,7 +56,7 @@ export class BlockCheck {
       missingBytes += heads.length;
     }
     // On a full disk, the next pass tries again.
-    if (missing.length > 0 && this.deps.room.fits(missingBytes, "kept"))
+    if (missing.length > 0 && this.deps.headroom.fits(missingBytes, "kept"))
       await this.store.turns.write(() => this.addHeads(missing));
   }
 

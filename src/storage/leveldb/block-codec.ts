@@ -161,10 +161,10 @@ export function encodeBlock(revisions: RevisionColumns, from: number, to: number
   assert(from < to, "a block holds at least one record");
   const firstMain = revisions.mainAt(from);
   const values = blockHeaderBytes + (to - from) * directoryEntryBytes;
-  const room = to - from === 1 ? revisions.blockRoomAt(from) : undefined;
-  const bytes = room ?? blockMemory(values, revisions, from, to);
-  if (room === undefined) revisions.copyValues(from, to, bytes, values);
-  else reusedMemory.share(room);
+  const headroom = to - from === 1 ? revisions.blockRoomAt(from) : undefined;
+  const bytes = headroom ?? blockMemory(values, revisions, from, to);
+  if (headroom === undefined) revisions.copyValues(from, to, bytes, values);
+  else reusedMemory.share(headroom);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   view.setUint32(4, formatVersion, true);
   view.setUint32(8, to - from, true);

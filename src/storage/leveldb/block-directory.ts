@@ -8,8 +8,8 @@ import { storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { nextTurn } from "../../base/next-turn.js";
 import { makeSubdirectory, syncDirectory } from "../directory.js";
-import { type MakeRoom, writeInRoom } from "../write-in-room.js";
 import { writeParts } from "../write-parts.js";
+import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
 import type { BlockAppend, BlockDisk, BlockFileSize } from "./block-disk.js";
 
 const namePattern = /^([1-9][0-9]{0,9})\.blocks$/;
@@ -38,7 +38,7 @@ export class BlockDirectory implements BlockDisk {
 
   constructor(
     private readonly directory: string,
-    private readonly makeRoom: MakeRoom,
+    private readonly releaseReserve: ReleaseReserve,
     /** False: what is written need not be durable before `close`, which then syncs all files at once. */
     private readonly syncsEach = true,
   ) {}
@@ -59,7 +59,7 @@ export class BlockDirectory implements BlockDisk {
   }
 
   async append(writes: readonly BlockAppend[]): Promise<void> {
-    await writeInRoom(this.makeRoom, () => this.writeAll(writes));
+    await writeWithReserve(this.releaseReserve, () => this.writeAll(writes));
     if (!this.syncsEach) for (const { file } of writes) this.unsynced.add(file);
     else if (writes.some(({ offset }) => offset === 0)) await syncDirectory(this.directory);
   }

@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { Level } from "level";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { type MakeRoom, writeInRoom } from "../write-in-room.js";
+import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
 import { BlockDirectory } from "./block-directory.js";
 import type { BlockDisk } from "./block-disk.js";
 import { openFailure, useFailure } from "./level-failure.js";
@@ -44,7 +44,7 @@ const lowestKey = Uint8Array.of(0);
 export interface LevelOptions {
   readonly create: boolean;
   /** Without it, a full disk makes a write fail. */
-  readonly makeRoom?: MakeRoom;
+  readonly releaseReserve?: ReleaseReserve;
   /** The database is used only after `close`, and deleted if the process dies before: blocks need no sync of their own. */
   readonly isReceived?: true;
 }
@@ -55,9 +55,13 @@ export interface LevelOptions {
  */
 export async function openLevelStore(directory: string, options: LevelOptions): Promise<OrderedStore> {
   const level = await openDatabase(directory, options);
-  const makeRoom = options.makeRoom ?? (() => false);
-  const blockDisk = new BlockDirectory(join(directory, "blocks"), makeRoom, options.isReceived !== true);
-  return new LevelStore(directory, level, { blockDisk, makeRoom });
+  const releaseReserve = options.releaseReserve ?? (() => false);
+  const blockDisk = new BlockDirectory(
+    join(directory, "blocks"),
+    releaseReserve,
+    options.isReceived !== true,
+  );
+  return new LevelStore(directory, level, { blockDisk, releaseReserve });
 }
 
 async function openDatabase(directory: string, options: { readonly create: boolean }): Promise<Database> {
@@ -95,15 +99,15 @@ class LevelView implements OrderedView {
 
 class LevelStore implements OrderedStore {
   readonly blockDisk: BlockDisk;
-  private readonly makeRoom: MakeRoom;
+  private readonly releaseReserve: ReleaseReserve;
 
   constructor(
     readonly location: string,
     private readonly level: Database,
-    { blockDisk, makeRoom }: { readonly blockDisk: BlockDisk; readonly makeRoom: MakeRoom },
+    { blockDisk, releaseReserve }: { readonly blockDisk: BlockDisk; readonly releaseReserve: ReleaseReserve },
   ) {
     this.blockDisk = blockDisk;
-    this.makeRoom = makeRoom;
+    this.releaseReserve = releaseReserve;
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
@@ -116,7 +120,7 @@ class LevelStore implements OrderedStore {
 
   async batch(operations: readonly StoreOperation[]): Promise<void> {
     try {
-      await this.writeInRoom(operations);
+      await this.writeWithReserve(operations);
     } catch (error) {
       throw this.failure(error);
     }
@@ -210,9 +214,9 @@ class LevelStore implements OrderedStore {
    * A write that found the disk full may have left a part of itself in LevelDB's log, and a start would not find what follows
    * it. A compaction begins another log.
    */
-  private writeInRoom(operations: readonly StoreOperation[]): Promise<void> {
+  private writeWithReserve(operations: readonly StoreOperation[]): Promise<void> {
     let isFirst = true;
-    return writeInRoom(this.makeRoom, async () => {
+    return writeWithReserve(this.releaseReserve, async () => {
       if (!isFirst) await this.level.compactRange(lowestKey, lowestKey);
       isFirst = false;
       await this.write(operations);

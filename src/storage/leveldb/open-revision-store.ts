@@ -47,8 +47,11 @@ async function openActive(
   makeDirectory(directory);
   const active = await readActive(directory);
   const name = active ?? (await firstDatabase(directory));
-  const makeRoom = () => deps.room.giveUp();
-  const ordered = await openLevelStore(join(directory, name), { create: active === undefined, makeRoom });
+  const releaseReserve = () => deps.headroom.giveUp();
+  const ordered = await openLevelStore(join(directory, name), {
+    create: active === undefined,
+    releaseReserve,
+  });
   try {
     const store = await LevelRevisionStore.open(options, { ...deps, ordered });
     if (active === undefined) await adopt(directory, name, store);

@@ -2,7 +2,7 @@
 
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { DiskRoom } from "../../core/ports/disk-room.js";
+import type { DiskHeadroom } from "../../core/ports/disk-headroom.js";
 import type { RevisionStoreObserver } from "./store-observer.js";
 
 /** Revisions that a compaction has read since its start. */
@@ -23,5 +23,5 @@ export interface RevisionStoreDeps {
   readonly yieldTurn: () => Promise<unknown>;
   /** The same after each slice of a compaction. May rest for long, but must return soon when `isStopped` gives true. */
   readonly restAfter: (read: CompactedSoFar, isStopped: () => boolean) => Promise<unknown>;
-  readonly room: Pick<DiskRoom, "fits" | "giveUp" | "isTight">;
+  readonly headroom: Pick<DiskHeadroom, "fits" | "giveUp" | "isTight">;
 }

@@ -63,7 +63,7 @@ export class StoreRewriter {
         before = revisions;
         garbageBytes = await this.makeRoom(garbageBytes);
       });
-      await this.moveBlocks(this.deps.room.isTight ? densePartMin : livePartMin);
+      await this.moveBlocks(this.deps.headroom.isTight ? densePartMin : livePartMin);
       await this.reclaimGarbage();
       observer.compacted(clock.monotonicMs() - startedMs);
     } finally {
@@ -112,7 +112,7 @@ export class StoreRewriter {
   private async makeRoom(knownBytes: number): Promise<number> {
     const { files } = this.store.content;
     const mostBytes = knownBytes + limits.blockFileBytesMin * tightGarbagePart;
-    if (files.garbageBytes < mostBytes || !this.deps.room.isTight) return knownBytes;
+    if (files.garbageBytes < mostBytes || !this.deps.headroom.isTight) return knownBytes;
     await this.moveBlocks(densePartMin);
     return files.garbageBytes;
   }
@@ -129,7 +129,7 @@ export class StoreRewriter {
     const inLevel = { file: undefined, liveBytes: largeBytesInLevel(content.blocks.index) };
     for (const { file, liveBytes } of [...sparse, inLevel]) {
       // A later compaction tries again.
-      if (liveBytes === 0 || !this.deps.room.fits(liveBytes, "used")) continue;
+      if (liveBytes === 0 || !this.deps.headroom.fits(liveBytes, "used")) continue;
       await this.rewrite((from) => moveSlice(content, { from, file }), this.deps.yieldTurn);
     }
   }

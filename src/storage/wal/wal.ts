@@ -18,7 +18,7 @@ import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { AppendOptions, DurableLog, LogAppend } from "../../core/ports/durable-log.js";
 import { renameDurably, syncDirectory } from "../directory.js";
-import { isDiskFull, type MakeRoom, writeInRoom } from "../write-in-room.js";
+import { isDiskFull, type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
 import type { LogWriter, PlannedWrite } from "./log-writer.js";
 import { ProcessorWait } from "./processor-wait.js";
 import { SegmentFile } from "./segment-file.js";
@@ -37,7 +37,7 @@ export interface WalDeps {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly logger: Logger;
   readonly observer: WalObserver;
-  readonly makeRoom: MakeRoom;
+  readonly releaseReserve: ReleaseReserve;
 }
 
 export interface WalParts {
@@ -182,7 +182,7 @@ export class Wal implements DurableLog {
     try {
       this.file.writeOnLoop(parts, offsetBytes);
     } catch (error) {
-      if (!isDiskFull(error) || !this.deps.makeRoom()) throw error;
+      if (!isDiskFull(error) || !this.deps.releaseReserve()) throw error;
       return false;
     }
     const end = clock.monotonicMs();
@@ -199,7 +199,7 @@ export class Wal implements DurableLog {
   private async writePlanned({ parts, lengthBytes, offsetBytes }: PlannedWrite): Promise<void> {
     const { clock, observer } = this.deps;
     const start = clock.monotonicMs();
-    await writeInRoom(this.deps.makeRoom, () => this.file.write(parts, offsetBytes));
+    await writeWithReserve(this.deps.releaseReserve, () => this.file.write(parts, offsetBytes));
     observer.wrote(lengthBytes, clock.monotonicMs() - start);
   }
 
@@ -256,9 +256,11 @@ export class Wal implements DurableLog {
     if (!wasSynced) await this.file.sync();
     const { directory, segmentBytes } = this.parts;
     const path = join(directory, temporaryName);
-    const file = await writeInRoom(this.deps.makeRoom, () => SegmentFile.create(path, segmentBytes));
+    const file = await writeWithReserve(this.deps.releaseReserve, () =>
+      SegmentFile.create(path, segmentBytes),
+    );
     const start = clock.monotonicMs();
-    await writeInRoom(this.deps.makeRoom, () => file.write(planned.parts, planned.offsetBytes));
+    await writeWithReserve(this.deps.releaseReserve, () => file.write(planned.parts, planned.offsetBytes));
     observer.wrote(planned.lengthBytes, clock.monotonicMs() - start);
     await sleepAt("walBeforeSync");
     const before = clock.monotonicMs();

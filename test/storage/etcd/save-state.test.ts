@@ -11,7 +11,7 @@ import { repositoryRoot } from "../../support/server-binary.js";
 
 /** The names that sources give to state records: `export const leasePrefix = "lease/"`. */
 function declaredKeys(): readonly string[] {
-  const rooms = ["apply", "lease", "member", "membership"].map((room) => `src/core/${room}/*.ts`);
+  const rooms = ["apply", "lease", "member", "membership"].map((headroom) => `src/core/${headroom}/*.ts`);
   const files = execFileSync("git", ["ls-files", ...rooms], { cwd: repositoryRoot, encoding: "utf8" });
   const declared = files
     .trim()

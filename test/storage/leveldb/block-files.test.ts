@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { RefusalError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
 import type { RevisionId } from "../../../src/core/mvcc/contract.js";
-import { ampleRoom } from "../../../src/core/ports/disk-room.js";
+import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { BlockDirectory } from "../../../src/storage/leveldb/block-directory.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
@@ -154,7 +154,7 @@ describe("a file of blocks", () => {
       const store = await LevelRevisionStore.open(options, {
         ...deps,
         ordered,
-        room: { ...ampleRoom, isTight },
+        headroom: { ...ampleRoom, isTight },
       });
       await fill(store, 2, 1_201, 10_000);
       const { blockDisk } = ordered;

@@ -5,7 +5,7 @@ import { setImmediate as yieldTurn } from "node:timers/promises";
 import { limits } from "../../../src/base/limits.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { bytesFieldSize, ProtoWriter } from "../../../src/base/protowire.js";
-import { ampleRoom } from "../../../src/core/ports/disk-room.js";
+import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { openRevisionStore } from "../../../src/storage/leveldb/open-revision-store.js";
 import type { OrderedStore } from "../../../src/storage/leveldb/ordered-store.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
@@ -17,7 +17,7 @@ export const deps = {
   restAfter: () => yieldTurn(),
   clock: { monotonicMs: () => performance.now() },
   observer: silentStoreObserver,
-  room: ampleRoom,
+  headroom: ampleRoom,
 };
 export const options = { blockCacheBytesMax: limits.blockCacheBytesMax };
 

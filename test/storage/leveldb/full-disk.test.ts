@@ -16,13 +16,13 @@ test.skipIf(refusal !== undefined)(
     try {
       const other = join(disk.directory(members[0]!), "other");
       let calls = 0;
-      const makeRoom = () => {
+      const releaseReserve = () => {
         calls++;
         rmSync(other);
         return true;
       };
       const database = join(disk.directory(members[0]!), "database");
-      const store = await openLevelStore(database, { create: true, makeRoom });
+      const store = await openLevelStore(database, { create: true, releaseReserve });
       const keys = [1, 2, 3].map((key) => Uint8Array.of(key));
       const write = (key: Uint8Array) => store.batch([{ key, value: new Uint8Array(100_000).fill(key[0]!) }]);
       await write(keys[0]!);

@@ -23,7 +23,7 @@ const deps = {
   clock: { monotonicMs: () => 0 },
   logger: silentLogger,
   observer: { wrote: () => {}, syncing: () => {}, synced: () => {} },
-  makeRoom: () => {
+  releaseReserve: () => {
     calls++;
     if (reserves === 0) return false;
     reserves--;

@@ -20,7 +20,7 @@ const observed = { writes: 0, bytes: 0, syncs: 0 };
 const deps = {
   clock: { monotonicMs: () => performance.now() },
   logger: silentLogger,
-  makeRoom: () => false,
+  releaseReserve: () => false,
   observer: {
     wrote(bytes: number) {
       observed.writes++;

@@ -2,7 +2,7 @@
  * The room on the disk of a member. A write that finds the disk full may leave its content uncertain, and then the process
  * must end. So a shortage is foreseen: clients can add no more data, and a reserve is left for all other writes.
  */
-export interface DiskRoom {
+export interface DiskHeadroom {
   /** The reason why a client can not add `bytes` now; undefined if it can. They count as used from then on. */
   shortage(bytes: number): string | undefined;
   /** Runs `work`, which writes to the store. On a nearly full disk it gets the reserve. */
@@ -18,7 +18,7 @@ export interface DiskRoom {
 }
 
 /** A disk that never gets full. */
-export const ampleRoom: DiskRoom = {
+export const ampleRoom: DiskHeadroom = {
   shortage: () => undefined,
   lend: (work) => work(),
   fits: () => true,

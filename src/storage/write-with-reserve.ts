@@ -1,19 +1,22 @@
 /**
- * Repeats writes that found the disk full. The disk is watched (disk-room.ts), but another program can fill it between a look
+ * Repeats writes that found the disk full. The disk is watched (disk-headroom.ts), but another program can fill it between a look
  * and a write.
  */
 
-import type { DiskRoom } from "../core/ports/disk-room.js";
+import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
 
-export type MakeRoom = DiskRoom["giveUp"];
+export type ReleaseReserve = DiskHeadroom["giveUp"];
 
 /** `write` must be repeatable: a failed one has changed nothing but its own place. */
-export async function writeInRoom<Result>(makeRoom: MakeRoom, write: () => Promise<Result>): Promise<Result> {
+export async function writeWithReserve<Result>(
+  releaseReserve: ReleaseReserve,
+  write: () => Promise<Result>,
+): Promise<Result> {
   for (;;) {
     try {
       return await write();
     } catch (error) {
-      if (!isDiskFull(error) || !makeRoom()) throw error;
+      if (!isDiskFull(error) || !releaseReserve()) throw error;
     }
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Foresees a full disk (ports/disk-room.ts). The disk of a member is divided like this:
+ * Foresees a full disk (ports/disk-headroom.ts). The disk of a member is divided like this:
  *
  *   data | free for clients | margin | reserve
  *
@@ -11,11 +11,11 @@
  */
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
-import type { DiskRoom } from "../core/ports/disk-room.js";
+import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
 import type { Space } from "./disk-space.js";
 
 /** The files that matter here (reserve-file.ts). Tests use a simulated disk. */
-export interface RoomDisk {
+export interface ReserveDisk {
   space(): Space;
   readonly reservedBytes: number;
   /** Adds to the reserve. Throws if the system refuses. */
@@ -32,7 +32,7 @@ interface Measured extends Space {
   readonly wantedBytes: number;
 }
 
-const caller = "storage/disk-room";
+const caller = "storage/disk-headroom";
 const mib = 1024 * 1024;
 /** A client's data is written to the Raft log, to LevelDB's log and to a table. */
 const copiesWritten = 3;
@@ -47,7 +47,7 @@ const plentyBytes = limits.diskReserveBytesMin + limits.diskMergeBytesMax + 2 * 
 /** A check of an idle member looks at its files only if other programs changed the free space by this part of what is left. */
 const changedPart = 1 / 8;
 
-export class ReservedRoom implements DiskRoom {
+export class ReservedHeadroom implements DiskHeadroom {
   logIsLarge = false;
   private reason: string | undefined;
   /** Bytes that clients can add before the next look at the disk. The first request causes one. */
@@ -58,7 +58,7 @@ export class ReservedRoom implements DiskRoom {
   private settledBytes: number | undefined;
 
   constructor(
-    private readonly disk: RoomDisk,
+    private readonly disk: ReserveDisk,
     private readonly logger: Logger,
   ) {}
 

@@ -2,11 +2,11 @@
 import { beforeEach, describe, expect, test, vi } from "vitest";
 import { limits } from "../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
-import { ReservedRoom, type RoomDisk } from "../../src/storage/disk-room.js";
+import { type ReserveDisk, ReservedHeadroom } from "../../src/storage/disk-headroom.js";
 
 const mib = 1024 * 1024;
 
-class SimulatedDisk implements RoomDisk {
+class SimulatedDisk implements ReserveDisk {
   readonly totalBytes = 64 * mib;
   usedBytes = 0;
   reservedBytes = 0;
@@ -33,29 +33,29 @@ class SimulatedDisk implements RoomDisk {
 }
 
 let disk: SimulatedDisk;
-let room: ReservedRoom;
+let headroom: ReservedHeadroom;
 let messages: string[];
 
 beforeEach(() => {
   disk = new SimulatedDisk();
   messages = [];
   const note: Logger["info"] = (_caller, message) => void messages.push(message);
-  room = new ReservedRoom(disk, { ...silentLogger, info: note, warn: note });
+  headroom = new ReservedHeadroom(disk, { ...silentLogger, info: note, warn: note });
 });
 
 function checks(count: number): void {
-  for (let at = 0; at < count; at++) room.check();
+  for (let at = 0; at < count; at++) headroom.check();
 }
 
 describe("requests that add data", () => {
   test("are refused with the reason before the disk is full, and accepted when there is room again", () => {
-    expect(room.shortage(100)).toBeUndefined();
+    expect(headroom.shortage(100)).toBeUndefined();
     disk.usedBytes = 58 * mib;
-    room.check();
-    expect(room.shortage(100)).toContain("nearly full: 6 MiB are left, and 8 MiB are kept");
+    headroom.check();
+    expect(headroom.shortage(100)).toContain("nearly full: 6 MiB are left, and 8 MiB are kept");
     disk.usedBytes = 40 * mib;
-    room.check();
-    expect(room.shortage(100)).toBeUndefined();
+    headroom.check();
+    expect(headroom.shortage(100)).toBeUndefined();
     expect(messages).toEqual([
       "the disk is nearly full; refusing requests that add data",
       "the disk has free space again; accepting requests that add data",
@@ -63,10 +63,10 @@ describe("requests that add data", () => {
   });
 
   test("are refused in time although many came since the last look at the disk", () => {
-    room.check();
+    headroom.check();
     const requestBytes = mib;
     let accepted = 0;
-    while (room.shortage(requestBytes) === undefined) {
+    while (headroom.shortage(requestBytes) === undefined) {
       accepted++;
       // The Raft log, LevelDB's log, and a table.
       disk.usedBytes += 3 * requestBytes;
@@ -84,11 +84,11 @@ describe("requests that add data", () => {
     disk.usedBytes = 58 * mib;
     checks(1);
     expect(merge).toHaveBeenCalled();
-    expect(room.shortage(100)).toContain("nearly full");
+    expect(headroom.shortage(100)).toContain("nearly full");
     disk.usedBytes = 0;
     checks(2);
     merge.mockClear();
-    expect(room.shortage(100)).toBeUndefined();
+    expect(headroom.shortage(100)).toBeUndefined();
     checks(1);
     expect(merge).toHaveBeenCalled();
   });
@@ -96,7 +96,7 @@ describe("requests that add data", () => {
   test("are not accepted and refused in turns at the limit", () => {
     for (let at = 0; at < 20; at++) {
       disk.usedBytes = (at % 2 === 0 ? 57 : 55) * mib;
-      room.check();
+      headroom.check();
     }
     expect(messages).toHaveLength(1);
   });
@@ -105,27 +105,27 @@ describe("requests that add data", () => {
 describe("the reserve", () => {
   test("is there at once, and grows to what LevelDB needs to merge its tables", () => {
     disk.merge = 10 * mib;
-    room.check();
+    headroom.check();
     expect(disk.reservedBytes).toBe(limits.diskReserveBytesMin);
-    room.check();
+    headroom.check();
     expect(disk.reservedBytes).toBe(limits.diskReserveBytesMin + limits.diskReserveStepBytes);
     checks(30);
     expect(disk.reservedBytes).toBe(limits.diskReserveBytesMin + 10 * mib);
-    expect(room.shortage(1)).toBeUndefined();
+    expect(headroom.shortage(1)).toBeUndefined();
   });
 
   test("takes what is left if that is less, so that a full disk can not take it", () => {
     disk.usedBytes = disk.totalBytes - 3 * mib;
-    room.prepare();
+    headroom.prepare();
     expect(disk.reservedBytes).toBe(3 * mib);
   });
 
   test("is there again when the member serves, although its start needed it", async () => {
-    room.prepare();
+    headroom.prepare();
     disk.usedBytes = disk.totalBytes - disk.reservedBytes;
-    await room.lend(async () => {});
+    await headroom.lend(async () => {});
     expect(disk.reservedBytes).toBe(0);
-    room.prepare();
+    headroom.prepare();
     expect(disk.reservedBytes).toBe(limits.diskReserveBytesMin);
   });
 
@@ -134,7 +134,7 @@ describe("the reserve", () => {
     const reservedBytes = disk.reservedBytes;
     // Another program takes all that is left.
     disk.usedBytes = disk.totalBytes - reservedBytes;
-    const freeBytes = await room.lend(async () => disk.space().freeBytes);
+    const freeBytes = await headroom.lend(async () => disk.space().freeBytes);
     expect(freeBytes).toBe(reservedBytes);
     disk.usedBytes = 0;
     checks(30);
@@ -143,14 +143,14 @@ describe("the reserve", () => {
 
   test("stays when a flush has enough room without it", async () => {
     checks(10);
-    const during = await room.lend(async () => disk.reservedBytes);
+    const during = await headroom.lend(async () => disk.reservedBytes);
     expect(during).toBe(limits.diskReserveBytesMin);
   });
 
   test("does not grow during a compaction that has it", async () => {
     checks(10);
     disk.usedBytes = 59 * mib;
-    await room.lend(async () => {
+    await headroom.lend(async () => {
       disk.usedBytes = 30 * mib;
       checks(30);
       expect(disk.reservedBytes).toBe(0);
@@ -162,9 +162,9 @@ describe("the reserve", () => {
     let parts = 0;
     for (let isFree = true; isFree; parts++) {
       disk.usedBytes = disk.totalBytes - disk.reservedBytes;
-      isFree = room.giveUp();
+      isFree = headroom.giveUp();
       expect(disk.space().freeBytes > 0).toBe(isFree);
-      expect(room.shortage(1)).toContain("nearly full");
+      expect(headroom.shortage(1)).toContain("nearly full");
     }
     expect(parts).toBeGreaterThan(3);
     expect(disk.reservedBytes).toBe(0);
@@ -173,13 +173,13 @@ describe("the reserve", () => {
   test("that can not be freed is no room for a write", () => {
     checks(10);
     disk.release = () => {};
-    expect(room.giveUp()).toBe(false);
+    expect(headroom.giveUp()).toBe(false);
   });
 
   test("that can not be made does not stop the member", () => {
     disk.refuses = true;
     checks(3);
-    expect(room.shortage(1)).toBeUndefined();
+    expect(headroom.shortage(1)).toBeUndefined();
     expect(messages).toContain("failed to reserve disk space");
   });
 });
@@ -187,9 +187,9 @@ describe("the reserve", () => {
 test("a large log is cut on a disk that it fills, and not on a disk with room", () => {
   disk.log = 3 * limits.walSegmentBytes;
   disk.usedBytes = disk.log;
-  room.check();
-  expect(room.logIsLarge).toBe(false);
+  headroom.check();
+  expect(headroom.logIsLarge).toBe(false);
   disk.usedBytes += 20 * mib;
-  room.check();
-  expect(room.logIsLarge).toBe(true);
+  headroom.check();
+  expect(headroom.logIsLarge).toBe(true);
 });

@@ -42,7 +42,7 @@ const resumeShare = 0.95;
 /** A collection reads the whole heap, so the next one waits a second for each such part of it. */
 const collectedPartBytes = 64 * mib;
 
-export class HeapRoom {
+export class HeapHeadroom {
   private reason: string | undefined;
   private readonly limitBytes: number;
   private looksToCollection = 0;
