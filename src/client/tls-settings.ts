@@ -1,8 +1,8 @@
 /** The TLS settings of a client, ready for use. */
 import { isDeepStrictEqual } from "node:util";
-import { trustedAuthorities, trustIn } from "../base/authorities.js";
 import { type PemFile, readKeyPair } from "../base/pem.js";
 import { certificateWarningCode } from "../base/tls-error.js";
+import { trustedCas, trustIn } from "../base/trusted-cas.js";
 import { type ClientTls, clientTls, oncePerText, type ServerTrust } from "../http2/client-tls.js";
 import { clientContext } from "../http2/tls-context.js";
 import { GrpcCode, TlsError } from "./errors.js";
@@ -28,7 +28,7 @@ export function prepareTls(options: TlsOptions): PreparedTls {
     const isPair = certPem !== undefined || keyPem !== undefined;
     const pair = isPair ? readKeyPair(file("certPem", certPem), file("keyPem", keyPem)) : undefined;
     // With `skipVerify` the authorities are not needed, and reading them takes time.
-    const trusted = skipVerify ? undefined : (trust?.authorities ?? trustedAuthorities());
+    const trusted = skipVerify ? undefined : (trust?.authorities ?? trustedCas());
     const own = pair && { cert: pair.chain.join(""), key: pair.key.export({ type: "pkcs8", format: "pem" }) };
     // gRPC's libraries document this variable.
     const context = clientContext({ ...own, ciphers: process.env.GRPC_SSL_CIPHER_SUITES }, trusted);

@@ -8,7 +8,7 @@ import { setOptimization } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { shownArguments } from "../base/shown-arguments.js";
 import type { MemberIdentity } from "../member/settings.js";
-import { ProcessorWait } from "../storage/wal/processor-wait.js";
+import { CpuWait } from "../storage/wal/cpu-wait.js";
 import { type RunningServer, startServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
 import { successorOfDamaged } from "./data-dir/removal.js";
@@ -89,7 +89,7 @@ async function runMember(
     const host = processHost(life, log);
     let server: RunningServer | undefined;
     startIdleCollector(garbageCollector(), () => server?.member.parts.keeper.store.cachedBytes ?? 0);
-    startEarlyOptimization(setOptimization, new ProcessorWait());
+    startEarlyOptimization(setOptimization, new CpuWait());
     let successor: MemberIdentity | undefined;
     do {
       server = await startAs(successor, config, host, log);

@@ -93,7 +93,7 @@ test("why says that nothing is wrong, or what is", async () => {
     status: { ...status, quotaBytes: 0, errors: [], troubles: [] },
   };
   const calm: MemberPace = {
-    ...{ processorShare: 0.1, processorWaitShare: 0.02, requestsPerSecond: 10_000 },
+    ...{ cpuShare: 0.1, cpuWaitShare: 0.02, requestsPerSecond: 10_000 },
     ...{ syncP99Ms: 2, writeP50Ms: 3 },
   };
   const found = (changes: Partial<MemberPace>): readonly Problem[] => {
@@ -107,15 +107,15 @@ test("why says that nothing is wrong, or what is", async () => {
   const problems = (changes: Partial<MemberPace>): readonly string[] =>
     found(changes).map(({ text }) => text);
   expect(problems({})).toEqual([]);
-  expect(problems({ processorWaitShare: 0.6 })).toEqual(["m1 waits for a CPU 60 % of the time"]);
+  expect(problems({ cpuWaitShare: 0.6 })).toEqual(["m1 waits for a CPU 60 % of the time"]);
   expect(problems({ writeP50Ms: 310 })).toEqual([
     "Half of the writes take more than 310 ms, although disks and CPUs are idle",
   ]);
-  expect(problems({ processorShare: 0.97, syncP99Ms: 240, writeP50Ms: 310 })).toEqual([
+  expect(problems({ cpuShare: 0.97, syncP99Ms: 240, writeP50Ms: 310 })).toEqual([
     "m1 waits for its disk: one write in a hundred takes more than 240 ms",
     "m1 saturates its CPU core (97 %)",
     "The user batch makes 80 % of all requests: 8000 a second",
   ]);
   const profile = "go tool pprof http://10.0.0.1:2379/debug/pprof/profile";
-  expect(found({ processorShare: 0.97 })[0]!.advice).toContain(profile);
+  expect(found({ cpuShare: 0.97 })[0]!.advice).toContain(profile);
 });

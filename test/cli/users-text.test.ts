@@ -54,7 +54,7 @@ test.each([
   ["a\n", "quorate limit set prefix $'a\\x0a' --requests N"],
   ["--endpoints=other", "quorate limit set --requests N -- prefix --endpoints=other"],
 ])("why quotes the prefix %j in its advice", (name, command) => {
-  const pace = { processorShare: 1, requestsPerSecond: 10 };
+  const pace = { cpuShare: 1, requestsPerSecond: 10 };
   const view = {
     members: [{ id: "1", name: "m1", urls: [], pace }],
     alarms: [],

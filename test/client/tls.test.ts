@@ -8,8 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ServerCredentials } from "@grpc/grpc-js";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
-import { readAuthorities } from "../../src/base/authorities.js";
 import { newMessage } from "../../src/base/new-message.js";
+import { readSystemCas } from "../../src/base/trusted-cas.js";
 import type { ConnectOptions, QuorateClient } from "../../src/client/index.js";
 import { PutResponse, RangeResponse } from "../../src/gen/etcdserver.js";
 import { type Authority, type KeyPair, makeAuthority } from "../support/certificates.js";
@@ -104,14 +104,14 @@ describe("without authorities of its own, the client trusts", () => {
       folders: [path("none"), path("folder"), path("more")],
     };
     const [ours, seconds, thirds] = [authority, second, third].map(({ ca }) => ca.toString().trim());
-    const found = readAuthorities({}, system);
+    const found = readSystemCas({}, system);
     expect(found.slice(0, 2)).toEqual([ours, thirds]);
     expect(found.length).toBeGreaterThan(50);
     expect(found).not.toContain(seconds);
     // As in Go, each variable replaces one kind of place.
-    const file = readAuthorities({ SSL_CERT_FILE: path("second.crt") }, system);
+    const file = readSystemCas({ SSL_CERT_FILE: path("second.crt") }, system);
     expect(file).toEqual([seconds, ours, thirds]);
-    const folders = readAuthorities({ SSL_CERT_DIR: `${path("none")}:${path("more")}` }, system);
+    const folders = readSystemCas({ SSL_CERT_DIR: `${path("none")}:${path("more")}` }, system);
     expect(folders).toEqual([ours, thirds]);
   });
 
@@ -133,17 +133,17 @@ describe("without authorities of its own, the client trusts", () => {
 });
 
 test("the authorities are read once for all endpoints with TLS, and not for others", async () => {
-  const trustedAuthorities = vi.fn(() => [new X509Certificate(authority.ca)]);
-  vi.doMock("../../src/base/authorities.js", () => ({ trustedAuthorities }));
+  const trustedCas = vi.fn(() => [new X509Certificate(authority.ca)]);
+  vi.doMock("../../src/base/trusted-cas.js", () => ({ trustedCas }));
   try {
     const { endpoint } = await serve(server);
     await open([endpoint, `http://${endpoint}`]);
-    expect(trustedAuthorities).not.toHaveBeenCalled();
+    expect(trustedCas).not.toHaveBeenCalled();
     const client = await open([endpoint, `https://${endpoint}`, `https://${endpoint}/`], {});
     expect((await client.kv.get("k")).count).toBe(1n);
-    expect(trustedAuthorities).toHaveBeenCalledTimes(1);
+    expect(trustedCas).toHaveBeenCalledTimes(1);
   } finally {
-    vi.doUnmock("../../src/base/authorities.js");
+    vi.doUnmock("../../src/base/trusted-cas.js");
   }
 });
 

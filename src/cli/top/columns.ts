@@ -39,7 +39,7 @@ export function behindOf({ status }: TopMember, { newestIndex }: TopView): numbe
   return status && Math.max(0, newestIndex - status.appliedIndex);
 }
 
-export function processorPercent({ processorMs, seconds }: Work): number {
+export function cpuPercent({ processorMs, seconds }: Work): number {
   return processorMs / seconds / 10;
 }
 
@@ -85,7 +85,7 @@ export const columns: readonly Column[] = [
   numbers(
     "cpu",
     6,
-    ({ work }) => work && processorPercent(work),
+    ({ work }) => work && cpuPercent(work),
     (percent) => `${percent.toFixed(0)}%`,
   ),
   numbers("memory", 8, ({ load }) => load && Number(load.memoryBytes), bytesText),

@@ -3,7 +3,7 @@ import { releaseText } from "../../base/etcd/version.js";
 import { hexId } from "../../base/go/format.js";
 import { busyLines } from "./busy-lines.js";
 import { shownName } from "./cluster-view.js";
-import { behindOf, bytesText, msText, processorPercent, rateText, roleOf } from "./columns.js";
+import { behindOf, bytesText, cpuPercent, msText, rateText, roleOf } from "./columns.js";
 import { type Line, safe } from "./lines.js";
 import type { TopMember, TopView } from "./load-cluster.js";
 import { p50Ms, p99Ms, perSecond, type Work } from "./rates.js";
@@ -59,7 +59,7 @@ function workRows(work: Work): Rows {
     return [label, `${rateText(perSecond(counts, work))} a second${shown}`];
   };
   return [
-    ["processor", `${processorPercent(work).toFixed(0)}% of one core`],
+    ["processor", `${cpuPercent(work).toFixed(0)}% of one core`],
     row("reads", work.reads),
     row("writes", work.writes),
     row("disk syncs", work.syncs),

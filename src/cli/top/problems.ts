@@ -100,7 +100,7 @@ function paceProblems({ members, callers = [] }: ClusterView): readonly Problem[
         advice: "Find what else writes to this disk (iostat -x 1), or give the log its own disk: --wal-dir",
       });
   }
-  problems.push(...processorProblems(members, callers));
+  problems.push(...cpuProblems(members, callers));
   const slowest = Math.max(0, ...members.map(({ pace }) => pace?.writeP50Ms ?? 0));
   if (problems.length === 0 && slowest >= slowWriteMs)
     problems.push({
@@ -111,24 +111,21 @@ function paceProblems({ members, callers = [] }: ClusterView): readonly Problem[
   return problems;
 }
 
-function processorProblems(
-  members: readonly MemberView[],
-  callers: readonly BusyCaller[],
-): readonly Problem[] {
+function cpuProblems(members: readonly MemberView[], callers: readonly BusyCaller[]): readonly Problem[] {
   const problems: Problem[] = [];
   let hasMuchWork = false;
   for (const member of members) {
-    const { processorShare = 0, processorWaitShare = 0, requestsPerSecond = 0 } = member.pace ?? {};
-    hasMuchWork ||= processorShare + processorWaitShare >= busyShare;
-    if (processorShare >= busyShare)
+    const { cpuShare = 0, cpuWaitShare = 0, requestsPerSecond = 0 } = member.pace ?? {};
+    hasMuchWork ||= cpuShare + cpuWaitShare >= busyShare;
+    if (cpuShare >= busyShare)
       problems.push({
-        text: `${shownName(member)} saturates its CPU core (${Math.round(100 * processorShare)} %)`,
+        text: `${shownName(member)} saturates its CPU core (${Math.round(100 * cpuShare)} %)`,
         advice: `Requests wait for it. Spread the clients over all members. What it does: ${shell`go tool pprof ${member.urls[0] ?? "URL"}/debug/pprof/profile`} (with --enable-pprof)`,
       });
     // Without requests, nobody notices.
-    else if (processorWaitShare >= waitShare && requestsPerSecond >= 1)
+    else if (cpuWaitShare >= waitShare && requestsPerSecond >= 1)
       problems.push({
-        text: `${shownName(member)} waits for a CPU ${Math.round(100 * processorWaitShare)} % of the time`,
+        text: `${shownName(member)} waits for a CPU ${Math.round(100 * cpuWaitShare)} % of the time`,
         advice: "Other processes on its host use the CPUs: check top, or the limits of its container",
       });
   }

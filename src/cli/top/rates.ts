@@ -40,9 +40,9 @@ export function workBetween(now: LoadCounts, before: LoadCounts): Work | undefin
 
 export function paceOf(work: Work): MemberPace {
   return {
-    processorShare: work.processorMs / (1_000 * work.seconds),
+    cpuShare: work.processorMs / (1_000 * work.seconds),
     syncP99Ms: Math.max(p99Ms(work.syncs) ?? 0, work.syncingMs) || undefined,
-    processorWaitShare: work.processorWaitMs / (1_000 * work.seconds),
+    cpuWaitShare: work.processorWaitMs / (1_000 * work.seconds),
     requestsPerSecond: perSecond(work.reads, work) + perSecond(work.writes, work),
     writeP50Ms: p50Ms(work.writes),
   };

@@ -12,13 +12,13 @@ import { generatedHeader } from "../../net/api/header.js";
 import { heard } from "../../net/api/hear.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
-import { ProcessorWait } from "../../storage/wal/processor-wait.js";
+import { CpuWait } from "../../storage/wal/cpu-wait.js";
 import { BusyNames, nobody } from "./busy-names.js";
 
 export const load: Extension = {
   configure: () => (context) => {
     const busy = new BusyNames(context.clock);
-    const processor = new ProcessorWait();
+    const processor = new CpuWait();
     return {
       wrapMethod: (method) => {
         const { keys } = method;
@@ -42,7 +42,7 @@ export const load: Extension = {
 
 function memberLoad(
   busyNames: BusyNames,
-  processor: ProcessorWait,
+  processor: CpuWait,
   { member, clock, disk, measured }: MemberExtensionContext,
 ): ServiceMethod {
   return unary(LoadDefinition, "memberLoad", {

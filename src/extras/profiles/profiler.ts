@@ -36,7 +36,7 @@ export class ProcessProfiler {
         ["cpu", "nanoseconds"],
       ] as const;
       const durationMs = (profile.endTime - profile.startTime) / 1_000;
-      return { types, samples: processorSamples(profile), takenMs, durationMs };
+      return { types, samples: cpuSamples(profile), takenMs, durationMs };
     } finally {
       this.isMeasuring = false;
     }
@@ -65,11 +65,7 @@ function frameOf({ functionName, url, lineNumber }: Profiler.ProfileNode["callFr
   return { functionName: functionName || "(anonymous)", file: url, line: lineNumber + 1 };
 }
 
-function processorSamples({
-  nodes,
-  samples = [],
-  timeDeltas = [],
-}: Profiler.Profile): readonly ProfileSample[] {
+function cpuSamples({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile): readonly ProfileSample[] {
   const callers = new Map<number, Profiler.ProfileNode>();
   const byId = new Map(nodes.map((node) => [node.id, node]));
   for (const node of nodes) for (const child of node.children ?? []) callers.set(child, node);

@@ -6,7 +6,7 @@
 
 import type { Thresholds } from "../../base/runtime/early-optimizer.js";
 import { sharedInterval } from "../../base/shared-interval.js";
-import type { ProcessorWait } from "../../storage/wal/processor-wait.js";
+import type { CpuWait } from "../../storage/wal/cpu-wait.js";
 import { cpuMeter } from "./idle-collector.js";
 
 const intervalMs = 500;
@@ -19,7 +19,7 @@ const busyShare = 0.35;
 /** Calls `optimize` when the load changes, until the returned function is called. */
 export function startEarlyOptimization(
   optimize: (thresholds: Thresholds) => void,
-  wait: Pick<ProcessorWait, "totalMs">,
+  wait: Pick<CpuWait, "totalMs">,
 ): () => void {
   const usedCpuMs = cpuMeter();
   let waitedMs = wait.totalMs();

@@ -2,11 +2,11 @@
 
 import { constants, type X509Certificate } from "node:crypto";
 import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
-import { trustedAuthorities, trustIn } from "../../base/authorities.js";
 import { type ChainFault, chainFault } from "../../base/certificate-chain.js";
 import type { Logger } from "../../base/logger.js";
 import { type KeyPair, loadPem, readKeyPair } from "../../base/pem.js";
 import { chainError, tlsErrorText } from "../../base/tls-error.js";
+import { trustedCas, trustIn } from "../../base/trusted-cas.js";
 import { type ClientTls, clientTls, oncePerText } from "../../http2/client-tls.js";
 import type { TlsListenOptions } from "../../http2/server-contract.js";
 import { clientContext } from "../../http2/tls-context.js";
@@ -138,7 +138,7 @@ function watchedContext(
   return new WatchedFiles(paths, (files) => {
     const own = pair.length === 0 ? {} : pairOptions(readKeyPair(files[0]!, files[1]!));
     const trust = trustedCaFile === "" ? undefined : trustIn(files.at(-1)!);
-    const trusted = verifies ? (trust?.authorities ?? trustedAuthorities()) : undefined;
+    const trusted = verifies ? (trust?.authorities ?? trustedCas()) : undefined;
     const options = { ...common, ...own, ...(trusted && { ca: trusted.map(String) }) };
     const value = { options, context: contextOf(options, trusted, paths), trusted };
     return { value, endMs: trust?.endMs ?? Number.POSITIVE_INFINITY };

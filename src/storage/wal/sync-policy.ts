@@ -18,7 +18,7 @@
  * the pool until the debt is zero. Example: after an answer of 30 ms the pool is used for the next 150 ms.
  *
  * Durations measured through the pool include the time that the event loop was busy, so only the smallest of a window
- * counts. On the loop they are exact, without the time that the thread waited for a processor (processor-wait.ts).
+ * counts. On the loop they are exact, without the time that the thread waited for a processor (cpu-wait.ts).
  *
  * On a busy machine each handover between threads waits for a processor, often for several milliseconds. The pool is then
  * the worst choice, and its durations say nothing about the disk. So the loop is tried after each window, and its debt shows

@@ -19,8 +19,8 @@ import type { Clock } from "../../core/ports/clock.js";
 import type { AppendOptions, DurableLog, LogAppend } from "../../core/ports/durable-log.js";
 import { renameDurably, syncDirectory } from "../directory.js";
 import { isDiskFull, type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
+import { CpuWait } from "./cpu-wait.js";
 import type { LogWriter, PlannedWrite } from "./log-writer.js";
-import { ProcessorWait } from "./processor-wait.js";
 import { SegmentFile } from "./segment-file.js";
 import type { SegmentRef } from "./segment-name.js";
 import { SyncPolicy } from "./sync-policy.js";
@@ -57,8 +57,8 @@ const slowSyncMs = 1_000;
 const overlapsMax = 16;
 
 export class Wal implements DurableLog {
-  private readonly processorWait = new ProcessorWait();
-  private readonly policy = new SyncPolicy(() => this.processorWait.totalMs());
+  private readonly cpuWait = new CpuWait();
+  private readonly policy = new SyncPolicy(() => this.cpuWait.totalMs());
   private readonly writer: LogWriter;
   private file: SegmentFile;
   /** The last append, while it runs. */
@@ -118,7 +118,7 @@ export class Wal implements DurableLog {
     if (this.closed) return;
     await this.appending?.catch(() => {});
     this.closed = true;
-    this.processorWait.close();
+    this.cpuWait.close();
     if (this.failure === undefined && !this.writer.synced) await this.file.sync();
     await this.file.close();
   }
@@ -178,7 +178,7 @@ export class Wal implements DurableLog {
     const { clock, observer } = this.deps;
     const start = clock.monotonicMs();
     if (!this.policy.writesOnLoop(lengthBytes, start)) return false;
-    this.processorWait.begin(start);
+    this.cpuWait.begin(start);
     try {
       this.file.writeOnLoop(parts, offsetBytes);
     } catch (error) {
@@ -186,7 +186,7 @@ export class Wal implements DurableLog {
       return false;
     }
     const end = clock.monotonicMs();
-    this.policy.tookOnLoop(this.processorWait.diskMs(end - start, end), end);
+    this.policy.tookOnLoop(this.cpuWait.diskMs(end - start, end), end);
     observer.wrote(lengthBytes, end - start);
     return true;
   }
@@ -211,10 +211,10 @@ export class Wal implements DurableLog {
     if (options.mayBlock !== true) return this.syncInPool(sizeBytes);
     const start = this.deps.clock.monotonicMs();
     if (!this.policy.syncsOnLoop(sizeBytes, start)) return this.syncInPool(sizeBytes);
-    this.processorWait.begin(start);
+    this.cpuWait.begin(start);
     this.file.syncOnLoop();
     const end = this.deps.clock.monotonicMs();
-    this.policy.tookOnLoop(this.processorWait.diskMs(end - start, end), end);
+    this.policy.tookOnLoop(this.cpuWait.diskMs(end - start, end), end);
     return this.afterSync(end - start);
   }
 

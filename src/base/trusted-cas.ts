@@ -32,8 +32,8 @@ const systemLocations: CaLocations = {
 let known: readonly X509Certificate[] | undefined;
 
 /** They are read at the first call, and damaged ones are skipped, as in Go. */
-export function trustedAuthorities(): readonly X509Certificate[] {
-  known ??= readAuthorities(process.env, systemLocations).flatMap((pem) => {
+export function trustedCas(): readonly X509Certificate[] {
+  known ??= readSystemCas(process.env, systemLocations).flatMap((pem) => {
     try {
       return [new X509Certificate(pem)];
     } catch {
@@ -47,7 +47,7 @@ export function trustedAuthorities(): readonly X509Certificate[] {
  * As in Go, SSL_CERT_FILE replaces the files, and SSL_CERT_DIR the folders. With either of them, the list that comes with
  * Node.js does not count.
  */
-export function readAuthorities(environment: NodeJS.ProcessEnv, locations: CaLocations): readonly string[] {
+export function readSystemCas(environment: NodeJS.ProcessEnv, locations: CaLocations): readonly string[] {
   const { SSL_CERT_FILE = "", SSL_CERT_DIR = "" } = environment;
   const files = SSL_CERT_FILE === "" ? locations.files : [SSL_CERT_FILE];
   const folders = SSL_CERT_DIR === "" ? locations.folders : SSL_CERT_DIR.split(":");
@@ -55,7 +55,7 @@ export function readAuthorities(environment: NodeJS.ProcessEnv, locations: CaLoc
   const texts = [
     files.map(textOf).find((text) => text !== undefined),
     ...folders.flatMap(filesIn).map(textOf),
-    ...(isChosen ? [] : authoritiesOfNode()),
+    ...(isChosen ? [] : casOfNode()),
     // Users of Node.js and of its gRPC library name further authorities in these two.
     textOf(environment.NODE_EXTRA_CA_CERTS ?? ""),
     textOf(environment.GRPC_DEFAULT_SSL_ROOTS_FILE_PATH ?? ""),
@@ -90,7 +90,7 @@ function isAlias(folder: string, entry: Dirent): boolean {
   return entry.isSymbolicLink() && !readlinkSync(join(folder, entry.name)).includes("/");
 }
 
-function authoritiesOfNode(): readonly string[] {
+function casOfNode(): readonly string[] {
   // Since Node.js 22.15 and 23.10. It respects the options of the process, such as --use-system-ca.
   const { getCACertificates } = tls as { getCACertificates?: (type: "default") => string[] };
   return getCACertificates?.("default") ?? tls.rootCertificates;

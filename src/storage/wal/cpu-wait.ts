@@ -8,7 +8,7 @@ import { syncPolicyFigures } from "./sync-policy.js";
 /** After a slow operation, the following ones are watched for this long. A reading takes 5 µs, too much for a calm machine. */
 const watchMs = 10_000;
 
-export class ProcessorWait {
+export class CpuWait {
   /** Undefined on systems without Linux' scheduler statistics. */
   private file: number | undefined;
   private readonly text = Buffer.alloc(64);
