@@ -59,7 +59,7 @@ function workRows(work: Work): Rows {
     return [label, `${rateText(perSecond(counts, work))} a second${shown}`];
   };
   return [
-    ["processor", `${cpuPercent(work).toFixed(0)}% of one core`],
+    ["cpu", `${cpuPercent(work).toFixed(0)}% of one core`],
     row("reads", work.reads),
     row("writes", work.writes),
     row("disk syncs", work.syncs),

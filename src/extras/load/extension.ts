@@ -18,7 +18,7 @@ import { BusyNames, nobody } from "./busy-names.js";
 export const load: Extension = {
   configure: () => (context) => {
     const busy = new BusyNames(context.clock);
-    const processor = new CpuWait();
+    const cpuWait = new CpuWait();
     return {
       wrapMethod: (method) => {
         const { keys } = method;
@@ -31,10 +31,10 @@ export const load: Extension = {
           return undefined;
         });
       },
-      methods: (joined) => [memberLoad(busy, processor, joined), slowRequests(joined)],
+      methods: (joined) => [memberLoad(busy, cpuWait, joined), slowRequests(joined)],
       close: () => {
         busy.close();
-        processor.close();
+        cpuWait.close();
       },
     };
   },
@@ -42,7 +42,7 @@ export const load: Extension = {
 
 function memberLoad(
   busyNames: BusyNames,
-  processor: CpuWait,
+  cpuWait: CpuWait,
   { member, clock, disk, measured }: MemberExtensionContext,
 ): ServiceMethod {
   return unary(LoadDefinition, "memberLoad", {
@@ -61,7 +61,7 @@ function memberLoad(
         commit: quorateCommit() ?? "",
         uptimeMs: BigInt(Math.round(process.uptime() * 1_000)),
         processorMs: BigInt(Math.round((user + system) / 1_000)),
-        processorWaitMs: BigInt(Math.round(processor.totalMs())),
+        processorWaitMs: BigInt(Math.round(cpuWait.totalMs())),
         memoryBytes: BigInt(residentBytes()),
         diskBytes: BigInt(sizeBytes),
         diskFreeBytes: BigInt(freeBytes),

@@ -41,7 +41,7 @@ function pages(profiler: ProcessProfiler, clock: Clock): ReadonlyMap<string, End
     profile: profile((query) => {
       const asked = Number(query.get("seconds") ?? secondsDefault);
       const seconds = asked > 0 ? Math.min(asked, secondsMax) : secondsDefault;
-      return profiler.processor(new Promise((resolve) => clock.after(1_000 * seconds, resolve)));
+      return profiler.cpu(new Promise((resolve) => clock.after(1_000 * seconds, resolve)));
     }),
     heap: profile(() => profiler.heap()),
     allocs: profile(() => profiler.heap()),

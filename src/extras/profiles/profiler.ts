@@ -20,7 +20,7 @@ export class ProcessProfiler {
   }
 
   /** Measures until `end` resolves. Undefined while another measurement is running. */
-  async processor(end: Promise<void>): Promise<Profile | undefined> {
+  async cpu(end: Promise<void>): Promise<Profile | undefined> {
     if (this.isMeasuring) return undefined;
     this.isMeasuring = true;
     const { session } = this;

@@ -31,7 +31,7 @@ test("a member shows where its time and its memory go, and only with the flag", 
 test("the profile of an idle member does not show the profiler", async () => {
   const profiler = new ProcessProfiler();
   await profiler.start();
-  const profile = await profiler.processor(new Promise((resolve) => setTimeout(resolve, 50)));
+  const profile = await profiler.cpu(new Promise((resolve) => setTimeout(resolve, 50)));
   profiler.stop();
   const files = profile!.samples.flatMap(({ stack }) => stack.map(({ file }) => file));
   expect(files).not.toContain("node:inspector");
