@@ -1,4 +1,4 @@
-/** A piece of the archived log of a continuous backup. Its snapshots are bbolt files. */
+/** A segment of the archived log of a continuous backup. Its snapshots are bbolt files. */
 import { crc32c } from "../../../src/base/crc32c.js";
 import { localDisk, type ReadableFile } from "../../../src/storage/backups/backup-disk.js";
 import {
@@ -8,8 +8,8 @@ import {
   fileHeadBytes,
   idOf,
   recordHeadBytes,
-} from "../../../src/storage/backups/piece-format.js";
-import { CutPiece, PieceReader } from "../../../src/storage/backups/piece-reader.js";
+} from "../../../src/storage/backups/segment-format.js";
+import { SegmentReader, TruncatedSegment } from "../../../src/storage/backups/segment-reader.js";
 import { SnapshotError } from "../../../src/storage/etcd/snapshot-error.js";
 import { entry } from "../samples.js";
 import type { FuzzTarget } from "../target.js";
@@ -42,8 +42,11 @@ export const target: FuzzTarget = {
     }
   },
   async parse(input) {
-    await using reader = await PieceReader.open("piece", { ...localDisk, open: async () => fileOf(input) });
+    await using reader = await SegmentReader.open("segment", {
+      ...localDisk,
+      open: async () => fileOf(input),
+    });
     for await (const _ of reader.batches());
   },
-  errors: [CutPiece, SnapshotError],
+  errors: [TruncatedSegment, SnapshotError],
 };
