@@ -57,7 +57,7 @@ beforeEach(() => {
       get hasPrivateAhead() {
         return state.privateAhead;
       },
-      cuts: {
+      logCompaction: {
         get isOpen() {
           return openedAfter !== undefined;
         },
