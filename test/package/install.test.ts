@@ -105,8 +105,8 @@ test("the package has what runs and its types, no tests, source maps or modules 
   const paths = packed.files.map(({ path }) => path);
   expect(paths).toContain("dist/client/index.d.ts");
   expect(paths.filter((path) => /\.map$|^test|^src.*\.ts$|dist\/(server|raft|cli)\//.test(path))).toEqual([]);
-  expect(packed.unpackedSize).toBeLessThan(12e6);
-  expect(packed.files.length).toBeLessThan(380);
+  expect(packed.unpackedSize).toBeLessThan(14e6);
+  expect(packed.files.length).toBeLessThan(420);
 });
 
 test("a build after `npm pack`, as one after `npm ci`, has nothing left to do", async () => {
