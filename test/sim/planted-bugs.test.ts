@@ -172,9 +172,9 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   },
   "keep-alive-after-old-confirmation": {
     seeds: 60,
-    first: 21,
     foundBy: ["lease kept alive", "lease vanished", "lease ended early", "lease answers"],
-    overrides: manyLeases,
+    // Among three voters, the first write that a partitioned leader announces ends its immediate answers, and hides the bug.
+    overrides: { ...manyLeases, members: 5 },
   },
   "keep-alive-after-suspension": {
     seeds: 60,
