@@ -1,4 +1,4 @@
-/** The frame around each page: navigation, log-in, and the keys of the keyboard. */
+/** The frame around each page: navigation, login, and the keys of the keyboard. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { LoggedIn, RequireLogIn } from "./log-in.js";
 import { Navigation } from "./navigation.js";

@@ -22,7 +22,7 @@ export interface FoundCall extends AuditLine {
 export interface Found {
   /** The newest first. */
   readonly calls: readonly FoundCall[];
-  /** Where each member goes on; those that have searched their whole log are missing. */
+  /** Where each member continues; those that have searched their whole log are missing. */
   readonly next: Readonly<Record<string, string>>;
   /** What a reader should know. */
   readonly notes: readonly string[];

@@ -1,4 +1,4 @@
-/** Takes the place of `src/base/bytes.ts` in the page (build/bundle.mjs): a browser has no Buffer. It has what the page uses of it. */
+/** Replaces `src/base/bytes.ts` in the page (build/bundle.mjs): a browser has no Buffer. It has what the page uses of it. */
 import { joined, prefixEnd, utf8 } from "./bytes.js";
 
 export { prefixEnd };

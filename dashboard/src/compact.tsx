@@ -1,4 +1,4 @@
-/** The question before a compaction: what it removes, for whom, and how much recent history stays. */
+/** The confirmation before a compaction: what it removes, for whom, and how much recent history stays. */
 import { useState } from "preact/hooks";
 import { call } from "./gateway.js";
 import { type HistoryExtent, loadHistoryExtent } from "./history-extent.js";
@@ -55,7 +55,7 @@ interface CompactQuestionProps {
 }
 
 function CompactQuestion({ history: polled, done, onClose }: CompactQuestionProps) {
-  // What the question says must be what the button does.
+  // What the confirmation says must be what the button does.
   const [history] = useState(polled);
   const { newest, compacted, gaps } = history;
   const beforeKept = gaps.writesBack(newest, keptChanges);

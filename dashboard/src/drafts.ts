@@ -12,7 +12,7 @@ import type { Form } from "./value-forms.js";
 export interface Draft {
   readonly text: string;
   readonly form: Form;
-  /** What it changes. A newer pair must not take its place: saving would overwrite that unseen. */
+  /** What it changes. A newer pair must not replace it: saving would overwrite that unseen. */
   readonly of: Pair;
 }
 

@@ -41,14 +41,14 @@ export async function findSession(): Promise<void> {
     if (asksForUser(error)) {
       if (["unknown", "open"].includes(session().kind))
         setSession({ kind: "loggedOut", user: "", hasEnded: false });
-      // The pages say what is wrong, and go on when it is over.
+      // The pages say what is wrong, and continue when it is over.
     } else if (session().kind === "unknown") setSession({ kind: "open" });
   }
 }
 
 /**
  * A token ends after some minutes without a request. Returns true if `error` says so and there is a new one now. Without a password,
- * the log-in form comes back.
+ * the login form comes back.
  */
 export async function hasNewToken(error: unknown): Promise<boolean> {
   const isOld =

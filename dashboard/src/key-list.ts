@@ -79,7 +79,7 @@ export async function listKeys(options: KeyListOptions, signal?: AbortSignal): P
   };
 }
 
-/** Where a list in the order of names goes on after this entry. */
+/** Where a list in the order of names continues after this entry. */
 export function afterEntry({ key, isFolder }: KeyEntry): Uint8Array {
   return isFolder ? prefixEnd(key) : joined(key, Uint8Array.of(0));
 }

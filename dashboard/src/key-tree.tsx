@@ -84,7 +84,7 @@ function useLevel({ prefix, order, contains = "", changes, onLoaded }: FolderPro
     void begin(Math.max(pageEntries, shownEntries), stopped.signal);
     return () => stopped.abort();
   }, [shownKey(prefix), order, contains, changes]);
-  /** Names go on after the last one. The other orders can change meanwhile, so they begin again. */
+  /** Names continue after the last one. The other orders can change meanwhile, so they begin again. */
   const goOn = async ({ entries, entryCount, total }: KeyList): Promise<KeyList> => {
     const from = afterEntry(entries.at(-1)!);
     const next = await listKeys({ ...options, prefix, from, limit: pageEntries });

@@ -24,7 +24,7 @@ export interface KeyViewProps {
 export function KeyView({ of: key, readOnly, onChanged }: KeyViewProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useLayoutEffect(() => {
-    // On a phone, the key takes the place of the tree, where the focus was.
+    // On a phone, the key replaces the tree, where the focus was.
     if (document.activeElement?.checkVisibility() === false) heading.current?.focus();
   }, []);
   const newest = useRef<Pair | undefined>(undefined);

@@ -95,11 +95,11 @@ const columns: readonly Column<Event>[] = [
 interface Follower {
   readonly signal: AbortSignal;
   readonly onEvents: (events: readonly Event[]) => void;
-  /** Undefined: the watch goes on. */
+  /** Undefined: the watch continues. */
   readonly onProblem: (text: string | undefined) => void;
 }
 
-/** Goes on after a lost connection where it was, until `signal` is aborted or the member refuses the watch. */
+/** Continues after a lost connection where it was, until `signal` is aborted or the member refuses the watch. */
 async function follow(prefix: Uint8Array, { signal, onEvents, onProblem }: Follower): Promise<void> {
   const key = toBase64(prefix.length === 0 ? Uint8Array.of(0) : prefix);
   const range_end = toBase64(prefixEnd(prefix));

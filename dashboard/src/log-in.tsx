@@ -1,4 +1,4 @@
-/** The log-in, where the cluster has users. */
+/** The login, where the cluster has users. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { findSession, logIn, logOut } from "./gateway.js";

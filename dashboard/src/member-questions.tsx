@@ -1,4 +1,4 @@
-/** The questions before a member loses its place or its data. */
+/** The confirmations before a member is removed or loses its data. */
 import { useState } from "preact/hooks";
 import { successorName } from "../../src/cli/member-steps.js";
 import type { ClusterView, MemberView } from "../../src/cli/top/cluster-view.js";

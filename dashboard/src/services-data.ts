@@ -69,7 +69,7 @@ export const formats: readonly Format[] = [
   },
 ];
 
-/** Entries of gRPC have no place of their own in the store. */
+/** Entries of gRPC have no prefix of their own in the store. */
 export function grpcFormat(prefix: string): Format {
   return { name: "gRPC", prefix, read: readGrpcEntry, serviceOf: parent };
 }

@@ -5,7 +5,7 @@ interface Timers {
   after(delayMs: number, fire: () => void): () => void;
 }
 
-/** Resolves when `work` has ended, or after `ms`; the work then goes on. */
+/** Resolves when `work` has ended, or after `ms`; the work then continues. */
 export async function atMost(ms: number, work: Promise<unknown>, clock: Timers): Promise<void> {
   let cancel = (): void => {};
   const late = new Promise<void>((resolve) => {

@@ -3,7 +3,7 @@
  * byte: then `<` compares them in byte order, and V8 stores each character in one byte.
  *
  * The functions use Node's Buffer, because its loops are native code. They declare only the parts that they need, so
- * that the pure rooms compile without Node's type declarations.
+ * that the pure layers compile without Node's type declarations.
  */
 interface NativeBytes extends Uint8Array {
   latin1Slice(start: number, end: number): string;

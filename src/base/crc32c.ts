@@ -38,7 +38,7 @@ interface Compiled {
   readonly update: (crc: number, at: number, end: number) => number;
 }
 
-/** Declared here, because the pure rooms compile without the types of any platform. */
+/** Declared here, because the pure layers compile without the types of any platform. */
 interface WebAssemblyApi {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (

@@ -2,7 +2,7 @@
  * Connects to a host that may have several addresses, as RFC 8305 asks for. Node.js gives each address but the last a quarter of a second
  * and then drops it. So a host with a slow address and then a dead one could never be reached.
  *
- * Here each address gets a head start, and all attempts go on until one succeeds.
+ * Here each address gets a head start, and all attempts continue until one succeeds.
  */
 import { lookup as lookupInSystem } from "node:dns/promises";
 import { isIP, isIPv6, type Socket } from "node:net";

@@ -59,7 +59,7 @@ export const limits = {
   /** Bytes in flight to one follower. This bounds memory: one event loop cannot fill a 1 Gbit/s link for two seconds. */
   inflightBytesMax: 64 * mib,
   /**
-   * Bytes of entries that a member's own disk may lack while it goes on receiving and applying them. Twenty puts of 1 KB a second
+   * Bytes of entries that a member's own disk may lack while it keeps receiving and applying them. Twenty puts of 1 KB a second
    * reach this in 40 minutes.
    */
   unsyncedBytesMax: 64 * mib,
@@ -86,16 +86,16 @@ export const limits = {
   /** Size of the memory pages into which older log entries are packed. */
   logPageBytes: 256 * kib,
   /**
-   * Entries from this size on have a piece of reused memory each, which the log keeps. Smaller ones share pages: with a piece for each
-   * entry of 4 KB, puts took a fifth more processor time.
+   * Entries from this size on have a reused buffer each, which the log keeps. Smaller ones share pages: with a buffer for each
+   * entry of 4 KB, puts took a fifth more CPU time.
    */
   entryBufferBytesMin: 8 * kib,
   /**
-   * Free pieces of memory that are kept for requests, for the log and for blocks (reused-memory.ts): what some
+   * Free buffers that are kept for requests, for the log and for blocks (reused-memory.ts): what some
    * hundred clients with values of 100 KB use at a time.
    */
   reusedBytesMax: 32 * mib,
-  /** A piece of a message that is this large is sent as it is. Copying a smaller one costs less than another part of the message. */
+  /** A chunk of a message that is this large is sent as it is. Copying a smaller one costs less than another part of the message. */
   separatePartBytesMin: 4 * kib,
   /** Largest block of stored revisions. */
   blockBytesMax: 64 * kib,
@@ -128,7 +128,7 @@ export const limits = {
   /** Size of the memory pages for values that wait for a flush. */
   pendingPageBytes: 64 * kib,
   /**
-   * Bytes of blocks that a scan, compaction or image reads from LevelDB in one call. Checking and repacking them takes
+   * Bytes of blocks that a scan, compaction or snapshot reads from LevelDB in one call. Checking and repacking them takes
    * about 1 ms.
    */
   blockReadBytesMax: 512 * kib,
@@ -159,7 +159,7 @@ export const limits = {
   storeReclaimBytes: 64 * mib,
   /** Key of a state record. The longest keys contain a user name. */
   stateKeyBytesMax: 4 * kib,
-  /** One record of a received store image: above the largest request that flags allow, below the limit of a Buffer. */
+  /** One record of a received snapshot: above the largest request that flags allow, below the limit of a Buffer. */
   snapshotRecordBytesMax: 512 * mib,
   /** Bytes of revisions in memory that are not yet in LevelDB. Above this, apply waits. */
   pendingRevisionBytesMax: 64 * mib,
@@ -186,14 +186,14 @@ export const limits = {
   /** Write buffer that is kept between writes. A larger batch gets a temporary one. */
   walBufferKeptBytesMax: 4 * mib,
   /**
-   * Bytes of applied entries after which the log is cut, if they are fewer than --snapshot-count. The log on disk then has
+   * Bytes of applied entries after which the log is compacted, if they are fewer than --snapshot-count. The log on disk then has
    * about 100 MiB, and a start reads it in half a second.
    */
   logCompactionBytes: 64 * mib,
-  /** Bytes of the entries that stay in memory after a cut: 5,000 entries (--snapshot-catchup-entries) of 13 KB. */
+  /** Bytes of the entries that stay in memory after a compaction: 5,000 entries (--snapshot-catchup-entries) of 13 KB. */
   catchUpBytesMax: 64 * mib,
   /**
-   * The same bound while an active follower needs older entries, because it is slow or receives an image of the store: some
+   * The same bound while an active follower needs older entries, because it is slow or receives a snapshot: some
    * seconds of heavy writing.
    */
   lateFollowerBytesMax: 256 * mib,
@@ -201,7 +201,7 @@ export const limits = {
   logTrimBytes: 4 * mib,
   /** One chunk of a streamed store snapshot. */
   snapshotChunkBytes: 256 * kib,
-  /** A snapshot from etcd is written in pieces of this size. Two of them are in memory. */
+  /** A snapshot from etcd is written in chunks of this size. Two of them are in memory. */
   savedChunkBytes: 4 * mib,
   /**
    * The message before a snapshot from etcd. It has the members, and with etcd 3.5 also the keys of its old API, which nearly no
@@ -212,7 +212,7 @@ export const limits = {
   backupChunkBytes: 128 * kib,
   /** Cache of blocks for a restore, whose transactions read old values. */
   restoreCacheBytesMax: 64 * mib,
-  /** Size of the memory pieces into which long range answers are encoded: four full HTTP/2 frames. */
+  /** Size of the buffers into which long range answers are encoded: four full HTTP/2 frames. */
   answerBufferBytes: 64 * kib,
   /** Longest answer, 2 GiB: that of etcd and of its Go client. */
   answerBytesMax: 2 ** 31 - 1,
@@ -271,7 +271,7 @@ export const limits = {
   jsonDepthMax: 10_000,
   /** Characters of an answer in JSON for each write to a socket, which costs about as much as encoding 16 KiB. */
   jsonChunkCharacters: 64 * kib,
-  /** A longer answer of a JSON stream, in characters, is sent in pieces, which some clients cannot join. */
+  /** A longer answer of a JSON stream, in characters, is sent in chunks, which some clients cannot join. */
   jsonHeldCharactersMax: 32 * mib,
   /** Time for the JSON of one call in one turn of the event loop, ms. */
   jsonTurnMs: 2,
@@ -358,9 +358,9 @@ export const limits = {
   peerProbeMs: 5_000,
   /** Bytes that wait for one stream of a peer. Raft repeats what is dropped. */
   peerQueueBytesMax: 64 * mib,
-  /** Largest frame on a stream, and largest answer to a question. The longest one lists the keys of a lease. */
+  /** Largest frame on a stream, and largest answer to an RPC. The longest one lists the keys of a lease. */
   peerFrameBytesMax: 512 * mib,
-  /** Largest question of another member: `renewalsPerCallMax` leases. */
+  /** Largest RPC of another member: `renewalsPerCallMax` leases. */
   peerRpcBytesMax: 256 * kib,
   /** Peers that get answers before the member list contains them. Members are added one by one, so more are not real. */
   peerVisitorsMax: 16,
@@ -370,7 +370,7 @@ export const limits = {
   peerUrlsCharactersMax: 2_048,
   /** Longer frames take new memory as they arrive. Most are shorter (appendMessageBytesMax). */
   peerReusedFrameBytesMax: 4 * mib,
-  /** Longest time to answer a question of another member, ms: more than a request's own limit. */
+  /** Longest time to answer an RPC of another member, ms: more than a request's own limit. */
   peerAnswerMsMax: 60_000,
   /** Time in which a removed member waits for answers of the others, before it gives up its requests, ms. */
   peerFarewellMs: 100,
@@ -381,7 +381,7 @@ export const limits = {
   /** A gRPC connection between members is pinged after this silence, ms. It is checked four times as often, on the shared timer. */
   peerPingMs: 2_000,
   /**
-   * The same as `peerSilentMsMax` for an image of the store, ms: the receiver answers only when the whole store is on its disk, which
+   * The same as `peerSilentMsMax` for a snapshot, ms: the receiver answers only when the whole store is on its disk, which
    * takes minutes for gigabytes on a slow one.
    */
   peerSnapshotSilentMsMax: 600_000,
@@ -389,7 +389,7 @@ export const limits = {
   peerRetryMsMin: 100,
   /** Longest pause before a peer is dialed again, ms: after a network cut, members meet within about an election timeout. */
   peerRetryMsMax: 1_000,
-  /** Pause before a peer that speaks another protocol is called again with gRPC, ms. One of ours may have taken its place without calling first. */
+  /** Pause before a peer that speaks another protocol is called again with gRPC, ms. One of ours may have replaced it without calling first. */
   peerProtocolMs: 10_000,
   /** Messages that are sent as requests at the same time, while a stream is missing; etcd's. */
   peerPostsMax: 4,

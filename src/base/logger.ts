@@ -6,7 +6,7 @@ export type LogLevel = (typeof logLevels)[number];
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /**
- * Where a room says what it did. `caller` is the room and topic ("storage/wal"), as operators filter by it.
+ * Where a layer says what it did. `caller` is the layer and topic ("storage/wal"), as operators filter by it.
  * The writer to stderr is in server/log/log-writer.ts; tests pass `silentLogger` or collect.
  */
 export interface Logger {

@@ -283,7 +283,7 @@ export class MemoryAccount {
   }
 }
 
-/** A charge whose size changes while some work goes on. */
+/** A charge whose size changes while some work continues. */
 export class Reservation {
   private bytes = 0;
 

@@ -3,7 +3,7 @@ import type { Steps } from "./steps.js";
 
 /**
  * Resolves in the next turn of the event loop. Long work awaits this between its slices, so that other events are
- * handled. The pure rooms must not use it, as they have no promises. `setImmediate` is looked up at each call, because
+ * handled. The pure layers must not use it, as they have no promises. `setImmediate` is looked up at each call, because
  * the simulator replaces it.
  */
 export function nextTurn(): Promise<void> {

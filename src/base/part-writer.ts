@@ -9,7 +9,7 @@ import { ProtoWriter, wireBytes } from "./protowire.js";
 export class PartWriter<Inserted extends { readonly bytes: number } = never> {
   readonly small: ProtoWriter;
   private readonly parts: (Uint8Array | Inserted)[] = [];
-  /** For each part in `parts`, its place in `small`. */
+  /** For each part in `parts`, its position in `small`. */
   private readonly offsets: number[] = [];
   private partsBytes = 0;
 

@@ -265,7 +265,7 @@ export class ProtoWriter {
     return this.bytes;
   }
 
-  /** The next write goes on after the first `length` bytes of the buffer. */
+  /** The next write continues after the first `length` bytes of the buffer. */
   reset(length = 0): void {
     this.view = length;
   }

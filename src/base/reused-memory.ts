@@ -1,14 +1,14 @@
 /**
- * Large pieces of memory that are used again. V8 counts the bytes of every ArrayBuffer, and marks the whole heap whenever some tens of
- * megabytes were allocated: with puts of 100 KB that took a third of all processor time. New memory also costs a page fault for every
+ * Large buffers that are used again. V8 counts the bytes of every ArrayBuffer, and marks the whole heap whenever some tens of
+ * megabytes were allocated: with puts of 100 KB that took a third of all CPU time. New memory also costs a page fault for every
  * 4 KiB.
  *
- * A piece is free again when all its owners have given it back. Whoever takes it is the first owner, and `share` adds one. Example: the
- * entry of a put belongs to the request until its answer, and to the log until it drops the entry. The garbage collector frees a piece that
- * is never given back, so an owner keeps a piece if in doubt.
+ * A buffer is free again when all its owners have given it back. Whoever takes it is the first owner, and `share` adds one. Example: the
+ * entry of a put belongs to the request until its answer, and to the log until it drops the entry. The garbage collector frees a buffer that
+ * is never given back, so an owner keeps a buffer if in doubt.
  *
- * Sizes are rounded up to a quarter of a power of two, so that requests of about the same size use the same pieces. Example: 100,000
- * bytes get a piece of 112 KiB, and so does every size above 96 KiB up to 112 KiB.
+ * Sizes are rounded up to a quarter of a power of two, so that requests of about the same size use the same buffers. Example: 100,000
+ * bytes get a buffer of 112 KiB, and so does every size above 96 KiB up to 112 KiB.
  */
 import { assert } from "./assert.js";
 import { allocateBytes } from "./bytes.js";
@@ -16,7 +16,7 @@ import { limits } from "./limits.js";
 
 interface FreeBuffers {
   readonly buffers: Uint8Array[];
-  /** The fewest free pieces since the last `dropUnused`: so many were not needed. */
+  /** The fewest free buffers since the last `dropUnused`: so many were not needed. */
   fewest: number;
 }
 
@@ -24,13 +24,13 @@ export class ReusedMemory {
   /** By size. */
   private readonly free = new Map<number, FreeBuffers>();
   private freeBytes = 0;
-  /** The number of owners of each piece; 0 while it is free. */
+  /** The number of owners of each buffer; 0 while it is free. */
   private readonly owners = new WeakMap<ArrayBufferLike, number>();
   private readonly lent = new WeakMap<Uint8Array, Uint8Array>();
   /** For tests: what is used too late is then wrong at once. */
   overwritesFree = false;
 
-  /** Returns a piece of at least so many bytes. Their content is undefined. */
+  /** Returns a buffer of at least so many bytes. Their content is undefined. */
   take(bytesMin: number): Uint8Array {
     const sizeBytes = pieceBytes(bytesMin);
     const free = this.free.get(sizeBytes);
@@ -44,17 +44,17 @@ export class ReusedMemory {
     return buffer;
   }
 
-  /** The first argument for a `ProtoWriter` of so many bytes: a piece if they are many, otherwise their number. */
+  /** The first argument for a `ProtoWriter` of so many bytes: a buffer if they are many, otherwise their number. */
   forWriter(sizeBytes: number): Uint8Array | number {
     return sizeBytes < limits.entryBufferBytesMin ? sizeBytes : this.take(sizeBytes);
   }
 
-  /** True if `part` lies in a piece that has an owner. */
+  /** True if `part` lies in a buffer that has an owner. */
   owns(part: Uint8Array): boolean {
     return (this.owners.get(part.buffer) ?? 0) > 0;
   }
 
-  /** Adds an owner to the piece that `part` lies in. No effect on other memory. */
+  /** Adds an owner to the buffer that `part` lies in. No effect on other memory. */
   share(part: Uint8Array): void {
     const owners = this.owners.get(part.buffer);
     if (owners === undefined) return;
@@ -62,7 +62,7 @@ export class ReusedMemory {
     this.owners.set(part.buffer, owners + 1);
   }
 
-  /** An owner no longer needs the piece that `part` lies in. No effect on other memory. */
+  /** An owner no longer needs the buffer that `part` lies in. No effect on other memory. */
   giveBack(part: Uint8Array): void {
     const owners = this.owners.get(part.buffer);
     if (owners === undefined) return;
@@ -71,12 +71,12 @@ export class ReusedMemory {
     if (owners === 1) this.keep(new Uint8Array(part.buffer));
   }
 
-  /** Makes the transport an owner of `buffer`: it gives the piece back when it has sent `part`, the last one that needs it. */
+  /** Makes the transport an owner of `buffer`: it gives the buffer back when it has sent `part`, the last one that needs it. */
   lend(buffer: Uint8Array, part: Uint8Array): void {
     this.lent.set(part, buffer);
   }
 
-  /** Returns the piece to give back when `part` was sent, if there is one. */
+  /** Returns the buffer to give back when `part` was sent, if there is one. */
   lentWith(part: Uint8Array): Uint8Array | undefined {
     return this.lent.get(part);
   }
@@ -94,7 +94,7 @@ export class ReusedMemory {
     this.freeBytes += sizeBytes;
   }
 
-  /** Drops the free pieces that nobody has needed since the last call. */
+  /** Drops the free buffers that nobody has needed since the last call. */
   dropUnused(): void {
     for (const [sizeBytes, free] of this.free) {
       free.buffers.splice(0, free.fewest);
@@ -110,7 +110,7 @@ function pieceBytes(bytesMin: number): number {
   return Math.ceil(bytesMin / step) * step;
 }
 
-/** A page of memory. Smaller differences are not worth other pieces. */
+/** A page of memory. Smaller differences are not worth other buffers. */
 const stepBytesMin = 4 * 1024;
 
 export const reusedMemory = new ReusedMemory();

@@ -12,7 +12,7 @@ export function rotatedName(fileName: string, epochMs: number): string {
 }
 
 /**
- * The name of the file that is rotated now. It comes behind those with `stamps` also after a correction of the clock, or in the same
+ * The name of the file that is rotated now. It comes after those with `stamps` also after a correction of the clock, or in the same
  * millisecond. Otherwise the newest file would be removed as the oldest one.
  */
 export function nextRotatedName(fileName: string, epochMs: number, stamps: readonly string[]): string {

@@ -1,5 +1,5 @@
 /**
- * Long work in steps of some milliseconds: the generator yields after each step, and its owner decides when to go on.
+ * Long work in steps of some milliseconds: the generator yields after each step, and its owner decides when to continue.
  * Short work ends in its first step.
  *
  * A transaction yields "complete" before its last step, which makes its writes visible and takes no time.

@@ -1,5 +1,5 @@
 /**
- * The timers of all rooms, also in browsers. They work as the global ones, but for any time: a global timer above 24 days fires at once,
+ * The timers of all layers, also in browsers. They work as the global ones, but for any time: a global timer above 24 days fires at once,
  * again and again if it repeats. People choose such times for "never", and so do clients with their deadlines. `test/tidy.test.ts`
  * finds whoever uses the global ones.
  */

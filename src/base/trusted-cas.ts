@@ -1,5 +1,5 @@
 /**
- * The certificate authorities that clients and members trust if the user names none: those of the system, which are found
+ * The CAs that clients and members trust if the user names none: those of the system, which are found
  * as Go's programs find them, and those that Node.js trusts.
  */
 
@@ -16,7 +16,7 @@ interface CaLocations {
   readonly folders: readonly string[];
 }
 
-/** The places that Go's crypto/x509 knows. */
+/** The locations that Go's crypto/x509 knows. */
 const systemLocations: CaLocations = {
   files: [
     "/etc/ssl/certs/ca-certificates.crt",
@@ -56,12 +56,12 @@ export function readSystemCas(environment: NodeJS.ProcessEnv, locations: CaLocat
     files.map(textOf).find((text) => text !== undefined),
     ...folders.flatMap(filesIn).map(textOf),
     ...(isChosen ? [] : casOfNode()),
-    // Users of Node.js and of its gRPC library name further authorities in these two.
+    // Users of Node.js and of its gRPC library name further CAs in these two.
     textOf(environment.NODE_EXTRA_CA_CERTS ?? ""),
     textOf(environment.GRPC_DEFAULT_SSL_ROOTS_FILE_PATH ?? ""),
   ];
   const blocks = texts.flatMap((text) => text?.match(certificates) ?? []);
-  // Most certificates are in several of these places. Each one costs 0.2 ms in every TLS context.
+  // Most certificates are in several of these locations. Each one costs 0.2 ms in every TLS context.
   return [...new Map(blocks.map((block) => [block.replaceAll(/\s/g, ""), block])).values()];
 }
 
@@ -96,7 +96,7 @@ function casOfNode(): readonly string[] {
   return getCACertificates?.("default") ?? tls.rootCertificates;
 }
 
-/** The authorities that TLS trusts if the user names a file with them. */
+/** The CAs that TLS trusts if the user names a file with them. */
 export interface Trust {
   readonly authorities: readonly X509Certificate[];
   /** When the next of them expires. The list must then be made again. */
@@ -104,11 +104,11 @@ export interface Trust {
 }
 
 /**
- * As in Go, each certificate in the file is trusted, also one that another authority has certified. The secure context needs
+ * As in Go, each certificate in the file is trusted, also one that another CA has certified. The secure context needs
  * `allowPartialTrustChain` for them.
  *
  * If the list has an expired issuer, OpenSSL refuses a client that sends the renewed certificate of this issuer. Go
- * accepts it. So this leaves out expired authorities that another one in the file has certified.
+ * accepts it. So this leaves out expired CAs that another one in the file has certified.
  *
  * Throws an Error if the file has no certificate, or a damaged one.
  */

@@ -28,7 +28,7 @@ export interface CommandSpec {
   readonly children?: readonly CommandEntry[];
   /** The words that the first argument can be, for the completion of a shell. Default: any. */
   readonly firstArguments?: readonly string[];
-  /** True: the command reports a failed log-in itself. Default: `session()` logs in, and the exit code is 2. */
+  /** True: the command reports a failed login itself. Default: `session()` logs in, and the exit code is 2. */
   readonly reportsLogIn?: boolean;
   /** True: the command waits without a limit. After a while, it says why it reaches no member. */
   readonly hasNoDeadline?: boolean;
@@ -47,7 +47,7 @@ export interface CommandEntry {
   readonly programs?: readonly ProgramName[];
   /**
    * True for a command that came after the first ones. Where the beginning of a name fits several commands, it means the first
-   * one, so that scripts with short names go on working.
+   * one, so that scripts with short names keep working.
    */
   readonly isLater?: boolean;
   /** True: pass all arguments to `run` as positional, without parsing them. */

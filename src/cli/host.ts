@@ -30,7 +30,7 @@ export interface CliHost {
   showTyping(visible: boolean): void;
   /** The terminal that shows standard output. Undefined for a file, a pipe, and a terminal that knows no control sequences. */
   readonly screen: TerminalScreen | undefined;
-  /** Stops the process as Ctrl-Z does, and calls `resumed` when it goes on. */
+  /** Stops the process as Ctrl-Z does, and calls `resumed` when it continues. */
   suspend(resumed: () => void): void;
 }
 

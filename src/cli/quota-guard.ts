@@ -14,7 +14,7 @@ export class QuotaGuard {
 
   constructor(private readonly client: QuorateClient) {}
 
-  /** Errors: CliFailure unless the store has room for a second copy of `bytes` that it holds. */
+  /** Errors: CliFailure unless the store has free space for a second copy of `bytes` that it holds. */
   async requireCopy(bytes: number): Promise<void> {
     this.usedBytesMin = bytes;
     await this.require(bytes);
@@ -39,7 +39,7 @@ export class QuotaGuard {
     );
   }
 
-  /** Call it before each write. It looks at the store again when half of the room is used. Errors: CliFailure. */
+  /** Call it before each write. It looks at the store again when half of the free space is used. Errors: CliFailure. */
   async check(bytes: number): Promise<void> {
     if (bytes > this.creditBytes) await this.require(bytes);
   }

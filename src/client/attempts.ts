@@ -1,5 +1,5 @@
 /**
- * The attempts of one call. With endpoints in two places, it looks for the one that takes writes: a cluster that follows another one, or
+ * The attempts of one call. With endpoints at two sites, it looks for the one that accepts writes: a cluster that follows another one, or
  * has handed over to it, refuses a call before it has any effect.
  */
 import { pause } from "../base/timers.js";
@@ -24,7 +24,7 @@ export class Attempts {
 
   constructor(private readonly options: AttemptsOptions) {}
 
-  /** `role`: of the cluster that refused the call. Returns true if another attempt may find the one that takes writes. */
+  /** `role`: of the cluster that refused the call. Returns true if another attempt may find the one that accepts writes. */
   mayFollow(role: string, channel: EndpointChannel): boolean {
     const nowMs = performance.now();
     const { endpoints, deadlineMs, dialMs } = this.options;
@@ -33,13 +33,13 @@ export class Attempts {
     this.firstRefusalMs ??= nowMs;
     this.roles.add(role);
     this.refusedBy.add(channel);
-    // It knows soon who takes the writes.
+    // It knows soon who accepts the writes.
     if (role === startingRole) return true;
-    // The server has sent the client away. Its name may lead to another place by now.
+    // The server has sent the client away. Its name may resolve to another address by now.
     if (!channel.isReady) return true;
-    // In a planned change, one cluster has handed over, and for a moment the other one has not taken over yet.
+    // In a switchover, one cluster has handed over, and for a moment the other one has not taken over yet.
     if (this.roles.size > 1) return true;
-    // The first cluster may be among those that do not answer, for example during a restart.
+    // The primary may be among those that do not answer, for example during a restart.
     return this.refusedBy.size < endpoints && nowMs - this.firstRefusalMs < dialMs;
   }
 

@@ -8,7 +8,7 @@ export interface CallTarget {
   readonly channel: EndpointChannel;
   readonly metadata: CallMetadata;
   readonly token: Promise<string | undefined>;
-  /** False if the log-in gave none, because authentication was off. */
+  /** False if the login gave none, because authentication was off. */
   readonly hasToken: boolean;
   /** True if the call may also go to another endpoint. */
   readonly hasOthers: boolean;

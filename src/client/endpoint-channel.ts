@@ -52,7 +52,7 @@ export class EndpointChannel {
   }
 
   /**
-   * Tries once to connect, after a pause if the last attempts failed. Callers share the attempt. It goes on if they give up, so that
+   * Tries once to connect, after a pause if the last attempts failed. Callers share the attempt. It continues if they give up, so that
    * calls with a short deadline reach a slow server in the end. Never rejects.
    */
   connect(): Promise<void> {
@@ -62,7 +62,7 @@ export class EndpointChannel {
     return this.attempt;
   }
 
-  /** Calls that are running go on. */
+  /** Calls that are running continue. */
   close(): void {
     this.isClosed = true;
     this.grpc?.drain();

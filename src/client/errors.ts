@@ -187,13 +187,13 @@ export const learnerText = "etcdserver: rpc not supported for learner";
 /** How the text of a member begins that was restored beside others, and waits for its repair. */
 export const noDataText = "etcdserver: this member serves no data";
 
-/** The role of a member that does not know yet whether its cluster takes writes. */
+/** The role of a member that does not know yet whether its cluster accepts writes. */
 export const startingRole = "member has just started";
 const refusal = new RegExp(
   `^etcdserver: this (cluster is a standby|cluster has handed over|${startingRole})`,
 );
 
-/** Returns the role of a cluster that refused a call because another one takes the writes. The call had no effect. */
+/** Returns the role of a cluster that refused a call because another one accepts the writes. The call had no effect. */
 export function refusingRole(message: string): string | undefined {
   return refusal.exec(message)?.[1];
 }

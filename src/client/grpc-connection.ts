@@ -308,7 +308,7 @@ export class GrpcConnection implements Connection {
 
   /**
    * Returns true if a call that the server refused may succeed with a new token. It had no effect, so that even a
-   * write may be sent again. Errors: those of the log-in.
+   * write may be sent again. Errors: those of the login.
    */
   private async hasOtherToken(problem: AuthProblem, target: CallTarget, attempt: number): Promise<boolean> {
     // A caller with only a certificate is refused if users change during its call.
@@ -321,7 +321,7 @@ export class GrpcConnection implements Connection {
 
   /** Makes later calls use another token than `refused`. Returns false if there is none, or if it would not help. */
   private renewToken(problem: AuthProblem, refused: CallTarget): boolean {
-    // Authentication was off at the last log-in. The server now takes the caller for nobody, or for the user named
+    // Authentication was off at the last login. The server now takes the caller for nobody, or for the user named
     // in its certificate.
     const isStranger = !refused.hasToken && (problem === "permission-denied" || problem === "user-not-found");
     return (isStranger || isTokenProblem(problem)) && this.tokens.renew(refused.token);

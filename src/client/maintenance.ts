@@ -55,7 +55,7 @@ const moveLeaderMethod = clientMethod(
 const downgradeMethod = clientMethod(`${service}/Downgrade`, "write", DowngradeRequest, DowngradeResponse);
 const snapshotMethod = clientMethod(`${service}/Snapshot`, "read", SnapshotRequest, SnapshotResponse);
 
-/** Where a snapshot goes on. */
+/** Where a snapshot continues. */
 export interface SnapshotResumePoint {
   /** Chosen by the client, for each file another one. */
   readonly name?: string;
@@ -135,7 +135,7 @@ export class Maintenance {
    * the bytes before them. `remainingBytes` counts down to 0.
    *
    * A member of quorate can continue a transfer that broke off: pass the same `name` in each call, and the number of received bytes.
-   * `receivedBytes` of a response says where its blob ends in the file; 0: the member can not go on. Another file may begin at 0.
+   * `receivedBytes` of a response says where its blob ends in the file; 0: the member cannot continue. Another file may begin at 0.
    */
   snapshot(options: EndpointCallOptions & SnapshotResumePoint = {}): AsyncIterable<SnapshotResponse> {
     const { name = "", receivedBytes = 0, ...call } = options;

@@ -3,7 +3,7 @@ import type { QuorateClientError } from "./errors.js";
 
 export interface TlsOptions {
   /**
-   * The only certificate authorities to trust, in PEM. Default: those of the system, where Go's programs find them
+   * The only CAs to trust, in PEM. Default: those of the system, where Go's programs find them
    * (SSL_CERT_FILE, SSL_CERT_DIR), and those that Node.js trusts.
    */
   readonly caPem?: Uint8Array | undefined;
@@ -27,7 +27,7 @@ export interface TlsOptions {
 export type AuthOptions =
   | {
       readonly user: string;
-      /** A function is called before each log-in, so that a password can change while the client is in use. */
+      /** A function is called before each login, so that a password can change while the client is in use. */
       readonly password: string | (() => string);
     }
   /** An existing token, for example a JWT. It is sent unchanged and never renewed. */
@@ -99,7 +99,7 @@ export interface EndpointCallOptions extends CallOptions {
 /** For whoever wants to know when a watch hears nothing because it has no server. */
 export interface ConnectionListener {
   /**
-   * Called with the reason when the watch is cut off from all servers, and with undefined when it goes on; then it first
+   * Called with the reason when the watch is cut off from all servers, and with undefined when it continues; then it first
    * delivers what it has missed. The same reason is not reported twice in a row.
    */
   readonly onConnectionChange?: ((problem: QuorateClientError | undefined) => void) | undefined;

@@ -101,7 +101,7 @@ export class Load {
 export class Records {
   constructor(private readonly connection: Connection) {}
 
-  /** Finds calls in the audit log, the newest first. With `next` of the answer as `from`, the search goes on. */
+  /** Finds calls in the audit log, the newest first. With `next` of the answer as `from`, the search continues. */
   searchAudit(
     query: Partial<AuditSearchRequest>,
     options: EndpointCallOptions = {},

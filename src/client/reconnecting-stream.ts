@@ -27,7 +27,7 @@ export interface ReconnectingStreamUser<Request, Response> {
 
 /**
  * Codes after which another endpoint or a later attempt may succeed. A stream that ends without an error counts as
- * `Unavailable`. A stream has no deadline, but the log-in before it has one: without a leader, it gets no answer.
+ * `Unavailable`. A stream has no deadline, but the login before it has one: without a leader, it gets no answer.
  */
 const transientCodes: readonly number[] = [
   GrpcCode.Unavailable,

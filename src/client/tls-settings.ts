@@ -10,7 +10,7 @@ import type { TlsOptions } from "./options.js";
 
 interface PreparedTls extends ServerTrust {
   readonly options: TlsOptions;
-  /** When an authority expires. The context must then be made again. */
+  /** When a CA expires. The context must then be made again. */
   readonly endMs: number;
 }
 
@@ -27,7 +27,7 @@ export function prepareTls(options: TlsOptions): PreparedTls {
     const trust = caPem && trustIn(file("caPem", caPem));
     const isPair = certPem !== undefined || keyPem !== undefined;
     const pair = isPair ? readKeyPair(file("certPem", certPem), file("keyPem", keyPem)) : undefined;
-    // With `skipVerify` the authorities are not needed, and reading them takes time.
+    // With `skipVerify` the CAs are not needed, and reading them takes time.
     const trusted = skipVerify ? undefined : (trust?.authorities ?? trustedCas());
     const own = pair && { cert: pair.chain.join(""), key: pair.key.export({ type: "pkcs8", format: "pem" }) };
     // gRPC's libraries document this variable.
@@ -52,7 +52,7 @@ export class TlsSettings {
     const { source, latest } = this;
     try {
       const options = typeof source === "function" ? source() : source;
-      // With the authorities of the system, a context takes 30 ms to create.
+      // With the CAs of the system, a context takes 30 ms to create.
       const isCurrent = isDeepStrictEqual(options, latest.options) && Date.now() < latest.endMs;
       if (!isCurrent) this.latest = prepareTls(options);
     } catch {

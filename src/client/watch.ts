@@ -102,7 +102,7 @@ export class Watches implements WatcherOwner {
   }
 
   /**
-   * As `watch`, but it does not go on at another server, which can have another history. Its loop throws the reason when the
+   * As `watch`, but it does not continue at another server, which can have another timeline. Its loop throws the reason when the
    * connection breaks, and ends without an error when the client moves to another endpoint.
    */
   watchOneServer(key: BytesLike, options: WatchOptions): Watcher {
@@ -193,7 +193,7 @@ export class Watches implements WatcherOwner {
     this.eachConnected((watcher) => this.creation.request(watcher));
   }
 
-  /** Those that must not go on at another server. */
+  /** Those that must not continue at another server. */
   private bound(): readonly Watcher[] {
     return [...this.all].filter(({ options, hasStarted }) => options.isForOneServer && hasStarted);
   }

@@ -52,7 +52,7 @@ export interface WatcherOptions extends ConnectionListener {
   /** 0: only events after the server has accepted the watch. */
   readonly startRevision: bigint;
   readonly wantsProgress: boolean;
-  /** It ends when it loses the server that has accepted it. Others go on at the next one. */
+  /** It ends when it loses the server that has accepted it. Others continue at the next one. */
   readonly isForOneServer: boolean;
   readonly signal: AbortSignal | undefined;
 }
@@ -103,7 +103,7 @@ export class Watcher implements AsyncIterable<WatchBatch>, AsyncDisposable {
   /**
    * Resolves when a server has accepted the watch, with the first revision that it delivers. No change from that revision on is
    * missed. Errors: those of the loop. Also `QuorateClientError` Unavailable if no endpoint takes a connection, and
-   * DeadlineExceeded after the time limit of a call; the watch then still goes on trying. With `timeoutMs`, this waits so long for
+   * DeadlineExceeded after the time limit of a call; the watch then still keeps trying. With `timeoutMs`, this waits so long for
    * a server, also for ever (`Infinity`).
    */
   async ready(options: Pick<CallOptions, "timeoutMs"> = {}): Promise<bigint> {

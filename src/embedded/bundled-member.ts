@@ -1,5 +1,5 @@
 /**
- * In the package, this takes the place of `server/embed.ts`: it runs the bundled server, which is there already for `bin/etcd`.
+ * In the package, this replaces `server/embed.ts`: it runs the bundled server, which is there already for `bin/etcd`.
  * The build makes it a CommonJS module, because programs of both kinds load it.
  */
 import { join } from "node:path";

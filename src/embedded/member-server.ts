@@ -28,7 +28,7 @@ export interface ServerEvents {
   alarm: [alarms: readonly Alarm[]];
   /** The member was removed from its cluster. It has stopped, and its data is of no more use. */
   removed: [];
-  /** The member cannot go on, for example because its disk failed. It has stopped. Without a listener this ends the program. */
+  /** The member cannot continue, for example because its disk failed. It has stopped. Without a listener this ends the program. */
   error: [error: Error];
 }
 

@@ -17,7 +17,7 @@ export interface TestServer extends AsyncDisposable {
   /** A client of this server. It is closed with the server, if not before. */
   client(options?: TestClientOptions): QuorateClient;
   /**
-   * Removes all keys with their history, leases, alarms, users and roles, in a few milliseconds. The revision goes on:
+   * Removes all keys with their history, leases, alarms, users and roles, in a few milliseconds. The revision continues:
    * a watch of the last test would otherwise wait for revisions that never come.
    */
   reset(): Promise<void>;

@@ -3,7 +3,7 @@ import { windowBytesMax } from "./protocol.js";
 
 /**
  * The send and the receive window of a connection or of a stream. `Stream` extends this class, so that a stream and
- * its windows are one object. With a thousand open streams, little of one stream is in the processor's cache, and
+ * its windows are one object. With a thousand open streams, little of one stream is in the CPU cache, and
  * separate objects cost two more cache misses for each message.
  *
  * Consumed bytes are returned to the peer in one WINDOW_UPDATE when they are half of the window. So updates are rare,

@@ -45,7 +45,7 @@ export interface CallContext {
   /** Ends the call with this error, as if its handler had thrown it, and cancels the handler. */
   abort(cause: unknown): void;
   /**
-   * The client connects again for its next calls, and so looks up where the name of the server leads now. Open calls go on. Does nothing
+   * The client connects again for its next calls, and so looks up where the name of the server leads now. Open calls continue. Does nothing
    * on a connection that is younger than `ageMsMin`: a busy client would connect for each call. New connections from its address wait for
    * `awayMs`, so that a client with several endpoints uses the others meanwhile.
    */
@@ -113,7 +113,7 @@ export interface RequestTaker<Request> {
 }
 
 /**
- * The requests of a stream. They are passed without a promise for each: a keep-alive then costs 7 to 9 µs of processor time; with
+ * The requests of a stream. They are passed without a promise for each: a keep-alive then costs 7 to 9 µs of CPU time; with
  * `for await` it cost 9 to 14.
  */
 export interface RequestStream<Request> {

@@ -90,7 +90,7 @@ export class Sender {
     this.deps.requestFlush();
     if (this.fitsNow(stream, bytes)) {
       this.writeData(stream, prefix, parts, bytes);
-      // Flush early: the peer can read while we produce the rest, and the data is still in the processor's cache.
+      // Flush early: the peer can read while we produce the rest, and the data is still in the CPU cache.
       if (output.queuedBytes >= http2Limits.outputEarlyFlushBytes) output.flush();
       return true;
     }

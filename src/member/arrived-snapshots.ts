@@ -1,4 +1,4 @@
-/** Images of the store that a leader has sent. Each waits here until raft has decided whether it needs its snapshot. */
+/** Snapshots that a leader has sent. Each waits here until raft has decided whether it needs it. */
 import type { Index } from "../base/brand.js";
 import { utf8Text } from "../base/bytes.js";
 import type { Effects } from "../core/member/events.js";
@@ -24,7 +24,7 @@ export class ArrivedSnapshots {
   }
 
   /**
-   * A snapshot message and its image, which arrived whole. Resolves when this member works on the image, or does not need it. An image with
+   * A snapshot message and its data, which arrived whole. Resolves when this member works on the snapshot, or does not need it. A snapshot with
    * an id is for later (switch-store.ts).
    */
   take(message: SnapshotMessage, snapshot: ReceivedSnapshot): Promise<void> {
@@ -32,7 +32,7 @@ export class ArrivedSnapshots {
     if (data.length > 0) return snapshot.keep(utf8Text(data));
     const { index } = metadata;
     return new Promise((settled) => {
-      // A leader sends an image again when it did not hear that the first one arrived.
+      // A leader sends a snapshot again when it did not hear that the first one arrived.
       const isWanted = this.snapshots.get(index)?.isWanted ?? false;
       void this.discard(index);
       this.snapshots.set(index, { snapshot, settled, isWanted });
@@ -58,7 +58,7 @@ export class ArrivedSnapshots {
     for (const index of this.snapshots.keys()) await this.discard(index);
   }
 
-  /** Drops images whose snapshot message raft ignored because it was old. */
+  /** Drops snapshots whose snapshot message raft ignored because it was old. */
   private discardUnwanted({ appends, more }: Effects): void {
     for (const [index, arrived] of this.snapshots) {
       arrived.isWanted ||= appends.some(({ snapshot }) => snapshot?.metadata.index === index);

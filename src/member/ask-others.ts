@@ -1,10 +1,10 @@
-/** Asks all other members the same question at once. */
+/** Sends the same RPC to all other members at once. */
 import type { MemberId } from "../base/brand.js";
 import type { AnswerOf, PeerAsker, PeerRpc, RequestOf } from "../core/ports/peer-rpcs.js";
 
 export type Heard<Name extends PeerRpc> =
   | { readonly id: MemberId; readonly answer: AnswerOf<Name> }
-  /** The member is down, cannot be reached, or does not know the question. */
+  /** The member is down, cannot be reached, or does not know the RPC. */
   | { readonly id: MemberId; readonly answer: "silent"; readonly error: unknown };
 
 export interface Others {

@@ -135,7 +135,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   return new RunningMember(identity, { parts, access, upkeep, publisher, stopTimers, log, fail });
 }
 
-/** Returns the function that builds the state in memory over a store: at the start, and over each image. */
+/** Returns the function that builds the state in memory over a store: at the start, and over each snapshot. */
 function stateBuilder(
   options: AssembleOptions,
   { clock, logger, observer, hashPassword }: MemberPorts,

@@ -140,7 +140,7 @@ export interface Keys {
   watch(outlet: WatchOutlet): WatchStream;
 }
 
-/** Questions about leases that only the leader can answer. Any member takes them and passes them on. */
+/** Requests about leases that only the leader can answer. Any member takes them and passes them on. */
 export interface Leases {
   /** The number of leases, and of the keys of one, in the local state: for estimates of memory. */
   readonly count: number;
@@ -160,7 +160,7 @@ export interface Leases {
 export interface Cluster {
   /** The leader that this member knows of; 0 for none. */
   readonly leader: MemberId;
-  /** True if no leader is known, for longer than a hand-over takes. */
+  /** True if no leader is known, for longer than a leadership transfer takes. */
   readonly isWithoutLeader: boolean;
   /** True if this member leads without a connection to a quorum, or has none to the leader. It then gets no new state. */
   readonly isCutOff: boolean;
@@ -234,7 +234,7 @@ export interface Upkeep {
   shortage(bytes: number): string | undefined;
   /** Resolves when the newest compaction has freed its space. */
   compactionFinished(): Promise<void>;
-  /** Gives unused space of the store back to the file system. Requests go on meanwhile. */
+  /** Gives unused space of the store back to the file system. Requests continue meanwhile. */
   defragment(): Promise<void>;
   /** CRC32C over revisions up to `revision` (0: the current one), as etcd computes it; in slices. */
   hashKv(revision: Revision, asker?: Asker): Promise<HashKvResult>;
@@ -244,7 +244,7 @@ export interface Upkeep {
   openStore(): Promise<StoreView>;
 }
 
-/** A whole store of another cluster, which takes the place of the one in use (switch-store.ts). */
+/** A complete store of another cluster, which replaces the one in use (switch-store.ts). */
 export interface Stores {
   /** Makes it beside the one in use. `fill` gets it empty, and flushes it. Errors: those of `fill`. */
   make(id: string, fill: (store: RevisionStore) => Promise<void>): Promise<void>;

@@ -31,7 +31,7 @@ export interface DivergedSpan {
 }
 
 interface DivergedWritesDeps {
-  /** The index over `own`. It takes no writes meanwhile. */
+  /** The index over `own`. It accepts no writes meanwhile. */
   readonly mvcc: Pick<MvccStore, "index" | "compactedRevision">;
   readonly own: Pick<RevisionStore, "walk" | "listState">;
   /** The store of the other cluster. */

@@ -30,7 +30,7 @@ export const turnSteps = [
 export type TurnStep = (typeof turnSteps)[number];
 export type TurnListener = (effects: Effects) => void;
 
-/** Ticks after which a turn runs although the core needs none. It asks again for a cut of the log that had to wait. */
+/** Ticks after which a turn runs although the core needs none. It asks again for a compaction of the log that had to wait. */
 const turnTicks = 10;
 const heartbeatTypes: ReadonlySet<string> = new Set<Message["type"]>(["MsgHeartbeat", "MsgHeartbeatResp"]);
 

@@ -49,7 +49,7 @@ export function withFailpoints(ports: OutputPorts & PartContext<"core" | "driver
         return sleep === undefined && log.isSyncing;
       },
       append: (appends, options) => after(sleep, () => after(log.append(appends, options), afterSave)),
-      // Only a snapshot from the leader comes here, not a cut of the own log.
+      // Only a snapshot from the leader comes here, not a compaction of the own log.
       release: async () => {
         failpoints.raftAfterSaveSnap?.();
         await log.release();
@@ -71,7 +71,7 @@ function after(first: Done, next: () => Done): Done {
   return first === undefined ? next() : first.then(next);
 }
 
-/** Keeps committed entries from being applied while a failpoint sleeps. Raft goes on, as in etcd. */
+/** Keeps committed entries from being applied while a failpoint sleeps. Raft continues, as in etcd. */
 export class ApplyPause {
   private state: "none" | "sleeping" | "over" = "none";
   private readonly listeners: (() => void)[] = [];

@@ -1,11 +1,11 @@
-/** Cuts the log where the store is durable: flushes the store, marks that place in the log, and drops old entries and segments. */
+/** Compacts the log where the store is durable: flushes the store, writes a snapshot record, and drops old entries and segments. */
 import type { LogArchive } from "../core/ports/backups.js";
 import type { SnapshotRecord } from "../core/ports/durable-log.js";
 import type { PartContext } from "./context.js";
 import type { RaftOutput } from "./raft-output.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
-/** Heartbeats between two cuts of a log that fills the disk and stays as large. Otherwise the next cut needs no pause. */
+/** Heartbeats between two compactions of a log that fills the disk and stays as large. Otherwise the next compaction needs no pause. */
 const earlyCompactionTicks = 20;
 
 export interface LogCompactorDeps
@@ -28,7 +28,7 @@ export class LogCompactor {
     driver.onTick(() => this.compactLargeLog());
   }
 
-  /** Cuts the log before --snapshot-count if it fills the disk. */
+  /** Compacts the log before --snapshot-count if it fills the disk. */
   private compactLargeLog(): void {
     const { logIsLarge } = this.deps.headroom;
     this.ticksToEarlyCompaction = logIsLarge ? this.ticksToEarlyCompaction - 1 : 0;
@@ -54,7 +54,7 @@ export class LogCompactor {
     const applied = keeper.store.durableApplied;
     await archive.beforeLogCompaction(applied.index);
     if (!keeper.readable) return;
-    // The mark needs the configuration at its index, but only the newest is kept. If that one is newer, a later turn cuts.
+    // The snapshot record needs the configuration at its index, but only the newest is kept. If that one is newer, a later turn compacts.
     if (applied.index < core.state.confStateIndex) return;
     const snapshotRecord: SnapshotRecord = { ...applied, confState: core.state.confState };
     await output.writeSnapshotRecord(snapshotRecord);

@@ -68,7 +68,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly decisions: ChangeDecisions;
   readonly changes: MemberChanges;
   readonly versions: ClusterVersions;
-  /** For the questions of other members. */
+  /** For the RPCs of other members. */
   readonly answers: PeerAnswers;
   readonly hashes: Hashes;
   readonly checks: CorruptionChecks;

@@ -1,4 +1,4 @@
-/** Answers the questions of other members (ports/peer-rpcs.ts). */
+/** Answers the RPCs of other members (ports/peer-rpcs.ts). */
 
 import { offeredVersion } from "../core/membership/cluster-version.js";
 import type { MemberBackups } from "../core/ports/backups.js";

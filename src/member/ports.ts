@@ -30,7 +30,7 @@ export interface PeerDeps {
   /** What the log says about a member. */
   readonly member: (member: MemberId) => MemberRecord | undefined;
   readonly acquaintances: Acquaintances;
-  /** The level that a peer needs (apply/own-requests.ts). */
+  /** The feature version that a peer needs (apply/own-requests.ts). */
   readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */
   readonly hasQuorum: () => boolean;
@@ -45,7 +45,7 @@ export interface SavedMember
 
 /** Sees what a member does and changes nothing: metrics of a server, checks of the simulator. */
 export interface MemberObserver extends Meters {
-  /** The state in memory was built over `store`: at start, or after an image was installed. */
+  /** The state in memory was built over `store`: at start, or after a snapshot was installed. */
   restored(store: RevisionStore, state: ReplicatedState): Promise<void> | undefined;
   /** The member is assembled, and has done nothing yet. */
   assembled(parts: MemberParts): void;

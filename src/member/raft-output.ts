@@ -17,7 +17,7 @@ import type { Settings } from "./settings.js";
 export interface OutputPorts {
   readonly log: Omit<DurableLog, "close">;
   readonly peers: Pick<PeerTransport, "send">;
-  /** Replaces the store by the image of the snapshot at `index`. */
+  /** Replaces the store by the received snapshot at `index`. */
   readonly snapshots: { install(index: Index): Promise<void> };
 }
 
@@ -58,7 +58,7 @@ export class RaftOutput {
     this.syncListeners.push(listener);
   }
 
-  /** Resolves when the log has the mark durably. */
+  /** Resolves when the log has the snapshot record durably. */
   writeSnapshotRecord(snapshotRecord: SnapshotRecord): Promise<void> {
     return new Promise((durable) => {
       const append = { entries: [], snapshotRecord };
@@ -115,7 +115,7 @@ export class RaftOutput {
   }
 
   /**
-   * Takes the appends to write now: all that wait, but a snapshot alone, because its image must be installed first. A commit index alone
+   * Takes the appends to write now: all that wait, but a snapshot alone, because it must be installed first. A commit index alone
    * waits for the next append, or until the member is `idle`, because nothing is lost without it.
    */
   private nextBatch(idle: boolean): Batch | undefined {

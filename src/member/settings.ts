@@ -31,9 +31,9 @@ export interface AssembleOptions {
   readonly advanceFirstElection: boolean;
   /** False: a degraded member reports it, but keeps its calls and its leadership (--degraded-mitigation). */
   readonly degradedMitigation: boolean;
-  /** Entries applied after which the log is cut (--snapshot-count). */
+  /** Entries applied after which the log is compacted (--snapshot-count). */
   readonly snapshotCount: number;
-  /** Entries kept in memory behind the cut, for followers that lag (--snapshot-catchup-entries). */
+  /** Entries kept in memory after a compaction, for followers that lag (--snapshot-catchup-entries). */
   readonly catchUpEntries: number;
   /** False (--unsafe-no-fsync): a power failure may lose acknowledged writes. */
   readonly fsync: boolean;
@@ -50,7 +50,7 @@ export interface AssembleOptions {
   readonly leaseCheckpoints: boolean;
   /** For live data; negative: no quota. */
   readonly quotaBytes: number;
-  /** End the alarm NOSPACE when there is room again (--quota-auto-disarm). */
+  /** End the alarm NOSPACE when there is free space again (--quota-auto-disarm). */
   readonly autoDisarm: boolean;
   readonly autoCompaction: AutoCompaction;
   /** Interval at which a leader compares the whole stores (--corrupt-check-time). 0: never. */

@@ -1,5 +1,5 @@
 /**
- * Keeps the durable store in step with the log, from behind: flushes applied entries, and sends and installs images of the store.
+ * Keeps the durable store in step with the log, from behind: flushes applied entries, and sends and installs snapshots.
  *
  * Invariant: the store on disk is never ahead of the member's own log on disk. The store in memory may be, so each flush waits for the
  * log. Snapshots, backups, hashes and both kinds of compaction read only what was flushed.
@@ -45,7 +45,7 @@ interface FlushWaiter {
 }
 
 export class StoreKeeper {
-  /** Bytes of an image that is being received. */
+  /** Bytes of a snapshot that is being received. */
   incomingBytes = 0;
   private current: RevisionStore;
   private flushing: Promise<void> | undefined;
@@ -133,7 +133,7 @@ export class StoreKeeper {
   /** Makes the store durable as it is, after a flush that is under way. */
   async flush(): Promise<void> {
     while (this.flushing !== undefined) await this.flushing;
-    // While an image replaces the store, there is nothing to flush: the image has all that was applied to the old one.
+    // While a snapshot replaces the store, there is nothing to flush: the snapshot has all that was applied to the old one.
     if (!this.busy) await this.startFlush();
   }
 
@@ -153,7 +153,7 @@ export class StoreKeeper {
     return this.current.openView();
   }
 
-  /** Streams an image of the store to the peer that `message` is for. The message gets the metadata of that image. */
+  /** Streams a snapshot to the peer that `message` is for. The message gets the metadata of that snapshot. */
   streamSnapshot(message: Message): void {
     if (message.type !== "MsgSnap") return;
     const failed = (error: unknown): false => {
@@ -168,7 +168,7 @@ export class StoreKeeper {
     this.flush().then(() => this.openSnapshot(message).catch(failed).then(report), reportedByFlush);
   }
 
-  /** Replaces the store by a received image, and gives `adopt` the state in memory that was built over it. */
+  /** Replaces the store by a received snapshot, and gives `adopt` the state in memory that was built over it. */
   async install(snapshot: ReceivedSnapshot, adopt: (state: ReplicatedState) => void): Promise<void> {
     const { logger, rebuild } = this.deps;
     const fields = { "incoming-leader-snapshot-index": snapshot.applied.index };
@@ -235,7 +235,7 @@ export class StoreKeeper {
   }
 
   /**
-   * A flush that fails stops the member, whatever it was for: a leader that went on would never have an image for a
+   * A flush that fails stops the member, whatever it was for: a leader that continued would never have a snapshot for a
    * member that needs one.
    */
   private startFlush(): Promise<void> {
@@ -288,7 +288,7 @@ export class StoreKeeper {
 function reportedByFlush(): void {}
 
 /**
- * Stops a member that finds its store damaged while it sends it: as a leader it would offer the same image for ever,
+ * Stops a member that finds its store damaged while it sends it: as a leader it would offer the same snapshot for ever,
  * and the member that needs one would never get it.
  */
 function stopOnDamage(snapshot: StoreSnapshot, fail: (error: unknown) => void): StoreSnapshot {

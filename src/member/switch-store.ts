@@ -1,5 +1,5 @@
 /**
- * Another store takes the place of the one in use: that of the cluster which a standby follows from now on (core/apply/standby.ts).
+ * Another store replaces the one in use: that of the cluster which a standby follows from now on (core/apply/standby.ts).
  *
  * 1. The leader makes the new store beside the old one, and sends it to the others (`offer`). All serve the old one meanwhile.
  * 2. When a majority has it, one entry of the log switches all members. A member that lacks the store then asks the others for it.
@@ -37,7 +37,7 @@ const emptyId = "empty";
 /** A member that lacks the store asks the others this often. */
 const askMs = 1_000;
 const tidyIntervalMs = 10_000;
-/** For the question. The store itself may take long. */
+/** For the RPC. The store itself may take long. */
 const answerMsMax = 2_000;
 
 /** Records that say what the keys are, and not who the members are. */
@@ -98,7 +98,7 @@ export class StoreSwitch implements Stores {
     return snapshot !== undefined && this.streamSnapshot(id, snapshot, to);
   }
 
-  /** Resolves with false if the image did not arrive. */
+  /** Resolves with false if the snapshot did not arrive. */
   private streamSnapshot(id: string, snapshot: StoreSnapshot, to: MemberId): Promise<boolean> {
     const { peers, core } = this.deps;
     const metadata = { ...snapshot.applied, confState: core.state.confState };
@@ -169,7 +169,7 @@ export class StoreSwitch implements Stores {
     state.standby.replacement = undefined;
   }
 
-  /** Gives the new store the records of this cluster, at its place in the log. */
+  /** Gives the new store the records of this cluster, at its position in the log. */
   private async adapt(
     store: RevisionStore,
     replacement: Replacement,

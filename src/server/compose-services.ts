@@ -51,11 +51,11 @@ interface ClientDeps extends Pick<ExtensionContext, "clock" | "logger" | "regist
   readonly router: Router;
   readonly instances: readonly ExtensionInstance[];
   readonly allHooks: readonly ExtensionHooks[];
-  /** Those of the extras. */
+  /** Those of the extensions. */
   readonly methods: readonly ServiceMethod[];
 }
 
-/** What a member serves to clients. The first port is that of --listen-client-urls. `member`: as the extras have wrapped it. */
+/** What a member serves to clients. The first port is that of --listen-client-urls. `member`: as the extensions have wrapped it. */
 export function clientPorts(config: ServerConfig, member: Member, deps: ClientDeps): readonly Port[] {
   const { calls, logger, registry, mapError, allHooks, instances } = deps;
   const receiveBytesMax = clientRequestBytesMax(config);
@@ -103,7 +103,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
   ];
 }
 
-/** Why another cluster takes the writes; undefined: this one does. */
+/** Why another cluster accepts the writes; undefined: this one does. */
 function refusalOf(instances: readonly ExtensionInstance[]): () => string | undefined {
   const asked = instances.filter(({ refusal }) => refusal !== undefined);
   return () => {
@@ -115,7 +115,7 @@ function refusalOf(instances: readonly ExtensionInstance[]): () => string | unde
   };
 }
 
-/** All calls, as the extras have wrapped them. */
+/** All calls, as the extensions have wrapped them. */
 function clientMethods(
   config: ServerConfig,
   member: Member,

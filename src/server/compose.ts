@@ -231,7 +231,7 @@ async function sendClientsAway(
   }: Pick<Routing, "refuseNewCalls"> & { readonly listeners: Listeners; readonly clock: Clock },
 ): Promise<void> {
   const cancelRefusal = clock.after(newRequestsMsMax, refuseNewCalls);
-  // At the same time, so that the other members get the requests that come during the hand-over.
+  // At the same time, so that the other members get the requests that come during the leadership transfer.
   await Promise.all([member.handOver(), listeners.drainClients({ graceMs: servedMsMax })]);
   cancelRefusal();
 }
@@ -280,7 +280,7 @@ interface OpenedMember extends OpenedPart {
   readonly member: RunningMember<PeerLinks<EtcdLink>>;
   readonly bootstrap: Bootstrap;
   readonly connect: PeerDialers["connect"];
-  /** To open another store after an image was received. */
+  /** To open another store after a snapshot was received. */
   readonly storeDeps: RevisionStoreDeps;
 }
 
@@ -335,7 +335,7 @@ function isVoter({ cluster, memberId }: Member): boolean {
   return cluster.members().some(({ id, isLearner }) => id === memberId && !isLearner);
 }
 
-/** Says how much room the file system of a directory has. */
+/** Says how much free space the file system of a directory has. */
 function diskOf(directory: string): ExtensionContext["disk"] {
   return async () => {
     const { totalBytes, freeBytes } = await spaceOf(directory);

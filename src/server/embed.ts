@@ -61,7 +61,7 @@ async function configOf(flags: Readonly<Record<string, string>>, logger: Logger)
 const everyKey = Uint8Array.of(0);
 
 /**
- * Keys, their history, leases, alarms, users and roles. The revision goes on, so that watches and clients of the last test
+ * Keys, their history, leases, alarms, users and roles. The revision continues, so that watches and clients of the last test
  * are not confused. Errors: those of `Requests.propose`.
  */
 export async function emptyStore({ requests, leases, access, upkeep }: Member): Promise<void> {

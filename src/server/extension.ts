@@ -1,8 +1,8 @@
 /**
- * Whatever etcd does not have is an extra: a guest with a folder of its own in src/extras/. The rest of the code does not know its
+ * Whatever etcd does not have is an extension, with a folder of its own in src/extras/. The rest of the code does not know its
  * name. extensions.ts lists them all, and a member works without any of them.
  *
- * A member goes through three steps with each extra: `configure` reads its flags, `open` comes before the member opens its data, and
+ * A member goes through three steps with each extension: `configure` reads its flags, `open` comes before the member opens its data, and
  * `join` when the member works but no client has come yet.
  */
 import type { Index } from "../base/brand.js";
@@ -29,7 +29,7 @@ import type { ServerUrl } from "./flags/urls.js";
 
 export interface Extension {
   readonly flags?: FlagGroup;
-  /** An extra uses them through `registry.with`. Those without labels are shown from the start. */
+  /** An extension uses them through `registry.with`. Those without labels are shown from the start. */
   readonly metrics?: MetricCatalogue;
   /** Called once in a process that a member has to itself, before the member starts. Errors: ConfigError. */
   readonly prepareProcess?: (environment: Environment, log: Logger) => Promise<unknown>;
@@ -40,7 +40,7 @@ export interface Extension {
 /** Errors: ConfigError, and those of the system. The member then does not start. */
 export type OpenExtension = (context: ExtensionContext) => ExtensionInstance | Promise<ExtensionInstance>;
 
-/** Returns how to open an extra with the settings of the flags. Its metrics are shown also if these switch it off. Errors: ConfigError. */
+/** Returns how to open an extension with the settings of the flags. Its metrics are shown also if these switch it off. Errors: ConfigError. */
 export function opener({ configure, metrics = {} }: Extension, values: FlagValues): OpenExtension {
   const open = configure(values);
   return (context) => {
@@ -49,7 +49,7 @@ export function opener({ configure, metrics = {} }: Extension, values: FlagValue
   };
 }
 
-/** What an extra stands on. */
+/** What the server gives to an extension. */
 export interface ExtensionContext {
   readonly clock: Clock;
   /** Gives other numbers at each start. Not for secrets. */
@@ -73,7 +73,7 @@ export interface MemberExtensionContext extends ExtensionContext {
 export interface Measurements {
   readonly reads: DurationCounts;
   readonly writes: DurationCounts;
-  /** `beganMs`: when the sync that goes on now began, on the monotonic clock. */
+  /** `beganMs`: when the sync that is in progress began, on the monotonic clock. */
   readonly syncs: DurationCounts & { readonly beganMs: number | undefined };
   readonly slowest: SlowRequests;
 }
@@ -87,26 +87,26 @@ export interface TurnState {
   readonly quorumIndex: Index;
 }
 
-/** An open extra. Each part is optional. */
+/** An open extension. Each part is optional. */
 export interface ExtensionInstance {
-  /** Archives the log of the member. One extra at most does. */
+  /** Archives the log of the member. One extension at most does. */
   readonly backups?: MemberPorts["backups"];
   /** Called after each turn of the member, with the entries that it applied. */
   turned?(effects: Effects, state: () => TurnState): void;
   /** Called for each request that is applied, with the time that this took. */
   applied?(request: AppliedRequest, tookMs: number): void;
-  /** Returns what the services and the extras use to read and write, so that the extra sees what they change. */
+  /** Returns what the services and the extensions use to read and write, so that the extension sees what they change. */
   wrapRequests?(requests: Requests): Requests;
-  /** Why another cluster takes the writes; undefined: this one does, as far as the extra knows. Load balancers then send no clients here. */
+  /** Why another cluster accepts the writes; undefined: this one does, as far as the extension knows. Load balancers then send no clients here. */
   refusal?(): string | undefined;
   /** Returns what the client API uses to issue and check tokens. */
   wrapTokens?(tokens: Tokens, member: Member): Tokens;
   /** Sends the calls that this cluster cannot serve to another one. */
   readonly detour?: Detour;
-  /** Called for each method of the API. The result takes its place. It may see or refuse the calls: `heard`, net/api/hear.ts. */
+  /** Called for each method of the API. The result replaces it. It may see or refuse the calls: `heard`, net/api/hear.ts. */
   wrapMethod?(method: ServiceMethod, member: Member): ServiceMethod;
   /**
-   * The calls that the extra adds to the API. They are asked for without a running member too, so this starts nothing: `join` does. A
+   * The calls that the extension adds to the API. They are asked for without a running member too, so this starts nothing: `join` does. A
    * call that flags switch off is served, and refuses its callers.
    */
   methods?(context: MemberExtensionContext): readonly ServiceMethod[];
@@ -115,7 +115,7 @@ export interface ExtensionInstance {
   close?(): unknown;
 }
 
-/** What an extra offers to clients beside its calls. */
+/** The hooks of an extension beside its RPCs. */
 export interface ExtensionHooks {
   /** They stand beside `join`. */
   readonly methods?: never;

@@ -1,4 +1,4 @@
-/** All extras. Only this file knows them: without a line here, an extra is not part of the program. */
+/** All extensions. Only this file knows them: without a line here, an extension is not part of the program. */
 import { archives } from "../extras/archives/extension.js";
 import { audit } from "../extras/audit/extension.js";
 import { dashboard } from "../extras/dashboard/extension.js";

@@ -1,4 +1,4 @@
-/** Hashes passwords in the thread pool of Node.js. A thread of our own would need more processor time to start than to hash. */
+/** Hashes passwords in the thread pool of Node.js. A thread of our own would need more CPU time to start than to hash. */
 import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
 import type { PasswordHasher } from "../net/api/auth/hash-queue.js";

@@ -29,7 +29,7 @@ import { type FeatureGates, featureNames, featureSpecs } from "./flags/feature-g
 
 /** Of the Raft log. */
 class SyncTimes extends DurationCounts {
-  /** When the sync that goes on now began, on the monotonic clock. */
+  /** When the sync that is in progress began, on the monotonic clock. */
   beganMs: number | undefined;
 }
 
@@ -135,7 +135,7 @@ export function applyObserver(
   };
 }
 
-/** The counts of puts, ranges and so on restart at 0 when an image replaces the store, like after a restart. */
+/** The counts of puts, ranges and so on restart at 0 when a snapshot replaces the store, like after a restart. */
 export function showMember(registry: MetricRegistry, parts: MemberParts): void {
   const { requests, decisions, keeper, leaders, warnings, core, hub } = parts;
   registry.gauge("etcd_debugging_mvcc_watcher_total").follow(() => hub.watchCount);
@@ -174,7 +174,7 @@ export function showFeatures(registry: MetricRegistry, features: FeatureGates): 
   }
 }
 
-/** Records how long flushes, compactions and images of the revision store take. */
+/** Records how long flushes, compactions and snapshots of the revision store take. */
 export function storeObserver(registry: MetricRegistry, clock: Clock): RevisionStoreObserver {
   const commits = registry.histogram("etcd_disk_backend_commit_duration_seconds");
   const compactions = registry.histogram("etcd_debugging_mvcc_db_compaction_total_duration_milliseconds");

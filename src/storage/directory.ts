@@ -50,7 +50,7 @@ export async function renameDurably(from: string, to: string): Promise<void> {
   await syncDirectory(dirname(to));
 }
 
-/** Like `syncDirectory`, before anything else goes on. */
+/** Like `syncDirectory`, before anything else continues. */
 export function syncDirectoryNow(directory: string): void {
   try {
     const fd = openSync(directory, "r");

@@ -5,7 +5,7 @@
  *
  * The reserve is a file whose space is allocated, so that no other program can take it. It is as large as what a compaction
  * may need at once: LevelDB writes merged tables before it deletes the old ones. A start, a flush, a compaction and the Raft
- * log get this space when the rest does not suffice. The file grows again when they are done and there is room.
+ * log get this space when the rest does not suffice. The file grows again when they are done and there is free space.
  *
  * Clients can add no data once the margin is touched, and can again when twice the margin is free.
  */

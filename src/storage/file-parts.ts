@@ -5,7 +5,7 @@
  *   part       u32 length       u32 checksum   content
  *   end mark   u32 0xffffffff   u32 checksum
  *
- * The checksum is the CRC32C of the length and the content. It goes on from that of the part before, so it also finds a part that is
+ * The checksum is the CRC32C of the length and the content. It continues from that of the part before, so it also finds a part that is
  * missing, or that was left there by an earlier write.
  */
 import { constants } from "node:fs";
@@ -68,9 +68,9 @@ export class PartLog implements AsyncDisposable {
     readonly removedBytes: number,
   ) {}
 
-  /** Creates the log, or goes on with one that is there. Errors: those of the system. */
+  /** Creates the log, or continues with one that is there. Errors: those of the system. */
   static async open(path: string): Promise<PartLog> {
-    // Not "a+", which ignores the place of a write.
+    // Not "a+", which ignores the position of a write.
     const file = await open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
     try {
       await syncDirectory(dirname(path));
@@ -115,7 +115,7 @@ export class PartLog implements AsyncDisposable {
   }
 
   /**
-   * All parts that are there, also those that are appended meanwhile. The next call goes on where this one ended. A part whose reader has
+   * All parts that are there, also those that are appended meanwhile. The next call continues where this one ended. A part whose reader has
    * left the loop comes again. Errors: those of the system, and DamagedParts.
    */
   async *parts(): AsyncGenerator<Uint8Array> {

@@ -1,4 +1,4 @@
-/** The room on a real disk (disk-headroom.ts): its free space, the file `<data-dir>/member/reserve`, and what may grow. */
+/** The headroom on a real disk (disk-headroom.ts): its free space, the file `<data-dir>/member/reserve`, and what may grow. */
 import { randomFillSync } from "node:crypto";
 import { appendFileSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
 import { dirname, join } from "node:path";

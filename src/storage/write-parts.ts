@@ -1,11 +1,11 @@
-/** Writes several pieces of memory one after the other into a file, without joining them first. */
+/** Writes several buffers one after the other into a file, without joining them first. */
 import { writev, writevSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { promisify } from "node:util";
 import { limits } from "../base/limits.js";
 
 const writeOnce = promisify(writev);
-/** Pieces in one call of `writev`: IOV_MAX of Linux. */
+/** Chunks in one call of `writev`: IOV_MAX of Linux. */
 const partsPerWriteMax = 1_024;
 
 /** Continues after a short write; the next one then returns the error, if there is one. */
@@ -47,7 +47,7 @@ export async function saveStream(path: string, chunks: AsyncIterable<Uint8Array>
 }
 
 /**
- * Writes a stream from the start of a file, in large pieces, while the next one arrives: each write goes to another thread, and on a busy
+ * Writes a stream from the start of a file, in large chunks, while the next one arrives: each write goes to another thread, and on a busy
  * machine that takes milliseconds. Errors: those of the system and of `chunks`.
  */
 export async function writeStream(descriptor: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
@@ -58,7 +58,7 @@ export async function writeStream(descriptor: number, chunks: AsyncIterable<Uint
   const writePiece = async (): Promise<void> => {
     await writing;
     writing = writeParts(descriptor, piece, offsetBytes);
-    // The next piece, or the end, awaits it.
+    // The next chunk, or the end, awaits it.
     writing.catch(() => {});
     offsetBytes += pieceBytes;
     piece = [];

@@ -1,4 +1,4 @@
-/** Dialogs, and the question before a change that cannot be undone. */
+/** Dialogs, and the confirmation before a change that cannot be undone. */
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Notice } from "./states.js";
@@ -40,7 +40,7 @@ export interface QuestionProps {
   readonly isHarmless?: boolean;
   /** The action needs something first, for example a count or a name. */
   readonly isBlocked?: boolean;
-  /** The question stays open until this is done, and shows its error. */
+  /** The confirmation stays open until this is done, and shows its error. */
   readonly run: () => Promise<unknown>;
   readonly onClose: () => void;
 }
@@ -86,7 +86,7 @@ export interface AskFirstProps extends Omit<QuestionProps, "onClose"> {
   readonly label: string;
 }
 
-/** A button that asks its question before it acts. The content of the question is made when it opens. */
+/** A button that asks for confirmation before it acts. The content of the dialog is made when it opens. */
 export function AskFirst({ label, ...question }: AskFirstProps) {
   const [isOpen, setOpen] = useState(false);
   return (

@@ -1,5 +1,5 @@
 /**
- * The metrics of a member without extras. Names, kinds, labels and bucket bounds are those of etcd, so that its dashboards and alerts work unchanged.
+ * The metrics of a member without extensions. Names, kinds, labels and bucket bounds are those of etcd, so that its dashboards and alerts work unchanged.
  * A few metrics are those that Prometheus's Go client adds to every process. Those that etcd does not have begin with
  * `quorate`.
  */

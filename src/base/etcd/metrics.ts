@@ -1,6 +1,6 @@
 /**
  * Counters, gauges and histograms in Prometheus's text format (version 0.0.4), or as OpenMetrics. An increment only adds to a field; the
- * text is built at each scrape. metric-catalogue.ts lists the metrics; extras add theirs.
+ * text is built at each scrape. metric-catalogue.ts lists the metrics; extensions add theirs.
  */
 import { assert } from "../assert.js";
 import { type MetricCatalogue, type MetricSpec, metricCatalogue } from "./metric-catalogue.js";

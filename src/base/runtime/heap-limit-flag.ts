@@ -1,6 +1,6 @@
 /**
  * Gain: a start uses the code cache of the build (server/process/start-bundle.ts) with any limit for the heap, and saves 130 ms of
- * processor time.
+ * CPU time.
  *
  * Undocumented: V8 reads `--max-old-space-size` only at its start, but rejects a code cache if the flag now has another
  * value than when the cache was written. bin/limit-heap sets it to a different value on each machine.

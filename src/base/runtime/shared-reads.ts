@@ -2,7 +2,7 @@
  * Gain: reading a socket costs a copy of 0.1 µs, not 20 to 50 µs of allocation (measured in a virtual machine).
  *
  * Node.js allocates 64 KiB for each read and trims it to the 30 to 3,000 bytes that arrived. Where malloc has no free
- * piece of that size, this is an mmap, a page fault and a munmap. Here all sockets read into one shared buffer, and the
+ * buffer of that size, this is an mmap, a page fault and a munmap. Here all sockets read into one shared buffer, and the
  * received bytes are copied out at once. Many bytes are not copied: the listeners get the shared buffer itself, whose content
  * is valid until they return.
  *
@@ -26,7 +26,7 @@ interface HandleOptions {
 
 /** The most that Node.js reads at once. */
 const shared = Buffer.allocUnsafeSlow(64 * 1024);
-/** A copy of so many bytes takes new memory, instead of a part of a shared piece (`Buffer.poolSize`). */
+/** A copy of so many bytes takes new memory, instead of a part of a shared buffer (`Buffer.poolSize`). */
 const passedOnBytesMin = 16 * 1024;
 
 /** True if `bytes` will be overwritten when the listener for "data" has returned. */

@@ -56,7 +56,7 @@ const endpointHealthCommand: Subcommand = {
 async function checkHealth(session: Session, endpoint: string): Promise<EndpointHealth> {
   const client = session.client([endpoint]);
   try {
-    // A log-in takes long on purpose. That says nothing about the member.
+    // A login takes long on purpose. That says nothing about the member.
     await client.auth.logIn();
   } catch (error) {
     return { endpoint, health: false, took: "", error: failureText(error) };
@@ -79,7 +79,7 @@ async function checkHealth(session: Session, endpoint: string): Promise<Endpoint
     }
     // A permission error also shows that the endpoint is healthy: it went through consensus.
     const refused = isClientError(error, GrpcCode.PermissionDenied, "etcdserver: permission denied");
-    // Nor can a cluster answer this while another one takes its writes. Its members are well if they answer the next question.
+    // Nor can a cluster answer this while another one accepts its writes. Its members are well if they answer the next request.
     const isElsewhere = error instanceof Error && refusingRole(error.message) !== undefined;
     if (!refused && !isElsewhere) return result(failureText(error), tookMs);
   }

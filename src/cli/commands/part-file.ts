@@ -91,7 +91,7 @@ export class PartFile {
 
   private addToHash(bytes: Uint8Array): void {
     const tail = this.tail ?? emptyBytes;
-    // Only a short piece, such as the hash itself, is worth a copy.
+    // Only a short chunk, such as the hash itself, is worth a copy.
     const isShort = bytes.length < sha256Bytes;
     if (!isShort) this.hash.update(tail);
     const pending = isShort ? concatBytes([tail, bytes]) : bytes;

@@ -91,7 +91,7 @@ const setCommand: Subcommand = {
 
 function changedSettings({ settings }: Group, flags: FlagValues): GroupSettings {
   return {
-    // Without the flag, those of the members' --fleetlock-groups go on to count.
+    // Without the flag, those of the members' --fleetlock-groups still count.
     slots: flags.changed("slots") ? Number(flags.int("slots")) : settings.slots,
     pauseMs: flags.changed("pause") ? flags.durationMs("pause") : settings.pauseMs,
     windows: flags.changed("window")

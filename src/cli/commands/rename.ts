@@ -92,7 +92,7 @@ class Rename {
     this.quota = new QuotaGuard(client);
   }
 
-  /** Errors: CliFailure if a key exists under both names, is too large or changes all the time, or if the store lacks room; QuorateClientError. */
+  /** Errors: CliFailure if a key exists under both names, is too large or changes all the time, or if the store lacks free space; QuorateClientError. */
   async run(): Promise<void> {
     await this.checkAll();
     // Again until nothing is left: keys that somebody changed stay for the next time.

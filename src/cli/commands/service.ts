@@ -58,7 +58,7 @@ returns with the connection. The store may start later than this command.`,
     intFlag("ttl", "seconds after which the address disappears if this process dies", 10n),
   ],
   hasNoDeadline: true,
-  // The log-in waits for the store too.
+  // The login waits for the store too.
   reportsLogIn: true,
   async run(context) {
     const { flags, host, positional } = context;

@@ -81,7 +81,7 @@ async function save(
   }
 }
 
-/** Goes on after a break. Returns the server's version, empty if the server does not send it. */
+/** Continues after a break. Returns the server's version, empty if the server does not send it. */
 async function fetchWhole(
   part: PartFile,
   client: QuorateClient,

@@ -60,7 +60,7 @@ interface ShownStatus {
   readonly revision: number | undefined;
   readonly revisionsBehind: number | undefined;
   readonly secondsBehind: number | undefined;
-  /** How much of a whole store has arrived: "40 of 1200 MB". */
+  /** Progress of a full resync: "40 of 1200 MB". */
   readonly taken: string | undefined;
   readonly problem: string;
   readonly history: string;

@@ -65,7 +65,7 @@ Targets: ver, create, mod, val, lease. Operators: =, !=, <, >.`,
 /** A zero byte beside the first letter of a line. */
 const unmarkedUtf16 = /^\0?[a-z\r]\0/;
 
-/** `mayEnd`: the end of the input can take the place of the empty line. */
+/** `mayEnd`: the end of the input can replace the empty line. */
 async function readPart<Item>(
   lines: LineReader,
   parse: (line: string) => Item | Promise<Item>,

@@ -131,7 +131,7 @@ function backupIdOf(
   return createHash("sha256").update(parts).digest("hex").slice(0, 16);
 }
 
-/** The log of a member that has applied everything up to the mark. */
+/** The log of a member that has applied everything up to the snapshot record. */
 async function writeLog(
   directory: string,
   metadata: Uint8Array,

@@ -1,7 +1,7 @@
 /**
  * `npm start`: runs three members as three processes on this machine, for experiments. Their data is in data/, and the
  * next start uses it again. The members end with this process, and this process ends with npm, however they ended. Only after
- * `nohup npm start &` it goes on when the terminal closes, although npm ends then.
+ * `nohup npm start &` it continues when the terminal closes, although npm ends then.
  *
  * A member that exits is restarted after three seconds. This is long enough to see that the other two continue without
  * it. If a member exits before the cluster was ready, or within five seconds of its start, a restart would not help. Then

@@ -68,7 +68,7 @@ function hexIds(json: string): string {
   );
 }
 
-/** In pieces, because a string holds 512 MB at most, and a store more. */
+/** In chunks, because a string holds 512 MB at most, and a store more. */
 function* rangeJson(response: RangeResponse): Generator<string> {
   const fieldsOf = (shape: Shape): string => message(response, shape).slice(1, -1);
   const start = fieldsOf(rangeShape.slice(0, 1));

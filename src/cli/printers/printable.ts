@@ -130,7 +130,7 @@ export type Printable =
   | { readonly kind: "service"; readonly service: Service };
 
 /**
- * Formats an item, in one piece or in several. `columns` is the width of the terminal, or Infinity if the output is none. Returns
+ * Formats an item, in one chunk or in several. `columns` is the width of the terminal, or Infinity if the output is none. Returns
  * undefined if the format does not support the item.
  */
 export type Render = (

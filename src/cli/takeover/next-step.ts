@@ -1,6 +1,6 @@
 /**
  * Decides what a takeover does next, from the members that the cluster has now. Nothing else is remembered, so the command can end
- * and go on at any point.
+ * and continue at any point.
  *
  * Example: m1, m2 and m3 make room for q1, q2 and q3.
  *
@@ -68,7 +68,7 @@ export function nextStep({ members }: Survey, plan: Plan): Step {
 }
 
 /**
- * All reasons that forbid to begin or to go on; empty: none. With `waitsForComers`, a new member that does not answer is none: one of etcd
+ * All reasons that forbid to begin or to continue; empty: none. With `waitsForComers`, a new member that does not answer is none: one of etcd
  * can take some seconds after it got its vote.
  */
 export function obstaclesTo(

@@ -118,7 +118,7 @@ async function limitsAt(client: QuorateClient, session: Session): Promise<number
     return (await client.limits.list(session.startClock()())).limits.length;
   } catch (error) {
     if (isTemporary(error)) throw error;
-    // A learner of ours refuses the question.
+    // A learner of ours refuses the request.
     return isClientError(error, GrpcCode.Unimplemented) ? undefined : 0;
   }
 }

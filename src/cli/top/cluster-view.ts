@@ -30,11 +30,11 @@ export interface BrokenLink {
 
 /** What a member did in the last seconds. */
 export interface MemberPace {
-  /** Of one processor: a member works in one thread. */
+  /** Of one core: a member works in one thread. */
   readonly cpuShare: number;
   /** One sync in a hundred of the log took longer, ms. Undefined without any. */
   readonly syncP99Ms: number | undefined;
-  /** Part of the time in which it was ready to work, but other programs had the processors. */
+  /** Part of the time in which it was ready to work, but other programs had the CPUs. */
   readonly cpuWaitShare: number;
   readonly requestsPerSecond: number;
   /** Half of the writes took longer. Undefined without any. */

@@ -6,7 +6,7 @@ import { safe } from "./lines.js";
 import type { TopMember, TopView } from "./load-cluster.js";
 import { problemsOf } from "./problems.js";
 
-/** Scripts know these by their places. */
+/** Scripts know these by their positions. */
 const firstTitles = ["member", "role", "behind", "data", "version", "address"] as const;
 
 export function plainTable(view: TopView): string {

@@ -10,9 +10,9 @@ export interface Work {
   readonly writes: readonly number[];
   readonly syncs: readonly number[];
   readonly processorMs: number;
-  /** Time that it was ready to work, and other programs had the processors. */
+  /** Time that it was ready to work, and other programs had the CPUs. */
   readonly processorWaitMs: number;
-  /** How long it has waited for the sync that goes on now; 0 for none. */
+  /** How long it has waited for the sync that is in progress; 0 for none. */
   readonly syncingMs: number;
 }
 

@@ -21,7 +21,7 @@ export interface LiveOptions extends ConnectionListener {
 
 /**
  * A copy of all keys with a prefix in the memory of this process, made by `client.live()`. It reads like a `Map` in the order of the
- * keys, and their names have no prefix. A transaction becomes visible at once; a loop over the entries goes on with those of its start.
+ * keys, and their names have no prefix. A transaction becomes visible at once; a loop over the entries continues with those of its start.
  *
  * `for await (const change of copy)` yields each change once. Loops are independent, and leaving one does not close the copy. The first
  * loop also gets what has changed since `live()`: one by one up to 1 MiB, and beyond that one change for each key. A loop throws

@@ -84,7 +84,7 @@ export class Progress {
   reached(atMs: number): void {
     const ms = wallTime.originMs();
     if (ms !== this.newOrigin.ms) this.newOrigin = { ms, sinceMs: performance.now() };
-    // An earlier question may have been on its way while the machine was suspended.
+    // An earlier request may have been on its way while the machine was suspended.
     this.originMs = atMs < this.newOrigin.sinceMs ? Math.min(ms, this.originMs) : ms;
     this.confirmedMs = Math.max(this.confirmedMs, atMs);
     this.moved();

@@ -1,4 +1,4 @@
-/** A place at the front of a queue, the way to it, and its loss. */
+/** An entry at the front of a queue, the way to it, and its loss. */
 
 import { setMaxListeners } from "node:events";
 import { onAbort } from "../../base/on-abort.js";
@@ -10,7 +10,7 @@ import { entryLost, sessionLost } from "./recipe-error.js";
 import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
 
-/** Notices when a place is lost: with its session, or because its key was deleted or is missing on another timeline. */
+/** Notices when an entry is lost: with its session, or because its key was deleted or is missing on another timeline. */
 class EntryGuard {
   private readonly losing = new AbortController();
   private readonly over = new AbortController();
@@ -51,7 +51,7 @@ class EntryGuard {
   }
 }
 
-/** A place at the front of the queue: a lock, or the lead of an election. */
+/** An entry at the front of the queue: a lock, or the lead of an election. */
 export abstract class HeldEntry implements AsyncDisposable {
   private guard: EntryGuard | undefined;
   private isGivenUp = false;
@@ -99,8 +99,8 @@ export abstract class HeldEntry implements AsyncDisposable {
 }
 
 /**
- * Waits until the place is at the front of the queue. Returns the header of the read that confirmed it. Errors:
- * `QuorateClientError` Canceled if `signal` is aborted; `RecipeError` session-lost, also if somebody deleted the key of the place.
+ * Waits until the entry is at the front of the queue. Returns the header of the read that confirmed it. Errors:
+ * `QuorateClientError` Canceled if `signal` is aborted; `RecipeError` session-lost, also if somebody deleted the key of the entry.
  */
 export async function waitForFront(
   session: Session,

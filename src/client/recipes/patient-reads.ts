@@ -17,7 +17,7 @@ const backgroundPauseMs = 1_000;
 const readAttemptsMax = 3;
 
 /**
- * Reads as `kv.get`. A member that is cut off from the others does not answer in time, and the client then goes on to another one,
+ * Reads as `kv.get`. A member that is cut off from the others does not answer in time, and the client then moves on to another one,
  * so the read is sent again.
  */
 export async function readPatiently(

@@ -37,11 +37,11 @@ export interface Seat {
   revision: bigint | undefined;
 }
 
-/** A place in the queue. */
+/** An entry in the queue. */
 export interface QueueEntry {
   readonly seat: Seat;
   readonly key: Uint8Array;
-  /** The create revision of the key, and larger than that of all places before it. */
+  /** The create revision of the key, and larger than that of all entries before it. */
   readonly revision: bigint;
   readonly header: ResponseHeader;
 }
@@ -61,7 +61,7 @@ export function rangeOf(answer: TxnResponse, position: number): RangeResponse {
 }
 
 /**
- * Executes `operation` if the session still has this place; see `succeeded` in the response. Errors:
+ * Executes `operation` if the session still has this entry; see `succeeded` in the response. Errors:
  * `QuorateClientError`.
  */
 export function ifStillQueued(

@@ -94,7 +94,7 @@ class Seats {
   }
 
   /**
-   * Joins the queue, or finds the place that the seat already has; then nothing is written, and `existing` is its pair. The operations
+   * Joins the queue, or finds the entry that the seat already has; then nothing is written, and `existing` is its pair. The operations
    * `also` run in the same transaction. After an error, the session has left the queue, or leaves it as soon as a server answers.
    */
   async take(seat: Seat, value: BytesLike, also: readonly RequestOp[], signal: AbortSignal | undefined) {

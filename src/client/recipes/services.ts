@@ -135,7 +135,7 @@ export class Services {
   }
 
   /**
-   * Lists the services whose name begins with `start`, sorted. The format grpc has no place of its own in the
+   * Lists the services whose name begins with `start`, sorted. The format grpc has no prefix of its own in the
    * store, so it is searched only if `start` is not empty. Errors: `QuorateClientError`.
    */
   async list(start = "", options: CallOptions = {}): Promise<readonly Service[]> {

@@ -1,4 +1,4 @@
-/** Applies the requests of the Auth service. What each needs is checked with the state of users at its place in the log. */
+/** Applies the requests of the Auth service. What each needs is checked with the state of users at its position in the log. */
 
 import type { Index } from "../../base/brand.js";
 import { base64Bytes, isBase64, utf8Bytes } from "../../base/bytes.js";

@@ -97,7 +97,7 @@ export interface RaftRequest extends Omit<ProposedRequest, "identity"> {
   /** "server": the user root without an auth revision. With members of etcd, only ends of leases are written like that. */
   readonly identity: Identity;
   /**
-   * True if the header is written before the request, as etcd does with fields above 100. Our members write it behind. False for
+   * True if the header is written before the request, as etcd does with fields above 100. Our members write it after. False for
    * requests with a lower field, which look alike.
    */
   readonly isFromEtcd: boolean;

@@ -18,7 +18,7 @@ import { changedByTxn, countInSpan, countInTxn, keysOfTxn } from "./txn-keys.js"
 /**
  * "store": what it changes is in the store, which other clusters have too. "members": it is about this cluster alone, its members and its
  * place beside others. "nothing": it changes nothing that lasts. A login is such a request: each cluster with the store takes its own ones,
- * and also knows those of the first cluster.
+ * and also knows those of the primary.
  */
 export type Concern = "store" | "members" | "nothing";
 
@@ -47,8 +47,8 @@ export interface OwnRequest extends RequestRow {
   /** The subject of a sentence in an error: "usage limits". */
   readonly subject: string;
   /**
-   * What a member needs to know it. A member with a lower level would skip the entry, and have another state for ever. So such a request
-   * is refused until all members have the level. Afterwards the log has the level (`Membership.featureVersion`), and members below it are not
+   * What a member needs to know it. A member with a lower feature version would skip the entry, and have another state for ever. So such a request
+   * is refused until all members have the feature version. Afterwards the log has the feature version (`Membership.featureVersion`), and members below it are not
    * spoken with: also one that joins later, or starts again with an older release.
    *
    * 1 is the release of commit ddfe1e73, 2 that of c6811559, 3 that of c430cf51. A request that a published release does not know takes

@@ -91,7 +91,7 @@ export class Standby {
     return this.follows || this.isHandedOver;
   }
 
-  /** True while there is no whole store to read from. */
+  /** True while the store is incomplete and cannot be read. */
   get isPartial(): boolean {
     return this.role.kind === "syncing";
   }
@@ -146,7 +146,7 @@ export class Standby {
     return awaited === undefined || this.isClosed ? writesElsewhere(this) : notDecided(awaited);
   }
 
-  /** How often a standby has begun to read from any member. So each of them knows whether it went on at another one. */
+  /** How often a standby has begun to read from any member. So each of them knows whether it continued at another one. */
   arrivalsOf(endpoints: readonly string[]): number {
     return this.arrivals.get(endpoints.join()) ?? 0;
   }
@@ -214,7 +214,7 @@ export class Standby {
     return undefined;
   }
 
-  /** The same for the entries of feature level 3. */
+  /** The same for the entries of feature version 3. */
   applyPlace({ step }: PlaceEntry): Steps<ApplyResult> | undefined {
     switch (step?.$case) {
       case "followBegun":
@@ -234,7 +234,7 @@ export class Standby {
     return undefined;
   }
 
-  /** The same for the entries of feature level 4. */
+  /** The same for the entries of feature version 4. */
   applySite({ step }: SiteEntry): void {
     if (step?.$case === "forgotten") this.keep({ relatives: withoutSite(this.relatives, step.value) });
     else if (step !== undefined && !this.isClosed && this.deps.store.revision <= step.value.divergedRevision)

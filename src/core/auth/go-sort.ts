@@ -25,7 +25,7 @@ class Sorting<Item> {
     private readonly isLess: (a: Item, b: Item) => boolean,
   ) {}
 
-  /** Sorts the items from `from` to before `to`. After `badSplitsMax` bad splits it goes on with a heap. */
+  /** Sorts the items from `from` to before `to`. After `badSplitsMax` bad splits it continues with a heap. */
   sort(from: number, to: number, badSplitsMax: number): void {
     let [start, end, badSplitsLeft] = [from, to, badSplitsMax];
     let wasBalanced = true;
@@ -117,7 +117,7 @@ class Sorting<Item> {
     return false;
   }
 
-  /** Puts what is less than the pivot before it, and the rest behind. `wasSplit`: nothing had to move. */
+  /** Puts what is less than the pivot before it, and the rest after. `wasSplit`: nothing had to move. */
   private split(start: number, end: number, pivot: number): { middle: number; wasSplit: boolean } {
     this.swap(start, pivot);
     const isLow = (at: number): boolean => this.less(at, start);

@@ -2,7 +2,7 @@
 import { emptyBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { type Permission, Role as RoleRecord, User as UserRecord } from "../../gen/auth.js";
 
-/** Keys of the records. Behind each prefix stands the auth revision that added the user or role. */
+/** Keys of the records. After each prefix stands the auth revision that added the user or role. */
 export const authRecords = {
   enabled: "auth/enabled",
   revision: "auth/revision",

@@ -7,7 +7,7 @@
  *
  *   promote, begin, renew ──▶ fresh ──tick──▶ counting ──deadline──▶ expired ──takeExpired──▶ ending ──applied──▶ end
  *
- * Checkpoints put the time left of a lease that nobody renews into the log, so that the next leader goes on from there
+ * Checkpoints put the time left of a lease that nobody renews into the log, so that the next leader continues from there
  * (etcd writes them every 5 minutes). A lease that is kept alive, usually at every third of its time, gets none. Before a
  * keep-alive of a lease with a checkpoint is confirmed, the log must take the checkpoint back, or a leader elected in
  * between would end the lease too early. The lease's full time counts from then.
@@ -217,7 +217,7 @@ export class LeaseCountdowns {
     }
   }
 
-  /** Before a hand-over: plans a checkpoint for each lease whose time left the next leader would not know. */
+  /** Before a leadership transfer: plans a checkpoint for each lease whose time left the next leader would not know. */
   checkpointAll(leases: Iterable<Lease>): void {
     this.toCheckpoint = [];
     for (const lease of leases) {

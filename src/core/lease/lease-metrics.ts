@@ -1,4 +1,4 @@
-/** Counters of leases, with etcd's names. They go on when a snapshot replaces the leases. */
+/** Counters of leases, with etcd's names. They continue when a snapshot replaces the leases. */
 import type { Counter, Histogram, MetricRegistry } from "../../base/etcd/metrics.js";
 
 export interface LeaseMetrics {

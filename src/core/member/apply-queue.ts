@@ -63,7 +63,7 @@ export class ApplyQueue {
     return this.pages.length === 0;
   }
 
-  /** True if the next turn can go on. While `mayApply` is false, the driver runs another turn when it is over. */
+  /** True if the next turn can continue. While `mayApply` is false, the driver runs another turn when it is over. */
   get wantsTurn(): boolean {
     return (this.hasRoom && !this.isPaused) || this.canPrepare;
   }
@@ -100,7 +100,7 @@ export class ApplyQueue {
     this.pages.push(page);
   }
 
-  /** A snapshot replaces the entries that wait, and the one that is half applied: its image holds their effects. */
+  /** A snapshot replaces the entries that wait, and the one that is half applied: it holds their effects. */
   drop(): void {
     this.done = 0;
     this.long = undefined;
@@ -108,7 +108,7 @@ export class ApplyQueue {
     for (const page of this.pages.splice(0)) this.respond(page);
   }
 
-  /** Goes on after an installed snapshot. */
+  /** Continues after an installed snapshot. */
   restart({ index, term }: AppliedPosition): void {
     assert(index > this.appliedIndex, "a snapshot that is installed is ahead of what was applied");
     this.appliedIndex = index;
@@ -163,7 +163,7 @@ export class ApplyQueue {
   }
 
   /**
-   * Another store takes the place of this one. It has the effects of exactly these entries, which no member may apply to it again after a
+   * Another store replaces this one. It has the effects of exactly these entries, which no member may apply to it again after a
    * crash.
    */
   private sealUpTo(last: Entry | undefined): void {

@@ -34,7 +34,7 @@ import type { ReplicatedState } from "./replicated-state.js";
 export interface CoreOptions extends LogCompactionOptions {
   /** Another number at each start, so that answers to reads of an earlier process are recognised. */
   readonly incarnation: number;
-  /** Ticks after which the question of linearizable reads is repeated. */
+  /** Ticks after which the ReadIndex request is repeated. */
   readonly readRetryTicks: number;
   /** A new leader adds this time to every lease. */
   readonly electionTimeoutMs: number;
@@ -154,7 +154,7 @@ export class MemberCore {
     );
   }
 
-  /** The entries that are not applied yet. While an image of the store is installed, the log begins after the image. */
+  /** The entries that are not applied yet. While a snapshot is installed, the log begins after the snapshot. */
   private get ahead(): readonly Entry[] {
     const { log } = this.raft.state;
     return log.entriesFrom(Math.max(this.applied + 1, log.firstIndex()), Number.POSITIVE_INFINITY)!;
@@ -185,7 +185,7 @@ export class MemberCore {
   }
 
   /**
-   * Renews a lease without a question to the other members. `nowMs` is the time now; `originMs`: see `LeaderLeases.isSure`.
+   * Renews a lease without asking the other members. `nowMs` is the time now; `originMs`: see `LeaderLeases.isSure`.
    * "undecided": nothing happened; send the event "renewLease". Afterwards there may be a turn to take (`hasWork`).
    */
   renewAtOnce(lease: LeaseId, nowMs: number, originMs: number): KeptSeconds | "gone" | "undecided" {
@@ -292,7 +292,7 @@ export class MemberCore {
     this.committed.beginTurn();
     for (let goesOn = true; goesOn; ) {
       goesOn = this.committed.apply(this.effects);
-      // Also after the last step of this turn: heartbeats go on during a long entry.
+      // Also after the last step of this turn: heartbeats continue during a long entry.
       if (!raft.hasReady()) break;
       this.absorbReady();
     }
@@ -307,7 +307,7 @@ export class MemberCore {
     return effects;
   }
 
-  /** Goes on from an installed snapshot: `state` is the result of the log up to `snapshotRecord`. */
+  /** Continues from an installed snapshot: `state` is the result of the log up to `snapshotRecord`. */
   adopt(state: ReplicatedState, snapshotRecord: SnapshotRecord): void {
     this.committed.restart(snapshotRecord);
     this.replace(state);
@@ -315,7 +315,7 @@ export class MemberCore {
     this.effects.entriesSkipped = true;
   }
 
-  /** Goes on with another store. For a standby, that happens in the middle of the entry that asks for it. */
+  /** Continues with another store. For a standby, that happens in the middle of the entry that asks for it. */
   replace(state: ReplicatedState): void {
     state.agreeWith(this.replicated);
     this.replicated = state;

@@ -29,7 +29,7 @@ export type CoreEvent =
   | { readonly type: "message"; readonly message: Message }
   /** An append is durable. `responses` are its messages to this member. The others were sent. */
   | { readonly type: "persisted"; readonly responses: readonly Message[] }
-  /** The store is durable up to `snapshotRecord`, and the log has the mark: earlier entries may leave memory. */
+  /** The store is durable up to `snapshotRecord`, and the log has the snapshot record: earlier entries may leave memory. */
   | { readonly type: "logCompacted"; readonly snapshotRecord: SnapshotRecord; readonly archivedIndex: Index }
   /** The answer to `Effects.trimDue`. `archivedIndex`: as in ports/backups.ts. */
   | { readonly type: "trim"; readonly archivedIndex: Index }
@@ -46,14 +46,14 @@ export interface PendingAppend {
   readonly append: LogAppend;
   /** False where only the commit index changed: losing it does no harm. */
   readonly mustSync: boolean;
-  /** The snapshot whose image must be installed before this step is written. */
+  /** The snapshot that must be installed before this step is written. */
   readonly snapshot: Snapshot | undefined;
   /**
    * Messages that must wait until this append is durable. Those to this member come back as a `persisted` event. An append
    * that needs no sync only waits for the appends before it, because its messages speak of these.
    */
   readonly responses: readonly Message[];
-  /** Called when this append is durable; for steps that do not come from raft, as a cut of the log. */
+  /** Called when this append is durable; for steps that do not come from raft, as a compaction of the log. */
   readonly durable?: () => void;
 }
 
@@ -79,7 +79,7 @@ export interface Effects {
   readonly messages: Message[];
   /** New commit indexes, one for each member to which no other message names it. The answers to clients can leave before them. */
   readonly notices: Map<MemberId, Message>;
-  /** To be sent together with an image of the store. */
+  /** To be sent together with a snapshot. */
   readonly snapshotMessages: Message[];
   proposed: ProposedRequests | undefined;
   readonly applied: AppliedRequest[];
@@ -99,13 +99,13 @@ export interface Effects {
   membershipChanged: boolean;
   /** Set when the leader, or this member's role, changed. */
   leaderChanged: boolean;
-  /** Set when so many entries were applied that the log should be cut. */
+  /** Set when so many entries were applied that the log should be compacted. */
   logCompactionDue: boolean;
-  /** Set when the entries in memory have grown so much that old ones should go before the next cut. */
+  /** Set when the entries in memory have grown so much that old ones should go before the next compaction. */
   trimDue: boolean;
   /** Set when a compaction was decided, or the state is new and may have one that is not finished. */
   compactionDue: boolean;
-  /** The store that must take the place of the one in use. Set in each turn until it has (`MemberCore.replace`). */
+  /** The store that must replace the one in use. Set in each turn until it has (`MemberCore.replace`). */
   replacement: Replacement | undefined;
   /** Work is left for another turn, after other events. */
   more: boolean;

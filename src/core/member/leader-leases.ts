@@ -72,9 +72,9 @@ export class LeaderLeases {
   /** The term that this member leads, once it has applied all entries of earlier terms; else 0. */
   private ledTerm: Term = 0;
   private nowMs = 0;
-  /** When the newest question was asked that confirmed this leader. */
+  /** When the newest ReadIndex request was asked that confirmed this leader. */
   private confirmedMs = Number.NEGATIVE_INFINITY;
-  /** Where the monotonic clock began by the wall clock: now, and when the question was asked that confirmed this leader. */
+  /** Where the monotonic clock began by the wall clock: now, and when the ReadIndex request was asked that confirmed this leader. */
   private originMs = Number.NaN;
   private confirmedOriginMs = Number.NaN;
   private readonly sureMs: number;
@@ -123,7 +123,7 @@ export class LeaderLeases {
   }
 
   /**
-   * True if nobody else leads at `nowMs`, the time now. While clients go on to ask, the next confirmation comes in time.
+   * True if nobody else leads at `nowMs`, the time now. While clients keep asking, the next confirmation comes in time.
    *
    * `originMs`: where the monotonic clock began by the wall clock (`WallTime`). If it has changed, the machine may have been suspended
    * since the last confirmation. A virtual machine that was paused and has not set its wall clock yet does not notice it.

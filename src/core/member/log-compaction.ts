@@ -1,5 +1,5 @@
 /**
- * When the log is cut, and which entries stay in memory then. Both have a bound in bytes beside the number of entries that a
+ * When the log is compacted, and which entries stay in memory then. Both have a bound in bytes beside the number of entries that a
  * flag gives, because an entry can have some bytes or some megabytes.
  */
 import type { Index } from "../../base/brand.js";
@@ -8,9 +8,9 @@ import type { MemoryLog } from "../raft/log-store.js";
 import type { Progress } from "../raft/tracker/progress.js";
 
 export interface LogCompactionOptions {
-  /** Entries applied after which the log is cut (--snapshot-count). */
+  /** Entries applied after which the log is compacted (--snapshot-count). */
   readonly snapshotCount: number;
-  /** Entries kept in memory behind the cut, for followers that lag (--snapshot-catchup-entries). */
+  /** Entries kept in memory after a compaction, for followers that lag (--snapshot-catchup-entries). */
   readonly catchUpEntries: number;
 }
 
@@ -23,7 +23,7 @@ export interface LogReaders {
 
 export class LogCompaction {
   private last: Index;
-  /** Bytes of the entries applied since the last cut. */
+  /** Bytes of the entries applied since the last compaction. */
   private bytes: number;
   /** The same since the last call of `trim`. */
   private bytesToTrim = 0;
@@ -48,7 +48,7 @@ export class LogCompaction {
   }
 
   /**
-   * True if the log should be cut now that it is applied up to `applied`. It is also cut where the first etcd member comes in, so
+   * True if the log should be compacted now that it is applied up to `applied`. It is also compacted where the first etcd member comes in, so
    * that this one gets a snapshot: earlier entries could end it, or have another effect there.
    */
   isDue(applied: Index, { etcdSince }: { readonly etcdSince: Index }): boolean {
@@ -69,7 +69,7 @@ export class LogCompaction {
     return this.open;
   }
 
-  /** etcd members may get the log before it names them. Without one that it names, it is cut at `applied`, and they get what follows. */
+  /** etcd members may get the log before it names them. Without one that it names, it is compacted at `applied`, and they get what follows. */
   openAfter(applied: Index): void {
     if (!this.open && this.etcdSince === 0) this.closedTo = applied;
     this.open = true;
@@ -91,7 +91,7 @@ export class LogCompaction {
   }
 
   /**
-   * Drops old entries between two cuts if all together have more bytes than stay at a cut. Their memory takes the next ones
+   * Drops old entries between two compactions if all together have more bytes than stay at a compaction. Their memory takes the next ones
    * (base/reused-memory.ts).
    */
   trim(applied: Index, readers: LogReaders): void {
@@ -100,9 +100,9 @@ export class LogCompaction {
     this.compact(Math.min(retained, this.last));
   }
 
-  /** The log on disk was cut at `index`. Drops the entries from memory that nobody is likely to need. */
+  /** The log on disk was compacted at `index`. Drops the entries from memory that nobody is likely to need. */
   afterCompaction(index: Index, applied: Index, readers: LogReaders): void {
-    // A snapshot may have been installed while the cut was written.
+    // A snapshot may have been installed while the snapshot record was written.
     if (index > this.last) {
       this.last = index;
       this.bytes = this.log.dataBytes(index, applied);
@@ -118,9 +118,9 @@ export class LogCompaction {
 }
 
 /**
- * The index up to which entries may be dropped when the log is cut at `compactAt`. The entries of `--snapshot-catchup-entries`
- * stay, and more if an active follower needs them: one that is slow, or that receives an image of the store. After the image
- * it needs the entries written meanwhile. Without them it would need another image, and under load it would never catch up.
+ * The index up to which entries may be dropped when the log is compacted at `compactAt`. The entries of `--snapshot-catchup-entries`
+ * stay, and more if an active follower needs them: one that is slow, or that receives a snapshot. After the snapshot
+ * it needs the entries written meanwhile. Without them it would need another snapshot, and under load it would never catch up.
  * The archive of the log is read in the same way.
  */
 export function retainedFrom(

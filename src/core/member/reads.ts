@@ -4,8 +4,8 @@
  *
  *   waiting ──begin──▶ asking ──confirm(index)──▶ confirmed ──applied ≥ index──▶ ready
  *
- * One question is under way at a time and serves all reads that waited when it was asked; later reads share the next
- * one. A repeated question has a new context, because an answer to the first attempt may come from a leader that was
+ * One ReadIndex request is under way at a time and serves all reads that waited when it was asked; later reads share the next
+ * one. A repeated ReadIndex request has a new context, because an answer to the first attempt may come from a leader that was
  * deposed since (etcd-io/etcd #20418).
  */
 import type { Index, MemberId, Term } from "../../base/brand.js";
@@ -29,10 +29,10 @@ export class ReadTable {
     readonly tickets: readonly ReadTicket[];
   }[] = [];
   private attempt = 0;
-  /** Questions that were asked again, because no answer came. */
+  /** ReadIndex requests that were asked again, because no answer came. */
   repeated = 0;
 
-  /** `retryTicks`: ticks after which a question is repeated. `incarnation`: another number at each start. */
+  /** `retryTicks`: ticks after which a ReadIndex request is repeated. `incarnation`: another number at each start. */
   constructor(
     private readonly options: {
       readonly id: MemberId;
@@ -57,12 +57,12 @@ export class ReadTable {
       .filter((group) => group.tickets.length > 0);
   }
 
-  /** True where reads wait and no question is under way. */
+  /** True where reads wait and no ReadIndex request is under way. */
   get canBegin(): boolean {
     return this.asking === undefined && this.waiting.length > 0;
   }
 
-  /** Begins a question for all reads that wait now, and returns its context. */
+  /** Begins a ReadIndex request for all reads that wait now, and returns its context. */
   begin(): Uint8Array {
     const context = this.freshContext();
     this.asking = { context, tickets: this.waiting, ticksWaited: 0 };
@@ -70,7 +70,7 @@ export class ReadTable {
     return context;
   }
 
-  /** The question may be lost: its reads wait for the next one. */
+  /** The ReadIndex request may be lost: its reads wait for the next one. */
   forgetQuestion(): void {
     if (this.asking === undefined) return;
     this.waiting = this.asking.tickets.concat(this.waiting);
@@ -83,7 +83,7 @@ export class ReadTable {
     this.forgetQuestion();
   }
 
-  /** The leader of `term` has answered the question. */
+  /** The leader of `term` has answered the ReadIndex request. */
   confirm(context: Uint8Array, index: Index, term: Term): void {
     if (this.asking === undefined || !equalBytes(this.asking.context, context)) return;
     this.confirmed.push({ index, term, tickets: this.asking.tickets });

@@ -120,7 +120,7 @@ export class ReplicatedState {
     this.records.setState(confStateKey, encodeConfState(confState));
   }
 
-  /** Goes on from the state before, whose revisions may be others if the cluster has followed another one. */
+  /** Continues from the state before, whose revisions may be others if the cluster has followed another one. */
   agreeWith({ mvcc, standby }: ReplicatedState): void {
     this.standby.isSettled = standby.isSettled;
     const { histories } = standby;

@@ -1,6 +1,6 @@
 /**
  * Tells apart data that do not belong together. Ids of members and clusters come from URLs and flags, so a member comes back under the
- * same ids after its disk was lost, or after it was restored from a backup. Its log begins like the others', and would go on with their
+ * same ids after its disk was lost, or after it was restored from a backup. Its log begins like the others', and would continue with their
  * entries.
  *
  * So each data directory has a random id. Members remember the ids of the others, and speak with nobody whose data are not those that

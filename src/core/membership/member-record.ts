@@ -112,7 +112,7 @@ function stringList(value: unknown): string[] {
   return Array.isArray(value) ? value.filter((item): item is string => typeof item === "string") : [];
 }
 
-/** Decodes UTF-8 by way of percent-encoding, because TextDecoder is not available in the pure rooms. */
+/** Decodes UTF-8 by way of percent-encoding, because TextDecoder is not available in the pure layers. */
 function decodeUtf8(bytes: Uint8Array): string {
   const latin1 = bytesToLatin1(bytes);
   let escaped = "";

@@ -1,5 +1,5 @@
 /**
- * The members of the cluster with their names and URLs. (The raft room knows only ids and votes.) It refuses invalid
+ * The members of the cluster with their names and URLs. (The raft module knows only ids and votes.) It refuses invalid
  * changes. Only applied log entries change it, so all members have the same list at the same index.
  *
  * Removed ids are stored forever: a removed member that returned with its old id could vote twice in one term
@@ -123,7 +123,7 @@ export class Membership {
     return this.downgrade;
   }
 
-  /** The level that a member needs for what the log has had so far (apply/own-requests.ts). */
+  /** The feature version that a member needs for what the log has had so far (apply/own-requests.ts). */
   get featureVersion(): number {
     return this.ownFeatureVersion;
   }
@@ -226,7 +226,7 @@ export class Membership {
     this.deps.records.setState(downgradeKey, target === undefined ? undefined : utf8Bytes(target));
   }
 
-  /** An entry of this level is applied. */
+  /** An entry of this feature version is applied. */
   raiseFeatureVersion(featureVersion: number): void {
     if (featureVersion <= this.ownFeatureVersion) return;
     this.ownFeatureVersion = featureVersion;

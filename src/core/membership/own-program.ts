@@ -4,7 +4,7 @@ import { StoreError } from "../../base/etcd/errors.js";
 import type { Membership } from "./membership.js";
 
 /**
- * Errors: FailedPrecondition unless all members have this level. `featureVersionOf`: undefined for a member that does not answer. `what` is the
+ * Errors: FailedPrecondition unless all members have this feature version. `featureVersionOf`: undefined for a member that does not answer. `what` is the
  * subject of a sentence: "usage limits".
  */
 export function requireFeatureVersion(

@@ -68,7 +68,7 @@ export class CompactionHash {
   }
 }
 
-/** The hashes of the last compactions since the start of the member, or since it received an image of the store. */
+/** The hashes of the last compactions since the start of the member, or since it received a snapshot. */
 export class CompactionHashes {
   private kept: readonly KeptHash[] = [];
 

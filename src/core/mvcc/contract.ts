@@ -1,4 +1,4 @@
-/** Interfaces to other rooms that the multi-version store needs. Tests replace them with versions in memory. */
+/** Interfaces to other layers that the multi-version store needs. Tests replace them with versions in memory. */
 import type { LeaseId, Revision } from "../../base/brand.js";
 
 /**
@@ -79,7 +79,7 @@ export interface RevisionHistory {
 }
 
 /**
- * Records which keys are attached to which lease. The lease room implements it; a store without leases gets
+ * Records which keys are attached to which lease. The lease module implements it; a store without leases gets
  * an empty book.
  */
 export interface LeaseBook {

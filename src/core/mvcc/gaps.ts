@@ -3,7 +3,7 @@
  * to writes that are lost too (core/timeline/history.ts). So whoever names one of them has seen a lost write.
  *
  * Example: the last revision that survived is 7, and the next timeline begins at 1,000,007. A watch from revision 8 on has seen nothing
- * that is lost, and goes on. One from revision 9 on has, and must read everything again.
+ * that is lost, and continues. One from revision 9 on has, and must read everything again.
  */
 import type { Revision } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
@@ -38,7 +38,7 @@ export class Gaps {
     return this.list.some(({ last, next }) => revision > last && revision < next);
   }
 
-  /** Where a watch can begin that has everything below `next`: there, or behind the gap that it is in. */
+  /** Where a watch can begin that has everything below `next`: there, or after the gap that it is in. */
   afterLost(next: Revision): Revision {
     return this.has(next - 1) ? this.list.find((gap) => next <= gap.next)!.next : next;
   }

@@ -1,6 +1,6 @@
 /**
  * The lease of every key that has one. With it, a put or delete can detach its key from the old lease without
- * reading the old pair. The lease room stores the other direction (see LeaseBook).
+ * reading the old pair. The lease module stores the other direction (see LeaseBook).
  */
 import { assert } from "../../base/assert.js";
 import type { LeaseId } from "../../base/brand.js";

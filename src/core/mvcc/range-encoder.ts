@@ -58,7 +58,7 @@ export class RangeEncoder implements PairSink {
     return this.takeParts();
   }
 
-  /** Returns the parts encoded since the last call. For answers that are sent in pieces. */
+  /** Returns the parts encoded since the last call. For answers that are sent in chunks. */
   takeParts(): readonly Uint8Array[] {
     this.endBuffer();
     const { parts } = this;
@@ -66,7 +66,7 @@ export class RangeEncoder implements PairSink {
     return parts;
   }
 
-  /** Makes room for `needed` bytes. A longer answer may become much longer, so it borrows pieces. */
+  /** Makes room for `needed` bytes. A longer answer may become much longer, so it borrows buffers. */
   private reserve(needed: number): void {
     if (this.used + needed <= this.buffer.length) return;
     this.endBuffer();

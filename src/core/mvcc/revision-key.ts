@@ -1,5 +1,5 @@
 /**
- * The key under which etcd stores a revision: `main _ sub`, each number in 8 bytes, big-endian, and 't' behind them for a
+ * The key under which etcd stores a revision: `main _ sub`, each number in 8 bytes, big-endian, and 't' after them for a
  * tombstone. Hashes and backups contain it.
  */
 import type { Revision } from "../../base/brand.js";

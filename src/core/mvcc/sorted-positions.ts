@@ -4,7 +4,7 @@
  *
  * Keys often have long beginnings in common, and every comparison of two whole strings reads
  * these again, in different places of memory. So the beginning that all keys share is skipped, and the next
- * four characters of each key are turned into a number, with the position of the key behind them. V8 sorts numbers ten times
+ * four characters of each key are turned into a number, with the position of the key after them. V8 sorts numbers ten times
  * as fast as strings. Keys with the same four characters form a smaller part, which is sorted by the next four.
  *
  * Example with one character for a number: k1, k2, k12 and k. All begin with "k", which is skipped. After it

@@ -1,5 +1,5 @@
 /**
- * The room on the disk of a member. A write that finds the disk full may leave its content uncertain, and then the process
+ * The headroom on the disk of a member. A write that finds the disk full may leave its content uncertain, and then the process
  * must end. So a shortage is foreseen: clients can add no more data, and a reserve is left for all other writes.
  */
 export interface DiskHeadroom {

@@ -9,7 +9,7 @@ export interface SnapshotRecord {
   readonly confState: ConfState;
 }
 
-/** Written to the log in this order: entries, hard state, mark. */
+/** Written to the log in this order: entries, hard state, snapshot record. */
 export interface LogAppend {
   /**
    * Consecutive. The first index may already be in the log: entries from there on are replaced, because a new leader
@@ -20,14 +20,14 @@ export interface LogAppend {
   readonly snapshotRecord?: SnapshotRecord | undefined;
 }
 
-/** The content of the log at start, after the chosen mark. */
+/** The content of the log at start, after the chosen snapshot record. */
 export interface RecoveredLog {
   /** The bytes given when the log was created (etcdserverpb.Metadata: node id and cluster id). */
   readonly metadata: Uint8Array;
   readonly hardState: HardState;
   /** Entries after `snapshotRecord`, consecutive. Where an index was written twice, this is the later entry. */
   readonly entries: readonly Entry[];
-  /** The newest mark at or below the requested index; index 0 for a log that was never cut. */
+  /** The newest snapshot record at or below the requested index; index 0 for a log that was never compacted. */
   readonly snapshotRecord: SnapshotRecord;
 }
 
@@ -52,7 +52,7 @@ export interface DurableLog {
    * longer be trusted.
    */
   append(appends: readonly LogAppend[], options: AppendOptions): Promise<void> | undefined;
-  /** Deletes the segments that only hold entries up to the newest durable mark. */
+  /** Deletes the segments that only hold entries up to the newest durable snapshot record. */
   release(): Promise<void>;
   close(): Promise<void>;
 }

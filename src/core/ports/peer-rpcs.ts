@@ -1,6 +1,6 @@
 /**
- * What members ask each other, besides Raft's messages. `net/peer/rpc-codecs.ts` has the codec of each question. A new
- * question needs a row here, its codec, and its answer in `member/peer-answers.ts`.
+ * What members ask each other, besides Raft's messages. `net/peer/rpc-codecs.ts` has the codec of each RPC. A new
+ * RPC needs a row here, its codec, and its answer in `member/peer-answers.ts`.
  */
 import type { ClusterId, EpochMs, Index, LeaseId, MemberId, Revision } from "../../base/brand.js";
 import type { Vitals } from "../health/vitals.js";
@@ -39,7 +39,7 @@ export type RequestOf<Name extends PeerRpc> = PeerRpcs[Name]["request"];
 export type AnswerOf<Name extends PeerRpc> = PeerRpcs[Name]["answer"];
 
 export interface PeerAsker {
-  /** Rejects when `peer` does not answer in time. Errors: NotCapable if its release does not know the question. */
+  /** Rejects when `peer` does not answer in time. Errors: NotCapable if its release does not know the RPC. */
   ask<Name extends PeerRpc>(
     peer: MemberId,
     rpc: Name,
@@ -92,7 +92,7 @@ export interface PeerHashRequest {
 }
 
 export interface PeerHash {
-  /** Undefined if the member has no hash for this question. */
+  /** Undefined if the member has no hash for this request. */
   readonly hash: number | undefined;
   readonly compactRevision: Revision;
   /** The newest revision of the member. If it is older than the one asked for, the member lacks a committed write. */

@@ -13,7 +13,7 @@ export interface Peer {
 /** What comes back to the member from the links. */
 export interface PeerEvents {
   message(message: Message): void;
-  /** A snapshot message whose image arrived whole and verified. The member installs or discards it. */
+  /** A snapshot message whose snapshot arrived whole and verified. The member installs or discards it. */
   snapshot(message: SnapshotMessage, snapshot: ReceivedSnapshot): Promise<void> | void;
   /** The link to `peer` broke, or its queue was full: raft probes it before it sends more. */
   unreachable(peer: MemberId): void;
@@ -65,8 +65,8 @@ export interface PeerTransport {
   /** Queues messages, each for `message.to`. Bounded (limits.peerQueue…): what does not fit is dropped and reported. */
   send(messages: readonly Message[]): void;
   /**
-   * Streams `snapshot` beside the snapshot message; closes the image at the end, whatever happens. Resolves with true if the peer works on it,
-   * and never rejects. If the snapshot has data, these are the id under which the peer keeps the image (`NextStores`).
+   * Streams `snapshot` beside the snapshot message; closes the snapshot at the end, whatever happens. Resolves with true if the peer works on it,
+   * and never rejects. If the message has data, these are the id under which the peer keeps the snapshot (`NextStores`).
    */
   sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean>;
   /** `thisMember` for the own id. */

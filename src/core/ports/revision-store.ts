@@ -46,7 +46,7 @@ export interface BlockTaker {
 }
 
 export interface RevisionStore extends RevisionLog, RevisionHistory {
-  /** The applied mark in the newest durable batch; index 0 for a new store. */
+  /** The applied position in the newest durable batch; index 0 for a new store. */
   readonly durableApplied: AppliedPosition;
   /** Bytes appended or set that are not durable yet. Above limits.pendingRevisionBytesMax the driver stops applying. */
   readonly pendingBytes: number;
@@ -100,7 +100,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
 
   /**
    * Gives the space of removed and replaced records back to the file system. The content stays the same, even if this fails.
-   * Reads, writes and flushes go on meanwhile.
+   * Reads, writes and flushes continue meanwhile.
    */
   defragment(): Promise<void>;
 
@@ -112,7 +112,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   /** Frees cached revisions that were not read since the last call. */
   dropUnread(): void;
 
-  /** An image of everything that is durable now. Flush first to include newer revisions. */
+  /** A snapshot of everything that is durable now. Flush first to include newer revisions. */
   openSnapshot(): Promise<StoreSnapshot>;
   /** A view of everything that is durable now. Close it after use. */
   openView(): Promise<StoreView>;

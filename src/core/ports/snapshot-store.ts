@@ -1,23 +1,23 @@
-/** Receives a store image. It is written next to the store in use, verified completely, and then takes its place. */
+/** Receives a snapshot. It is written next to the store in use, verified completely, and then replaces it. */
 import type { SnapshotMessage } from "../raft/message.js";
 import type { AppliedPosition, RevisionStore, StoreSnapshot } from "./revision-store.js";
 
 export interface ReceivedSnapshot {
   readonly applied: AppliedPosition;
   /**
-   * Replaces the store by the image, atomically and durably, and opens it. The caller must close the old store first.
+   * Replaces the store by the snapshot, atomically and durably, and opens it. The caller must close the old store first.
    * After a crash at any step the directory holds either the complete old store or the complete new one.
    */
   install(): Promise<RevisionStore>;
-  /** Deletes the received image. Does nothing after `install`. */
+  /** Deletes the received snapshot. Does nothing after `install`. */
   discard(): Promise<void>;
-  /** Keeps the image, durably, among the `NextStores`. */
+  /** Keeps the snapshot, durably, among the `NextStores`. */
   keep(id: string): Promise<void>;
 }
 
 export interface SnapshotReceiver {
   /**
-   * The list of blocks that the next image need not contain, because an image that broke off or the store in use has them. For
+   * The list of blocks that the next snapshot need not contain, because a snapshot that broke off or the store in use has them. For
    * `StoreSnapshot.chunks`.
    */
   held(): Promise<Uint8Array>;
@@ -26,7 +26,7 @@ export interface SnapshotReceiver {
 }
 
 /**
- * Complete stores that may take the place of the one in use: those that a standby has got of another cluster. They lie beside it, and
+ * Complete stores that may replace the one in use: those that a standby has got of another cluster. They lie beside it, and
  * survive a restart. An id has lower-case letters, digits and hyphens, at most 64.
  */
 export interface NextStores {

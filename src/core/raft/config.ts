@@ -61,7 +61,7 @@ export interface RaftConfig {
   /** Append membership changes without a check. Only for an owner that checks and serialises them itself. */
   readonly disableConfChangeValidation: boolean;
   /**
-   * Called at a leader for each entry that a quorum has. After false, the entry and those behind it are not committed until
+   * Called at a leader for each entry that a quorum has. After false, the entry and those after it are not committed until
    * `commitHeld`. Meanwhile the members can prepare it (`RaftLog.decided`), and reads do not wait for it.
    */
   readonly mayCommit?: ((entry: Entry) => boolean) | undefined;

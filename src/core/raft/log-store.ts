@@ -1,8 +1,8 @@
 /**
- * The log in memory: the entries since its last cut, the newest snapshot of the store, and the hard state that was found at start.
+ * The log in memory: the entries since its last compaction, the newest snapshot of the store, and the hard state that was found at start.
  *
  * Each entry is handed out once to be written, and counts as durable when that write is confirmed. Example: entries 6 to 9 follow a
- * cut at 5, `durableIndex` is 6 and `handedOutIndex` is 8. So 7 and 8 are being written, and 9 is handed out next. When a new leader
+ * compacted at 5, `durableIndex` is 6 and `handedOutIndex` is 8. So 7 and 8 are being written, and 9 is handed out next. When a new leader
  * replaces the entries from 7 on, `handedOutIndex` goes back to 6. When it replaces those from 6 on, both go back to 5.
  *
  * The owner fills it at start (snapshot, hard state, entries). Later it calls only `createSnapshot` and `compact`, to shorten the log.
@@ -58,7 +58,7 @@ export class MemoryLog {
     return this.compactedIndex + 1;
   }
 
-  /** Index of the last packed entry, or where the log was cut. */
+  /** Index of the last packed entry, or where the log was compacted. */
   private get packedIndex(): Index {
     return this.compactedIndex + this.packed.length;
   }
@@ -82,7 +82,7 @@ export class MemoryLog {
     return position < 0 ? this.packed.entryAt(index - this.compactedIndex - 1, index) : this.list[position]!;
   }
 
-  /** Bytes of the data of the entries above `after`, up to `last`. Entries that were cut count as 0. */
+  /** Bytes of the data of the entries above `after`, up to `last`. Entries that were compacted count as 0. */
   dataBytes(after: Index, last: Index): number {
     assert(last <= this.lastIndex(), "the entries to measure are in the log");
     const { packed, list, compactedIndex } = this;

@@ -1,6 +1,6 @@
 /**
  * Raft consensus for one member. Events come in through the methods; `ready` hands out the resulting work. This
- * room has no clock, disk or network, and its only random source is the one in the config.
+ * module has no clock, disk or network, and its only random source is the one in the config.
  *
  * How to use it: fill a `MemoryLog` with the recovered state and create a `RaftNode`. After each event, call `ready`
  * as long as `hasReady` is true, and send or carry out its messages. When a committed membership change is applied, call

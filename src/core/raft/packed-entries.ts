@@ -1,6 +1,6 @@
 /**
  * Packed storage for the applied entries of the log. A member keeps thousands of them for followers that lag. As objects with data of their
- * own, they would take three times their size, and V8 would copy each of them twice: puts of 4 KB took a fifth more processor
+ * own, they would take three times their size, and V8 would copy each of them twice: puts of 4 KB took a fifth more CPU
  * time.
  *
  * A page has limits.logPageBytes, or more for an entry that needs more. Their data fills it from the start. Four numbers for

@@ -39,7 +39,7 @@ export interface SnapshotMetadata {
   readonly term: Term;
 }
 
-/** `data` belongs to the application. Here it names the store image, which is sent separately from the message. */
+/** `data` belongs to the application. Here it names the snapshot, which is sent separately from the message. */
 export interface Snapshot {
   readonly data: Uint8Array;
   readonly metadata: SnapshotMetadata;

@@ -1,7 +1,7 @@
 /**
  * Keeps the backups of a cluster: `--backup-dir`. One of the members that have this flag saves snapshots at regular times and
- * archives the log between them (`chooseSaver`). Times and places are in the names and files of the directory, so a restart changes
- * nothing, and with a shared directory another member goes on where the last one ended.
+ * archives the log between them (`chooseSaver`). Times and positions are in the names and files of the directory, so a restart changes
+ * nothing, and with a shared directory another member continues where the last one ended.
  *
  * Each timeline starts with a snapshot, and a standby archives nothing: its store may come from a full resync, which is in no log.
  */
@@ -306,7 +306,7 @@ export class Backups implements MemberBackups {
 
 /**
  * A backup must not fill the disk: it may be the one that the member needs. `sizeBytes`: of the next snapshot. Errors: those of
- * the system, and one that says how much room is needed.
+ * the system, and one that says how much free space is needed.
  */
 async function checkSpace(directory: string, sizeBytes: number, disk: BackupDisk): Promise<void> {
   const { freeBytes, totalBytes } = await disk.space(directory);
@@ -356,8 +356,8 @@ export interface Candidate extends Pick<BackupReport, "saves" | "isAble"> {
 }
 
 /**
- * The member that saves goes on, whoever leads, so that one directory has all backups. If there is none, the leader begins.
- * If there are two after a partition, the one with the lower id goes on. A member that failed goes on only if all have failed.
+ * The member that saves continues, whoever leads, so that one directory has all backups. If there is none, the leader begins.
+ * If there are two after a partition, the one with the lower id continues. A member that failed continues only if all have failed.
  * `candidates`: all members with --backup-dir that answer, at least one.
  */
 export function chooseSaver(candidates: readonly Candidate[], leader: MemberId): MemberId {

@@ -14,7 +14,7 @@ export interface Owner {
 }
 
 /**
- * The oldest first. Those that are dated ahead count as none: they would hold up the next snapshot, and take its place among the newest. They
+ * The oldest first. Those that are dated ahead count as none: they would hold up the next snapshot, and displace it from the newest. They
  * stay, because the clock may be wrong now and was right then. Errors: those of the system.
  */
 export async function backupsOf(
@@ -60,7 +60,7 @@ async function isOwn(files: BackupFiles, owner: Owner, disk: BackupDisk): Promis
   return head === undefined ? files.member === owner.name : head.clusterId === owner.clusterId;
 }
 
-/** Of the first piece that has one. Errors: those of the system. */
+/** Of the first segment that has one. Errors: those of the system. */
 export async function headOf({ segments }: BackupFiles, disk: BackupDisk): Promise<SegmentHead | undefined> {
   for (const { path } of segments) {
     try {
@@ -73,7 +73,7 @@ export async function headOf({ segments }: BackupFiles, disk: BackupDisk): Promi
   return undefined;
 }
 
-/** Finds the place in a backup directory where the archived log can go on without another snapshot. */
+/** Finds the position in a backup directory where the archived log can continue without another snapshot. */
 interface EndOfLog {
   /** Name of the backup that the newest file belongs to. */
   readonly backup: string;

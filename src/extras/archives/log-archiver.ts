@@ -48,7 +48,7 @@ interface TimePoint {
   readonly timeMs: EpochMs;
   /** The same time on the monotonic clock. */
   readonly notedMs: number;
-  /** Set if a quorum has confirmed that nothing was written between the mark before and this one. */
+  /** Set if a quorum has confirmed that nothing was written between the time point before and this one. */
   readonly isQuiet?: true;
 }
 
@@ -67,7 +67,7 @@ interface Chunk {
 const writeMs = 100;
 /** Without requests, the archive says about this often that nothing was written. It syncs its file as often. */
 const idleMs = 10_000;
-/** Longest delay of a cut of the Raft log. */
+/** Longest delay of a compaction of the Raft log. */
 const compactionDelayMsMax = 5_000;
 
 export class LogArchiver {
@@ -75,7 +75,7 @@ export class LogArchiver {
   private position: { readonly backup: string; readonly branchPoint: string; last: EntryId } | undefined;
   private segment: OpenSegment | undefined;
   private work: Promise<void> = Promise.resolve();
-  /** Times that are not written yet. A member that does not archive notes them too, because it may have to go on. */
+  /** Times that are not written yet. A member that does not archive notes them too, because it may have to continue. */
   private readonly timePoints: TimePoint[] = [];
   /** The first of them, which are being written. */
   private timePointsTaken = 0;
@@ -119,13 +119,13 @@ export class LogArchiver {
     const { timePoints, noted } = this;
     const isFull = timePoints.length >= archiveLimits.timePointsMax;
     const mayJoin = timePoints.length > this.timePointsTaken;
-    // While the disk is slow, the newest marks are joined.
+    // While the disk is slow, the newest time points are joined.
     if (mayJoin && (isFull || timePoints.at(-1)!.timeMs === noted.timeMs)) timePoints.pop();
     timePoints.push(noted);
   }
 
   /**
-   * Goes on after the entry `last`, in a new file of `backup`. What was applied before this call also goes to the old file.
+   * Continues after the entry `last`, in a new file of `backup`. What was applied before this call also goes to the old file.
    * `branchPoint`: as in SegmentHead. Never rejects.
    */
   begin(backup: string, last: EntryId, branchPoint: string): Promise<void> {
@@ -135,7 +135,7 @@ export class LogArchiver {
       await this.writeTimePoints(now.index);
       await this.closeSegment();
       this.position = { backup, last, branchPoint };
-      // A restarted member finds its place by this file, even if nothing is written until then.
+      // A restarted member finds its position by this file, even if nothing is written until then.
       await this.openSegment();
       if (repeats) this.timePoints.unshift(now);
       await this.writeTimePoints();
@@ -218,7 +218,7 @@ export class LogArchiver {
     return this.work;
   }
 
-  /** Writes the marks up to `last` with the entries before them. Later marks wait for the next write: few writes cost less. */
+  /** Writes the time points up to `last` with the entries before them. Later time points wait for the next write: few writes cost less. */
   private async writeTimePoints(last = this.noted.index): Promise<void> {
     while (this.position !== undefined && this.timePoints.length > 0 && this.timePoints[0]!.index <= last) {
       const { position } = this;
@@ -260,7 +260,7 @@ export class LogArchiver {
   private entriesAfter(after: Index, last: Index, bytesMax: number): readonly Entry[] {
     const entries = this.deps.log.appliedEntries(after, last, bytesMax);
     if (entries !== undefined) return entries;
-    // The disk is too slow, or this member has received an image of the store.
+    // The disk is too slow, or this member has received a snapshot.
     throw new Error(`the log after entry ${after} was dropped before it was archived`);
   }
 

@@ -1,7 +1,7 @@
 /**
- * The log after a snapshot, joined from the pieces of a backup directory. Pieces may overlap, because two members can write
- * for a moment. They may belong to another history: a cluster that was restored begins its log again. A piece is used only if
- * it has the last entry that is known so far, or begins just behind it.
+ * The log after a snapshot, joined from the segments of a backup directory. Segments may overlap, because two members can write
+ * for a moment. They may belong to another timeline: a cluster that was restored begins its log again. A segment is used only if
+ * it has the last entry that is known so far, or begins just after it.
  */
 
 import type { ClusterId } from "../../base/brand.js";
@@ -36,7 +36,7 @@ export class LogChain {
         yield* this.newIn(segment, path);
       } catch (error) {
         if (!(error instanceof TruncatedSegment)) throw error;
-        // The next piece often begins at this place.
+        // The next segment often begins at this position.
         this.problem ??= error.message;
       }
     }

@@ -1,6 +1,6 @@
 /**
  * Searches the audit log of this member from its end. One search reads only a part of a long log, so that it answers soon and other
- * requests go on; its answer says where the next one begins.
+ * requests continue; its answer says where the next one begins.
  */
 import { type FileHandle, open } from "node:fs/promises";
 import { concatBytes, emptyBytes, utf8Text } from "../../base/bytes.js";
@@ -12,7 +12,7 @@ import { AuditSearch } from "./search.js";
 
 const newline = 0x0a;
 
-/** A place in the log: everything before `offset` of this file, and the older files, are still to be searched. */
+/** A position in the log: everything before `offset` of this file, and the older files, are still to be searched. */
 interface Position {
   /** A rotated file has another name, but the same inode. */
   readonly inode: number;

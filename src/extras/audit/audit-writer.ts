@@ -81,7 +81,7 @@ export class AuditWriter {
   private async writeAll(): Promise<void> {
     let written = true;
     while (this.batches.length > 0 || (this.gap !== undefined && written)) {
-      // One write for many lines takes less of the processor than a write for each.
+      // One write for many lines takes less CPU time than a write for each.
       if (this.batches.length <= 1 && !this.closing) await this.pause();
       const batch = this.batches.shift();
       written = await this.writeBatch(batch);

@@ -15,7 +15,7 @@ export const auditLimits = {
   nameCharactersMax: 256,
   /** Bytes of the audit log that are read at once by a search. Their lines take 2 ms. */
   readBytes: 256 * kib,
-  /** Bytes of the audit log that one search looks at. It takes less than a second, and the next search goes on from there. */
+  /** Bytes of the audit log that one search looks at. It takes less than a second, and the next search continues from there. */
   searchBytesMax: 64 * mib,
   /** Lines in the answer to a search of the audit log. */
   answerLinesMax: 1_000,

@@ -59,7 +59,7 @@ export class DnsAnswerer {
     try {
       return encodeReply(query, this.reply(query), options);
     } catch (error) {
-      // A bug in the answer to one question must not stop the answers to all others.
+      // A bug in the answer to one query must not stop the answers to all others.
       const text = `failed to answer ${query.question.type} ${query.question.name}: ${error}`;
       this.problems.add({ text, key: undefined });
       return encodeReply(query, emptyReply(ResponseCode.ServerFailure), options);

@@ -1,5 +1,5 @@
 /**
- * Runs the DNS server in a thread, so that its questions never delay the store. It has a copy of the records, which a
+ * Runs the DNS server in a thread, so that its queries never delay the store. It has a copy of the records, which a
  * `RecordFeed` keeps up to date. Without --dns-listen there is no such thread.
  */
 import { once } from "node:events";

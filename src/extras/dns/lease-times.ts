@@ -51,7 +51,7 @@ export class LeaseTimes {
     if (!this.isPausing) this.askNext();
   }
 
-  /** Each question costs the leader a little, so there are few in each pause, however many clients ask. */
+  /** Each query costs the leader a little, so there are few in each pause, however many clients ask. */
   private askNext(): void {
     const next: LeaseId[] = [];
     for (const lease of this.wanted) {

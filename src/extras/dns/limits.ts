@@ -3,7 +3,7 @@ const mib = 1024 * 1024;
 
 export const dnsLimits = {
   /**
-   * Longest answer over UDP. It fits into one packet on every network, and a question with a forged sender address cannot
+   * Longest answer over UDP. It fits into one packet on every network, and a query with a forged sender address cannot
    * direct much at the real owner of the address. Source: dnsflagday.net, 2020.
    */
   udpBytesMax: 1_232,
@@ -12,7 +12,7 @@ export const dnsLimits = {
   /** The length of a message over TCP has two bytes. */
   tcpBytesMax: 0xffff,
   /**
-   * DNS records examined for one question: many times what fits into the longest answer. They take about 5 ms.
+   * DNS records examined for one query: many times what fits into the longest answer. They take about 5 ms.
    * A wildcard may pass over ten times as many. Beyond that, the answer is marked as truncated, or is SERVFAIL if it would be empty.
    */
   recordsExaminedMax: 20_000,
@@ -28,11 +28,11 @@ export const dnsLimits = {
   problemsLoggedMax: 20,
   /** DNS answers that are kept for a second: 16 MB if each is as long as possible. */
   answersKeptMax: 10_000,
-  /** Longest question whose answer is kept: a name of 255 bytes, and some options. */
+  /** Longest query whose answer is kept: a name of 255 bytes, and some options. */
   questionKeptBytesMax: 400,
   /** Bytes of DNS answers that wait in a socket. Later answers are dropped, and the clients ask again. */
   answersWaitingBytesMax: 1 * mib,
-  /** Open TCP connections of DNS clients, as many as a busy resolver uses. They end after 10 s without a question. */
+  /** Open TCP connections of DNS clients, as many as a busy resolver uses. They end after 10 s without a query. */
   connectionsMax: 1_000,
   /** Aliases from one DNS name to the next; CoreDNS's maxCnameChainLength. */
   aliasesMax: 10,

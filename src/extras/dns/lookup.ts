@@ -1,4 +1,4 @@
-/** Answers one question from the records, with the same records in the same order as the etcd plugin of CoreDNS. */
+/** Answers one query from the records, with the same records in the same order as the etcd plugin of CoreDNS. */
 import type { Answer } from "dns-packet";
 import { dnsLimits } from "./limits.js";
 import { isWithin } from "./record-keys.js";
@@ -49,7 +49,7 @@ export class Lookup {
     private readonly deps: LookupDeps,
   ) {}
 
-  /** Records of the type, behind the aliases that lead to them. `seen`: the aliases that led to `name`. */
+  /** Records of the type, after the aliases that lead to them. `seen`: the aliases that led to `name`. */
   follow(name: string, type: Followed, zone: string, seen: readonly string[] = []): Records {
     const found =
       type === "TXT" ? this.find(name, { exact: false, withTexts: true }) : this.findAtApex(name, zone);

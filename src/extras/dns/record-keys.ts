@@ -1,10 +1,10 @@
 /**
- * Names and keys. The key of a record has the labels of its name from right to left, behind a prefix:
+ * Names and keys. The key of a record has the labels of its name from right to left, after a prefix:
  * web.staging.skydns.local has the key /skydns/local/skydns/staging/web. Names have no last dot.
  */
 import { nameCharactersMax } from "./service-record.js";
 
-/** A label of a question that stands for any label. The names that it stands for may also be longer. */
+/** A label of a query that stands for any label. The names that it stands for may also be longer. */
 const wildcards: ReadonlySet<string> = new Set(["*", "any"]);
 
 /** Returns the key of a name, without a slash at the end. `name` is in lower case. */
@@ -26,7 +26,7 @@ export function nameOfKey(prefix: string, key: string): string | undefined {
   return isValid ? name : undefined;
 }
 
-/** What a question with wildcards asks for. */
+/** What a query with wildcards asks for. */
 export interface WildcardSearch {
   /** The key above all keys that can match. */
   readonly above: string;

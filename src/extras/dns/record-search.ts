@@ -13,7 +13,7 @@ export interface Search {
   readonly prefix: string;
 }
 
-/** What one question may still cost. It can lead from alias to alias, each with many records. */
+/** What one query may still cost. It can lead from alias to alias, each with many records. */
 export class SearchBudget {
   /** True once a search has left records out. */
   isExceeded = false;

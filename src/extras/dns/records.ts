@@ -22,7 +22,7 @@ export type FeedMessage =
 
 export class Records {
   private current: RecordTable | undefined;
-  /** Takes the changes until all records are there. Questions are answered from `current` meanwhile. */
+  /** Takes the changes until all records are there. Queries are answered from `current` meanwhile. */
   private loading: RecordTable | undefined;
   private readonly zoneKeys: readonly string[];
 

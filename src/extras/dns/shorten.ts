@@ -1,7 +1,7 @@
 /**
  * Makes an answer fit: first by compression, which dns-packet does not have, then by leaving out the last records.
  *
- * Compression (RFC 1035 section 4.1.4) replaces the end of a name by the place of an earlier copy, in two bytes:
+ * Compression (RFC 1035 section 4.1.4) replaces the end of a name by the offset of an earlier copy, in two bytes:
  * "\x03web\x05local\0" at 12, then "\x01a\x05local\0" becomes "\x01a" and a pointer to 16.
  */
 import { assert } from "../../base/assert.js";
@@ -58,7 +58,7 @@ class CompressingWriter {
   /** Next byte of the source. */
   private at = 0;
   private isFull = false;
-  /** Places of names and of their ends in the target, by their bytes as latin1. */
+  /** Offsets of names and of their ends in the target, by their bytes as latin1. */
   private readonly offsets = new Map<string, number>();
 
   constructor(

@@ -15,7 +15,7 @@ export interface ListenAddress {
   readonly port: number;
 }
 
-/** Time without a question after which a TCP connection ends, as in CoreDNS. */
+/** Time without a query after which a TCP connection ends, as in CoreDNS. */
 const idleMs = 10_000;
 /** Over TCP, each message comes after its length (RFC 1035 section 4.2.2). */
 const lengthBytes = 2;
@@ -79,7 +79,7 @@ class UdpSockets {
     const listening = once(socket, "listening");
     socket.bind({ address: host, port: this.port });
     await listening;
-    // A client that is gone can make the system report an error for its answer. The socket goes on.
+    // A client that is gone can make the system report an error for its answer. The socket continues.
     socket.on("error", ignoreFailure);
     this.sockets.set(host, socket);
   }
@@ -119,7 +119,7 @@ function localAddresses(withIPv6: boolean): ReadonlySet<string> {
   return new Set(addresses);
 }
 
-/** Answers the questions of one connection in their order. The client may send several without waiting. */
+/** Answers the queries of one connection in their order. The client may send several without waiting. */
 function serve(socket: Socket, answer: Answerer): void {
   let waiting: Buffer = Buffer.alloc(0);
   const answerAll = (): void => {
@@ -129,7 +129,7 @@ function serve(socket: Socket, answer: Answerer): void {
       const reply = answer(waiting.subarray(lengthBytes, end), { overTcp: true });
       waiting = waiting.subarray(end);
       if (reply === undefined || send(socket, reply)) continue;
-      // The client does not read its answers. The questions wait until it does.
+      // The client does not read its answers. The queries wait until it does.
       socket.pause();
       return;
     }

@@ -11,7 +11,7 @@ export interface ZoneAnswersDeps extends LookupDeps {
 /** CoreDNS's values for the record that each negative answer has. Clients remember such an answer for `minimum` seconds. */
 const authority = { refresh: 7_200, retry: 1_800, expire: 86_400, minimum: 30 };
 
-/** Answers a question from the records. Names outside of our zones are refused, so this is no open resolver. */
+/** Answers a query from the records. Names outside of our zones are refused, so this is no open resolver. */
 export function answerQuestion(question: Question, options: LookupOptions, deps: ZoneAnswersDeps): Reply {
   const zone = zoneOf(options.zones, question.name);
   if (zone === undefined) return emptyReply(ResponseCode.Refused);

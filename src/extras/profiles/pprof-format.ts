@@ -1,6 +1,6 @@
 /**
  * Writes profiles in the format of pprof (github.com/google/pprof, proto/profile.proto), which `go tool pprof` and pages with flame graphs
- * read. Each text is in one table, and all else names it by its place there.
+ * read. Each text is in one table, and all else names it by its index there.
  */
 import { gzipSync } from "node:zlib";
 import { utf8Bytes } from "../../base/bytes.js";
@@ -72,7 +72,7 @@ export function encodeProfile({ types, samples, takenMs, durationMs }: Profile):
 
 const keyOf = ({ functionName, file }: Frame): string => `${file} ${functionName}`;
 
-/** Gives each item a place in a table. */
+/** Gives each item an index in a table. */
 class IndexedTable<Item> {
   readonly items: Item[] = [];
   private readonly indexes = new Map<string, number>();

@@ -80,7 +80,7 @@ function cpuSamples({ nodes, samples = [], timeDeltas = [] }: Profiler.Profile):
     const stack: Frame[] = [];
     for (let node = byId.get(id); node !== undefined && callers.has(node.id); node = callers.get(node.id))
       stack.push(frameOf(node.callFrame));
-    // An idle processor is not a part of the profile in Go.
+    // An idle CPU is not a part of the profile in Go.
     const isIdle = stack[0]?.functionName === "(idle)" || stack.length === 0;
     // Otherwise it would be most of what an idle member does.
     const isProfiler = stack.some(({ file }) => file === "node:inspector");

@@ -46,7 +46,7 @@ export class ProxyRegister {
     private readonly deps: { readonly link: ClusterLink; readonly log: Logger },
   ) {}
 
-  /** Registers this proxy, and goes on until `stop`. */
+  /** Registers this proxy, and continues until `stop`. */
   async start(): Promise<void> {
     const { ttlSeconds, own } = this.options;
     let pauseMs = proxyLimits.registerPauseMs;

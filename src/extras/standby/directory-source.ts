@@ -26,7 +26,7 @@ import { type Followed, LogGone, type Source } from "./source.js";
 
 /** The archive is written as often. */
 const lookMs = 100;
-/** A copy under way gets the missing part of the log in this time. To take the whole store instead costs much more. */
+/** A copy under way gets the missing part of the log in this time. A full resync instead costs much more. */
 const copyMsMax = 30_000;
 
 export class DirectorySource implements Source {
@@ -122,7 +122,7 @@ export class DirectorySource implements Source {
       isProvisional: false,
       wholeBytes: 0n,
     };
-    // Leases come behind the keys in the file, and keys can only be attached to leases that are there.
+    // Leases come after the keys in the file, and keys can only be attached to leases that are there.
     const records: StoreRecord[] = [];
     const found = this.read(file, {
       append: () => {},

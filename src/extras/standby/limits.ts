@@ -45,6 +45,6 @@ export const standbyLimits = {
   forwardConnectMsMax: 2_000,
   /** A new primary accepts the tokens of the former one for so long, ms: longer than a client takes from its login to its first call. */
   formerTokensMs: 30_000,
-  /** A login, or a question about a token, waits so long for the primary, ms. etcdctl gives up after 2 s, and must work on the day of a failover. */
+  /** A login, or a request about a token, waits so long for the primary, ms. etcdctl gives up after 2 s, and must work on the day of a failover. */
   primaryAnswerMsMax: 1_200,
 } as const;

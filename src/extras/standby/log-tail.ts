@@ -1,6 +1,6 @@
 /**
  * Reads the archived log of the primary as it grows, from one entry on. The files may be copies that are replaced again and again,
- * so each look opens them again, and goes on behind the last record that was read.
+ * so each look opens them again, and continues after the last record that was read.
  */
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
@@ -16,7 +16,7 @@ import {
 } from "../../storage/backups/segment-reader.js";
 import { type Followed, LogGone } from "./source.js";
 
-/** How far a piece was read. */
+/** How far a segment was read. */
 interface Reading {
   position: SegmentPosition;
   /** True once the last known entry was found in it, or just before it. */
@@ -33,7 +33,7 @@ export class LogTail {
   private knownMs: EpochMs;
   /** True once the primary has left the timeline. It then saves a new snapshot, and only that one helps. */
   private hasEnded = false;
-  /** By path: of the pieces that may have the next entry. */
+  /** By path: of the segments that may have the next entry. */
   private readonly readings = new Map<string, Reading>();
 
   constructor(from: LogPosition) {
@@ -48,7 +48,7 @@ export class LogTail {
   }
 
   /**
-   * What is new. Errors: LogGone if the files do not go on after the last entry, but have another log or a later part. Copies may come in any
+   * What is new. Errors: LogGone if the files do not continue after the last entry, but have another log or a later part. Copies may come in any
    * order, so the next call may find what is missing.
    */
   async *next(backups: readonly BackupFiles[]): AsyncGenerator<Batch> {
@@ -81,9 +81,9 @@ export class LogTail {
   }
 
   /**
-   * The pieces that may have the next entry. They are those of the newest backup that begins early enough, because a restored cluster begins
-   * another one. When a line between the members was broken, two of them write the same log for a moment, and then either of them goes on. So
-   * each writer has a piece here. Backups that are dated ahead may be newer or older than that one.
+   * The segments that may have the next entry. They are those of the newest backup that begins early enough, because a restored cluster begins
+   * another one. When the network between the members was broken, two of them write the same log for a moment, and then either of them continues. So
+   * each writer has a segment here. Backups that are dated ahead may be newer or older than that one.
    */
   private segmentsNow(backups: readonly BackupFiles[]): readonly string[] {
     const inTime = newestFirst(backups)
@@ -175,7 +175,7 @@ export class LogTail {
 }
 
 /**
- * True if the end of a piece is being written or copied, or was cut by a crash, and if the file is away for a moment: some tools remove the
+ * True if the end of a segment is being written or copied, or was cut by a crash, and if the file is away for a moment: some tools remove the
  * old copy before they name the new one.
  */
 export function isUnfinished(error: unknown): boolean {

@@ -16,12 +16,12 @@ export async function writeStep(member: Member, step: StandbyStep, caller: Calle
   await member.requests.propose(RequestField.Standby, StandbyEntry.encode({ step }).finish(), caller);
 }
 
-/** The same for entries of feature level 3. */
+/** The same for entries of feature version 3. */
 export async function writePlace(member: Member, step: PlaceStep, caller: Caller): Promise<void> {
   await member.requests.propose(RequestField.Place, PlaceEntry.encode({ step }).finish(), caller);
 }
 
-/** The same for entries of feature level 4. Errors: also FailedPrecondition while a member runs c430cf51, or may. */
+/** The same for entries of feature version 4. Errors: also FailedPrecondition while a member runs c430cf51, or may. */
 export async function writeSite(
   member: Member,
   step: NonNullable<SiteEntry["step"]>,

@@ -38,7 +38,7 @@ export class StoreTaker {
     throw new Error("the primary has not sent all of its store");
   }
 
-  /** A part ends with a whole revision: reads see it, and another attempt may go on from there. */
+  /** A part ends with a whole revision: reads see it, and another attempt may continue from there. */
   private async takeRevisions(revisions: readonly StoreRevision[]): Promise<void> {
     const all = [...this.pending, ...revisions];
     const newest = all.at(-1)!.main;

@@ -26,7 +26,7 @@ export type EndedPart = (name: Part, startedMs: number, endedMs: number, error?:
 
 interface TracedWrite {
   readonly ended: EndedPart;
-  /** When the parts that go on now began. */
+  /** When the parts that are in progress began. */
   readonly open: Map<Part, number>;
   /** 0 until its entry is in the log. */
   index: Index;

@@ -1,4 +1,4 @@
-/** Repeats a question to the leader, whichever member leads, until a leader answers it. */
+/** Repeats an RPC to the leader, whichever member leads, until a leader answers it. */
 import type { MemberId } from "../../base/brand.js";
 import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
 import type { PartContext } from "../context.js";

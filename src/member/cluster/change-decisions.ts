@@ -208,7 +208,7 @@ export class ChangeDecisions {
       const removal = await this.carryOut({ kind: "remove", id, repair }, isRepeated, caller);
       if (removal === "notLeader") return removal;
     }
-    // The others agree, so the cluster can take writes again.
+    // The others agree, so the cluster can accept writes again.
     const corrupt = alarms.list("CORRUPT").filter(({ memberId }) => memberId === id);
     for (const alarm of corrupt) await requests.propose(RequestField.Alarm, endAlarm(alarm), ownServer);
     return this.decideNext({ change: addition, isRepeated }, caller);
@@ -240,7 +240,7 @@ export class ChangeDecisions {
       this.checkStrictly(change.repair ?? change, change.steadyMembers);
     else if (membership.member(replaces)?.isLearner !== false) throw storeError("MemberNotFound");
     const voters = membership.members().filter(({ isLearner }) => !isLearner);
-    // Raft can not go on without a voter, whatever the flags say.
+    // Raft cannot continue without a voter, whatever the flags say.
     if (change.kind === "remove" && voters.length === 1 && voters[0]!.id === change.id)
       throw storeError("MemberNotEnoughStarted");
     if (change.kind === "add") {

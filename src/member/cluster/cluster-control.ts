@@ -1,4 +1,4 @@
-/** The members of the cluster as this one knows them, and the hand-over of leadership. */
+/** The members of the cluster as this one knows them, and leadership transfer. */
 
 import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
@@ -11,7 +11,7 @@ import type { Cluster } from "../contract.js";
 import type { Settings } from "../settings.js";
 import type { LeaderWatch } from "./leader-watch.js";
 
-/** The process must be gone 1.5 s after SIGTERM. A hand-over usually takes two round trips and two disk writes. */
+/** The process must be gone 1.5 s after SIGTERM. A leadership transfer usually takes two round trips and two disk writes. */
 const handOverMsMax = 700;
 /** A member that has not taken over after this time is probably dead or cut off. */
 const heirMsMax = 300;

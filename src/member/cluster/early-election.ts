@@ -14,7 +14,7 @@ import { jointVoterIds } from "../../core/raft/quorum.js";
 import type { PartContext } from "../context.js";
 import type { Settings } from "../settings.js";
 
-/** Releases below this feature level rely on a heartbeat response for 200 ms. */
+/** Releases below this feature version rely on a heartbeat response for 200 ms. */
 const shortRenewalFeatureVersion = 4;
 /** As `forgetLeaderMs`, for a leader of such a release. */
 const forgetOlderLeaderMs = 275;

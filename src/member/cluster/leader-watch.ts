@@ -49,7 +49,7 @@ export class LeaderWatch {
   }
 
   /**
-   * True if no leader has been known for half an election timeout. A hand-over takes less. Clients of etcd expect
+   * True if no leader has been known for half an election timeout. A leadership transfer takes less. Clients of etcd expect
    * `NoLeader` three election timeouts after a majority has gone, and the others notice that after two.
    */
   isWithoutLeader(nowMs: number): boolean {

@@ -18,7 +18,7 @@ import type { Settings } from "../settings.js";
 import type { ChangeDecisions } from "./change-decisions.js";
 
 export const planIntervalMs = 1_000;
-/** For one attempt, which includes questions to the other members. */
+/** For one attempt, which includes RPCs to the other members. */
 const attemptMs = 10_000;
 const lookAgainMs = 10;
 

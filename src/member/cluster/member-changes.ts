@@ -15,7 +15,7 @@ import type { ChangeDecisions } from "./change-decisions.js";
 import type { LeaderWatch } from "./leader-watch.js";
 
 /**
- * A repair goes on for so long without its caller. Its first step removes a member, and after that nobody else knows the URLs
+ * A repair continues for so long without its caller. Its first step removes a member, and after that nobody else knows the URLs
  * under which the member has to come back.
  */
 const repairMs = 30_000;

@@ -1,4 +1,4 @@
-/** The hashes that members compare, computed in slices, so that other requests go on. */
+/** The hashes that members compare, computed in slices, so that other requests continue. */
 
 import type { Revision } from "../../base/brand.js";
 import { latin1ToBytes, utf8Bytes } from "../../base/bytes.js";

@@ -1,5 +1,5 @@
 /**
- * Sends keep-alives and questions about leases to the leader, because only the leader knows how much time is left. If
+ * Sends keep-alives and requests about leases to the leader, because only the leader knows how much time is left. If
  * this member leads, its own core answers. After a change of leader, the new one is asked again.
  */
 
@@ -103,7 +103,7 @@ export class LeaseRouter implements Leases {
     return this.lookUp(id, options, otherMember, "beforeLookupWhenForwardLeaseTimeToLive");
   }
 
-  /** Passes on what a turn of the core decided. After a change of leader, questions to the old one go to the next. */
+  /** Passes on what a turn of the core decided. After a change of leader, requests to the old one go to the next. */
   observe({ renewals, leaderChanged }: Pick<Effects, "renewals" | "leaderChanged">): void {
     for (const { ticket, outcome } of renewals) this.renewals.resolve(ticket, outcome);
     if (leaderChanged) this.batches.leaderChanged(this.deps.leaders.current);

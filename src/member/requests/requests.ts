@@ -147,7 +147,7 @@ export class MemberRequests implements Requests {
     const { auth, membership } = this.deps.core.state;
     const identity = loggedIdentity({ auth, hasEtcd: membership.hasEtcd }, caller.identity);
     const data = encodeRaftRequest({ id, identity, field, body });
-    // The first cluster of a standby has accepted its entries already.
+    // The primary of a standby has accepted its entries already.
     if (data.length > this.options.requestBytesMax && field !== RequestField.Standby)
       throw storeError("RequestTooLarge");
     if (this.bytesKept + data.length > limits.uncommittedBytesMax) throw storeError("RequestTooManyRequests");

@@ -1,5 +1,5 @@
 /**
- * Requests that wait for an answer, each until its own deadline. Tickets are consecutive numbers, so a ring finds a waiter by its place.
+ * Requests that wait for an answer, each until its own deadline. Tickets are consecutive numbers, so a ring finds a waiter by its slot.
  * A Map would be slower here. It replaces its table again and again, and V8 keeps the old tables until a full collection, with all waiters
  * in them. So each small collection would copy waiters that nobody needs: four times as much, and a tenth of the time of a put.
  */
@@ -26,7 +26,7 @@ export class Waiter<Value> extends Later<Value> {
 const ringSizeMin = 256;
 
 export class WaitTable<Value, Item extends Waiter<Value> = Waiter<Value>> {
-  /** The waiter with ticket t is at place t modulo the size, from `first` to before `next`. */
+  /** The waiter with ticket t is at slot t modulo the size, from `first` to before `next`. */
   private ring: (Item | undefined)[] = new Array(ringSizeMin).fill(undefined);
   private first: WaitTicket = 1;
   private next: WaitTicket = 1;

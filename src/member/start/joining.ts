@@ -17,7 +17,7 @@ export class Joining {
   get obstacle(): string | undefined {
     if (this.hasJoined) return undefined;
     const { core, acquaintances } = this;
-    // The log of a restored member begins behind the entries of the founders, one for each.
+    // The log of a restored member begins after the entries of the founders, one for each.
     const founders = core.state.membership.members().length;
     if (core.applied > founders) this.hasJoined = true;
     const { backupId, refusal } = acquaintances;

@@ -11,12 +11,12 @@ import { reconcile } from "./reconcile.js";
 
 export interface Loaded extends OpenedLog {
   readonly state: ReplicatedState;
-  /** The log as raft goes on from it. */
+  /** The log as raft continues from it. */
   readonly memoryLog: MemoryLog;
 }
 
 /**
- * Deletes the part of the log on disk that the store has. A start on a nearly full disk needs that room for its first
+ * Deletes the part of the log on disk that the store has. A start on a nearly full disk needs that free space for its first
  * flush. The whole log stays in memory.
  */
 async function compactLog(log: DurableLog, snapshotRecord: SnapshotRecord): Promise<void> {

@@ -26,7 +26,7 @@ import { SiteEntry } from "../../gen/quorate.js";
 
 export interface LoneLogOptions {
   readonly memberId: MemberId;
-  /** The store holds the result of the log up to this place, and this configuration. */
+  /** The store holds the result of the log up to this position, and this configuration. */
   readonly applied: Index;
   readonly confState: ConfState;
   /** `hasId`: the store's timeline has one. `nextId`: random. */

@@ -2,9 +2,9 @@
  * Reconciles the store and the log at start; a crash may have left one ahead of the other. Pure: the caller writes the
  * result.
  *
- * The store's applied mark counts as a snapshot: everything in the store was committed, whatever the log says. A crash
- * after a received image was installed, and before the log had a mark for it, leaves the store ahead of the log. The
- * log then starts again at the store's mark.
+ * The store's applied position counts as a snapshot: everything in the store was committed, whatever the log says. A crash
+ * after a received snapshot was installed, and before the log had a snapshot record for it, leaves the store ahead of the log. The
+ * log then starts again at that position.
  */
 import type { Index, Term } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
@@ -21,13 +21,13 @@ export interface StoredPosition {
 }
 
 export interface Reconciled {
-  /** The log as raft goes on from it. */
+  /** The log as raft continues from it. */
   readonly memoryLog: MemoryLog;
   /** To be made durable before raft starts; undefined where the log on disk needs nothing. */
   readonly append: LogAppend | undefined;
 }
 
-/** Errors: DamageError where the log was cut at an index that the store does not hold. */
+/** Errors: DamageError where the log was compacted at an index that the store does not hold. */
 export function reconcile(recovered: RecoveredLog, { applied, confState }: StoredPosition): Reconciled {
   if (recovered.snapshotRecord.index > applied.index) {
     throw new DamageError(
@@ -46,7 +46,7 @@ export function reconcile(recovered: RecoveredLog, { applied, confState }: Store
     return { memoryLog, append: { entries: [], hardState, snapshotRecord } };
   }
   const { index, term } = recovered.snapshotRecord;
-  // Raft goes on from the store's applied index, so it needs the configuration of that index.
+  // Raft continues from the store's applied index, so it needs the configuration of that index.
   memoryLog.applySnapshot({ data: emptyBytes, metadata: { index, term, confState } });
   memoryLog.append(recovered.entries);
   return { memoryLog, append: undefined };

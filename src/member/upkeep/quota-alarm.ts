@@ -1,5 +1,5 @@
 /**
- * Raises the alarm NOSPACE when this member is above its quota, and ends it when there is room again (--quota-auto-disarm). Each
+ * Raises the alarm NOSPACE when this member is above its quota, and ends it when there is free space again (--quota-auto-disarm). Each
  * member looks after its own alarm, because members may have different quotas. The leader also ends the alarms of members that were
  * removed.
  *
@@ -20,7 +20,7 @@ import { endAlarm, raiseAlarm } from "./alarm-request.js";
 const caller = "member/quota-alarm";
 const lookIntervalMs = 1_000;
 /**
- * A member must have room this many times in a row. Scripts for etcd make room and then disarm the alarm themselves, and they
+ * A member must have free space this many times in a row. Scripts for etcd make room and then disarm the alarm themselves, and they
  * expect to find it.
  */
 const checksWithSpaceMin = 10;

@@ -3,7 +3,7 @@
  * whether the server answers calls. It does not report whether the cluster has a leader; `/readyz` does. A learner refuses these
  * calls, as it refuses most others.
  *
- * A member whose cluster takes no writes, because it follows another one or has handed over, is not serving. Nor is a degraded member that
+ * A member whose cluster accepts no writes, because it follows another one or has handed over, is not serving. Nor is a degraded member that
  * knows a healthy one.
  */
 import type { Clock } from "../../core/ports/clock.js";
@@ -21,7 +21,7 @@ import { type ServiceMethod, unary } from "./service.js";
 const wholeServer = "";
 const { SERVING, NOT_SERVING, SERVICE_UNKNOWN } = HealthCheckResponse_ServingStatus;
 
-/** How often a watch looks whether the cluster takes writes. */
+/** How often a watch looks whether the cluster accepts writes. */
 const lookMs = 500;
 
 export interface ServingDeps {

@@ -6,7 +6,7 @@ import type { CallContext, RequestStream, ResponseSink } from "../../http2/rpc.j
 import type { Admit, Renew, ServiceMethod } from "./service.js";
 
 /**
- * Called for each request that its caller may make, before it is handled. An error refuses the request. A result takes the place of
+ * Called for each request that its caller may make, before it is handled. An error refuses the request. A result replaces
  * the caller, and hears how the request ends.
  */
 export type Hear = (request: unknown, caller: Caller, call: CallContext) => HeardCaller | undefined;

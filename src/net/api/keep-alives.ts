@@ -2,7 +2,7 @@
  * Keep-alives of leases. Those of one stream are renewed in parallel, and answered in the order of the requests.
  *
  * There may be thousands of such streams, each with a request now and then, so their memory is rarely in the
- * processor's cache. To touch little memory, each stream is one object here, and so is each request until its answer
+ * CPU cache. To touch little memory, each stream is one object here, and so is each request until its answer
  * is sent.
  */
 import { assert } from "../../base/assert.js";
@@ -116,7 +116,7 @@ class KeepAlives implements MovableTaker<LeaseId> {
     if (answer.outcome === undefined && answer.failure === undefined) {
       answer.account = this.account;
       this.account.charge(MemoryUse.Requests, renewalBytes);
-      // A refusal would end the lease. So the stream goes on, one request at a time.
+      // A refusal would end the lease. So the stream continues, one request at a time.
       if (!this.account.admits(renewalBytes)) return this.fewerThan(1);
     }
     const { keepAlivesPerStreamMax } = limits;

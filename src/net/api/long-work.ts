@@ -1,4 +1,4 @@
-/** Work for a client that takes many steps. Other requests go on between them, and the work ends when the client has gone. */
+/** Work for a client that takes many steps. Other requests continue between them, and the work ends when the client has gone. */
 import { nextShare } from "../../base/next-turn.js";
 import type { Steps } from "../../base/steps.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";

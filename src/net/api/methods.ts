@@ -1,4 +1,4 @@
-/** All calls of a member without extras: those of etcd, and quorate's own for changes of members. */
+/** All calls of a member without extensions: those of etcd, and quorate's own for changes of members. */
 
 import { etcdVersion } from "../../base/etcd/version.js";
 import type { Member } from "../../member/contract.js";

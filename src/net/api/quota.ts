@@ -1,5 +1,5 @@
 /**
- * The quota (--quota-backend-bytes), as in etcd. A member without room for a request refuses it and raises an alarm
+ * The quota (--quota-backend-bytes), as in etcd. A member without free space for a request refuses it and raises an alarm
  * through the log. From that entry on, every member refuses requests that add data. This ends when a client has made
  * room by compaction (member/upkeep/quota-alarm.ts), or disarms the alarm.
  *
@@ -8,7 +8,7 @@
  * still succeed.
  *
  * A member whose disk or memory is nearly full refuses the same requests without an alarm, and accepts them again by itself.
- * The status is the same, and the text goes on with the reason.
+ * The status is the same, and the text continues with the reason.
  */
 
 import { StoreError, storeError } from "../../base/etcd/errors.js";
@@ -22,7 +22,7 @@ import { errorText } from "./error-table.js";
 /** Most bytes that the store needs for a request in addition to the request's own; etcd's estimate for a key. */
 const overheadBytes = 256;
 
-/** True if the member has no room for the data of this request, by its quota, on its disk or in memory. */
+/** True if the member has no free space for the data of this request, by its quota, on its disk or in memory. */
 export function isOverQuota(member: Member, request: Uint8Array): boolean {
   if (member.upkeep.shortage(request.length) !== undefined) return true;
   return request.length + overheadBytes >= member.keys.spaceLeftBytes;

@@ -34,7 +34,7 @@ export class ReadTimes {
 
   /**
    * For reads of local state that take microseconds, for example of one key. Their duration is recorded as 0: with the two looks at
-   * the clock, a get took a tenth more processor time.
+   * the clock, a get took a tenth more CPU time.
    */
   atOnce<Answer>(name: RequestName, answer: () => Answer): Answer {
     return followed(answer, (error) => this.deps.times.observe(name, error === undefined, 0));

@@ -135,7 +135,7 @@ interface Versions {
  * Adds the checks that run before each handler. Errors: NotSupportedForLearner if the request needs a vote and this
  * member is a learner; InvalidClientAPIVersion; NoLeader if the leader is lost and the client sent the metadata
  * "hasleader"; then those of the request itself, and of the caller's permissions. The streams of a client with "hasleader" also
- * end when the leader is lost. (etcd refuses such requests during a hand-over too, which ends the watches of Kubernetes.)
+ * end when the leader is lost. (etcd refuses such requests during a leadership transfer too, which ends the watches of Kubernetes.)
  */
 export function served(methods: readonly ServiceMethod[], deps: ServeDeps): readonly RpcMethod[] {
   const { registry } = deps;

@@ -1,5 +1,5 @@
 /**
- * Streams the store of this member as etcd's database file, and the file's SHA-256 behind it.
+ * Streams the store of this member as etcd's database file, and the file's SHA-256 after it.
  *
  * A client of quorate gives its file a name. If the transfer breaks off, the member keeps its view of the store for a while, and the next
  * call with this name gets the rest of the same file. A compaction frees no space of an open view, so only
@@ -24,9 +24,9 @@ const keptMsMax = 600_000;
 
 interface Chunk {
   readonly blob: Uint8Array;
-  /** Bytes of the file after this piece. */
+  /** Bytes of the file after this chunk. */
   readonly leftBytes: number;
-  /** Bytes of the file up to the end of this piece; 0 if the client gave no name. */
+  /** Bytes of the file up to the end of this chunk; 0 if the client gave no name. */
   readonly receivedBytes: number;
 }
 
@@ -58,7 +58,7 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
 }
 
 interface OpenFile {
-  /** "" if the client can not go on. */
+  /** "" if the client cannot continue. */
   readonly name: string;
   readonly snapshot: Snapshot;
   readonly view: StoreView;

@@ -230,7 +230,7 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
     }
   }
 
-  /** As in etcd, a watch that the caller may not have is refused, and the stream goes on. */
+  /** As in etcd, a watch that the caller may not have is refused, and the stream continues. */
   private denialOf(request: WatchRequest): string | undefined {
     try {
       this.deps.admit(request);

@@ -44,7 +44,7 @@ export async function admitCaller(
 }
 
 /**
- * The caller has sent a message without a stream. The sender in the message can be another member, whose question or proposal the caller
+ * The caller has sent a message without a stream. The sender in the message can be another member, whose read or proposal the caller
  * passes on.
  */
 export function hearMember({ from, urls }: HttpCaller, deps: EtcdPeerDeps): void {

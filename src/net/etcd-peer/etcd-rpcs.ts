@@ -1,4 +1,4 @@
-/** The questions of `ports/peer-rpcs.ts` to an etcd member, as requests that etcd answers. */
+/** The RPCs of `ports/peer-rpcs.ts` to an etcd member, as requests that etcd answers. */
 
 import type { ClusterId } from "../../base/brand.js";
 import { emptyBytes, utf8Bytes } from "../../base/bytes.js";
@@ -25,7 +25,7 @@ interface MemberAsking extends Asking {
 
 const protobuf = { "Content-Type": "application/protobuf" };
 
-/** Rejects if the peer does not answer in time. Errors: NotCapable if etcd has no such question. */
+/** Rejects if the peer does not answer in time. Errors: NotCapable if etcd has no such RPC. */
 export function askEtcd<Name extends PeerRpc>(
   rpc: Name,
   request: RequestOf<Name>,

@@ -4,7 +4,7 @@
  *
  *   message   size, raftpb.Message
  *   msgapp    0                                                   the link is alive
- *             1, number of entries, each with its size, commit    goes on where the append message before it ended
+ *             1, number of entries, each with its size, commit    continues where the append message before it ended
  *             2, size, raftpb.Message                             an append message, or a proposal
  *
  * The stream "message" says that the link is alive with a heartbeat that has no sender. This member writes append messages in
@@ -59,7 +59,7 @@ interface LongFrame {
 }
 
 /**
- * Puts the pieces of a stream together and reads its messages. Entries that need several chunks are put together in reused memory
+ * Puts the chunks of a stream together and reads its messages. Entries that need several chunks are put together in reused memory
  * (base/reused-memory.ts), where the log keeps the large ones.
  */
 export class FrameReader {

@@ -29,7 +29,7 @@ const openStream: Endpoint = async ({ url, headers, socket }, response, deps) =>
   const kind = streamKinds.find((one) => one === wanted);
   const member = { ...readCaller(headers), from: readId(id) };
   const { from, clusterId, urls, program } = member;
-  // It has taken the place of an etcd member, or takes this one for such a member, and calls with gRPC soon.
+  // It has replaced an etcd member, or takes this one for such a member, and calls with gRPC soon.
   if (program === "quorate") {
     response.end();
     return;

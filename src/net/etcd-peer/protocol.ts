@@ -2,7 +2,7 @@
  * The protocol of etcd's members (rafthttp), over HTTP/1.1 on the peer port. Each member reads Raft messages from two streams that it has
  * opened to each other one (frames.ts). Members of quorate speak it only with those of etcd.
  *
- * At a URL, one program can take the place of the other. So members of quorate say in each head what they are, and neither end takes the
+ * At a URL, one program can replace the other. So members of quorate say in each head what they are, and neither end takes the
  * other for etcd until they speak gRPC.
  */
 import type { IncomingHttpHeaders } from "node:http";

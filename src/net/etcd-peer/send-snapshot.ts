@@ -1,4 +1,4 @@
-/** Sends an image of the store to a member of etcd as one request: a Raft snapshot message, and then the store. */
+/** Sends a snapshot to a member of etcd as one request: a Raft snapshot message, and then the store. */
 import { once } from "node:events";
 import type { ClientRequest } from "node:http";
 import type { Counter } from "../../base/etcd/metrics.js";

@@ -36,7 +36,7 @@ export class StreamRefusal extends Error {
   }
 }
 
-/** The peer has ended the stream. Other than after a failure, it may still answer questions: also those of a member that it has removed. */
+/** The peer has ended the stream. Other than after a failure, it may still answer RPCs: also those of a member that it has removed. */
 export class StreamEnd extends Error {}
 
 export class StreamReader {

@@ -1,4 +1,4 @@
-/** Takes an image of the store from a member of etcd. It comes as one request: a Raft snapshot message, and then the store. */
+/** Takes a snapshot from a member of etcd. It comes as one request: a Raft snapshot message, and then the store. */
 import type { Counter } from "../../base/etcd/metrics.js";
 import { noMember } from "../../core/raft/message.js";
 import { respondNothing } from "../../http2/respond.js";

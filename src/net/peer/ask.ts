@@ -1,4 +1,4 @@
-/** The questions of `ports/peer-rpcs.ts` as calls of the gRPC service. */
+/** The RPCs of `ports/peer-rpcs.ts` as calls of the gRPC service. */
 import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import { PeersDefinition } from "../../gen/peer.js";
 import type { CallMetadata, GrpcChannel } from "../../http2/client.js";
@@ -13,7 +13,7 @@ export interface Asking {
   readonly metadata: CallMetadata;
 }
 
-/** Rejects with RpcStatus. Errors: NotCapable if the release of the called member does not know the question. */
+/** Rejects with RpcStatus. Errors: NotCapable if the release of the called member does not know the RPC. */
 export async function askThrough<Name extends PeerRpc>(
   channel: Pick<GrpcChannel, "unary">,
   rpc: Name,
@@ -29,7 +29,7 @@ export async function askThrough<Name extends PeerRpc>(
   }
 }
 
-/** Asks the member at the first of `urls` that can be reached, on a connection for this question alone. Rejects also with the errors of `connect`. */
+/** Asks the member at the first of `urls` that can be reached, on a connection for this RPC alone. Rejects also with the errors of `connect`. */
 export async function askAt<Name extends PeerRpc>(
   urls: readonly string[],
   rpc: Name,

@@ -5,7 +5,7 @@ import { readPeerUrls } from "../../core/membership/change.js";
 import type { Lineage } from "../../core/membership/lineage.js";
 import { firstFeatureVersion } from "../../core/membership/membership.js";
 
-/** The level of members that do not say it (core/apply/own-requests.ts). */
+/** The feature version of members that do not say it (core/apply/own-requests.ts). */
 export function readFeatureVersion(text: string | undefined): number {
   return /^\d{1,6}$/.test(text ?? "") ? Number(text) : firstFeatureVersion;
 }

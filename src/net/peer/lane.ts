@@ -169,7 +169,7 @@ export class Lane {
   private ended(own: OwnCall, status: RpcStatus): void {
     if (this.own !== own) return;
     this.own = undefined;
-    // Other than after a failure, the peer may still answer questions, also those of a member that it has removed.
+    // Other than after a failure, the peer may still answer RPCs, also those of a member that it has removed.
     own.channel.drain();
     this.failed(own.url, status.code === StatusCode.Ok ? new Error("the peer has ended the call") : status);
     if (own.isAccepted) this.deps.events.unreachable();

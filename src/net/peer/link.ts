@@ -21,7 +21,7 @@ export interface Link {
   send(messages: readonly Message[]): void;
   /** Sends `message` and then the store. Resolves when the peer works on the store. Rejects if it refuses it or leaves. */
   deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void>;
-  /** Rejects if the peer does not answer in time or cannot. Errors: NotCapable if it does not know the question. */
+  /** Rejects if the peer does not answer in time or cannot. Errors: NotCapable if it does not know the RPC. */
   ask<Name extends PeerRpc>(rpc: Name, request: RequestOf<Name>, timeoutMs: number): Promise<AnswerOf<Name>>;
   /** The peer is there: a long pause before the next call ends at once. */
   wake(): void;

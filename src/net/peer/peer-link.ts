@@ -1,6 +1,6 @@
 /**
  * The link to one peer, in the protocol that it speaks. Members of quorate have the gRPC service. What a peer speaks shows when it is
- * called, and may change with each of its starts: a member of quorate can take the place of one of etcd, and back.
+ * called, and may change with each of its starts: a member of quorate can replace one of etcd, and back.
  */
 import type { Histogram } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";

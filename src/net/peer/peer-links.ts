@@ -50,7 +50,7 @@ export interface PeerLinksDeps<Other extends Link> {
   readonly isRemoved: (id: MemberId) => boolean;
   readonly member: (id: MemberId) => MemberRecord | undefined;
   readonly acquaintances: Acquaintances;
-  /** The level that a peer needs (core/apply/own-requests.ts). */
+  /** The feature version that a peer needs (core/apply/own-requests.ts). */
   readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */
   readonly hasQuorum: () => boolean;

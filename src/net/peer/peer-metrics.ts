@@ -37,7 +37,7 @@ export class PeerMetrics {
     for (const label of ["Remote", "To", "From"]) this.registry.forgetLabel(label, hex(peer));
   }
 
-  /** Measures `work`, which sends an image of the store to `peer` or receives one. */
+  /** Measures `work`, which sends a snapshot to `peer` or receives one. */
   async snapshot<Result>(way: "send" | "receive", peer: MemberId, work: Promise<Result>): Promise<Result> {
     const { registry } = this;
     const name = `etcd_network_snapshot_${way}` as const;

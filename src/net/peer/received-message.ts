@@ -6,7 +6,7 @@ import type { Message } from "../../core/raft/message.js";
 import { decodeMessage } from "../../core/raft/message-codec.js";
 import { newMemory } from "../../http2/grpc-framing.js";
 
-/** True for the size of a message that arrives in several pieces, and is put together in reused memory. */
+/** True for the size of a message that arrives in several chunks, and is put together in reused memory. */
 export function isReused(sizeBytes: number): boolean {
   return sizeBytes >= limits.entryBufferBytesMin && sizeBytes <= limits.peerReusedFrameBytesMax;
 }

@@ -41,7 +41,7 @@ export function speaksOtherProtocol(error: unknown): boolean {
   return error instanceof RpcStatus && error.code === StatusCode.Unimplemented;
 }
 
-/** The error of a question. The release of the called member may not know it, or something in it. */
+/** The error of an RPC. The release of the called member may not know it, or something in it. */
 export function rpcError(error: unknown): unknown {
   return error instanceof RpcStatus && error.code === StatusCode.Unimplemented
     ? storeError("NotCapable")

@@ -1,5 +1,5 @@
 /**
- * The messages of each question in `ports/peer-rpcs.ts`. The service in proto/peer.proto has a call with the same name for each.
+ * The messages of each RPC in `ports/peer-rpcs.ts`. The service in proto/peer.proto has a call with the same name for each.
  */
 import { ProtoError } from "../../base/protowire.js";
 import { degradations } from "../../core/health/degradation.js";
@@ -20,7 +20,7 @@ import type {
 import { type GeneratedMessage, generatedCodec } from "../../http2/generated-codec.js";
 import { type Asker, Refusal } from "./admission.js";
 
-/** How a question and its answer stand in their messages. */
+/** How an RPC and its answer stand in their messages. */
 interface RpcForm<Request, Answer, RequestMessage, AnswerMessage> {
   readonly asker: Asker;
   readonly toRequest: (request: Request) => RequestMessage;

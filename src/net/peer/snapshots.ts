@@ -1,4 +1,4 @@
-/** Images of the store between members: the call `Image` of proto/peer.proto. */
+/** Snapshots between members: the call `Image` of proto/peer.proto. */
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -23,7 +23,7 @@ export interface SnapshotSending {
 }
 
 /**
- * Resolves when the peer works on the store. Rejects if it refuses the image or leaves, if nothing moves for too long, and with
+ * Resolves when the peer works on the store. Rejects if it refuses the snapshot or leaves, if nothing moves for too long, and with
  * DamageError.
  */
 export function streamSnapshot(
@@ -56,7 +56,7 @@ export function streamSnapshot(
       stream.end();
     };
     const stream = channel.openStream(snapshotPath, metadata, {
-      // The peer can refuse the image, or leave, while the next chunk is still being read here.
+      // The peer can refuse the snapshot, or leave, while the next chunk is still being read here.
       onMessage: (bytes) => {
         progressed();
         sendAll(HeldBlocks.decode(bytes).list).catch((error: unknown) => {
@@ -81,7 +81,7 @@ export function streamSnapshot(
 }
 
 /**
- * Stores the image in `chunks`, the messages of the call. Errors: DamageError if it is incomplete or altered, ProtoError, SnapshotError.
+ * Stores the snapshot in `chunks`, the messages of the call. Errors: DamageError if it is incomplete or altered, ProtoError, SnapshotError.
  */
 export async function takeSnapshot(
   chunks: AsyncIterable<Uint8Array>,
@@ -97,7 +97,7 @@ export async function takeSnapshot(
   return { message, snapshot: await matching(message, await snapshots.receive(storeIn(rest, received))) };
 }
 
-/** Rejects with SnapshotError if the image is not that of the message, and discards it. */
+/** Rejects with SnapshotError if the snapshot is not that of the message, and discards it. */
 async function matching(message: SnapshotMessage, snapshot: ReceivedSnapshot): Promise<ReceivedSnapshot> {
   const { index, term } = message.snapshot.metadata;
   if (snapshot.applied.index === index && snapshot.applied.term === term) return snapshot;

@@ -109,7 +109,7 @@ export class EtcdDiscoveryService implements DiscoveryService {
       });
       this.metadata = { token: AuthenticateResponse.decode(answer).token };
     } catch (error) {
-      // Like etcd's client, go on if the cluster has no authentication.
+      // Like etcd's client, continue if the cluster has no authentication.
       if (error instanceof RpcStatus && error.code === StatusCode.FailedPrecondition) return;
       channel.close();
       throw error;

@@ -37,7 +37,7 @@ export function storeDirectory(config: ServerConfig): string {
   return join(config.dataDir, "member", "store");
 }
 
-/** The room on the disk of the member. */
+/** The headroom on the disk of the member. */
 export function openHeadroom(config: ServerConfig, logger: Logger): ReservedHeadroom {
   return new ReservedHeadroom(
     new ReserveFile({ storeDir: storeDirectory(config), walDir: config.walDir }),
@@ -78,7 +78,7 @@ function asRefusal(path: string, error: unknown): unknown {
   return isSystemError ? refusal(path, error) : error;
 }
 
-/** Opens the store after a received image was installed, while the member runs. */
+/** Opens the store after a received snapshot was installed, while the member runs. */
 export async function reopenStore(config: ServerConfig, deps: RevisionStoreDeps): Promise<RevisionStore> {
   return openInstalledStore(storeDirectory(config), storeOptions, deps);
 }

@@ -110,7 +110,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     metrics: values.text("metrics") === "extensive" ? ("extensive" as const) : ("basic" as const),
     txnOpsMax: values.number("max-txn-ops"),
     untestedEtcd: values.bool("allow-untested-etcd"),
-    /** How to open each extra, with its settings. */
+    /** How to open each extension, with its settings. */
     extensions: context.extensions.map((extension) => opener(extension, values)),
     /** A compaction sleeps `sleepMs` each time that it has read `revisions` more. */
     compactionPace: {

@@ -121,7 +121,7 @@ function applyKey(shownKey: string, setting: string, value: unknown, values: Fla
   });
 }
 
-/** Adds the place to the message of an error. */
+/** Adds the setting to the message of an error. */
 function withSetting<Result>(shownKey: string, { text }: ConfigScalar, run: () => Result): Result {
   try {
     return run();

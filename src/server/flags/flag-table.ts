@@ -1,4 +1,4 @@
-/** The flags of a member and of its extras. */
+/** The flags of a member and of its extensions. */
 import type { FlagGroup, FlagSpec } from "./flag-spec.js";
 import { clusteringFlags } from "./table/clustering.js";
 import { memberFlags } from "./table/member.js";
@@ -12,7 +12,7 @@ import {
 } from "./table/operation.js";
 import { authFlags, fileSettings, securityFlags } from "./table/security.js";
 
-/** The groups of a member without extras. */
+/** The groups of a member without extensions. */
 const ownGroups: readonly FlagGroup[] = [
   memberFlags,
   clusteringFlags,

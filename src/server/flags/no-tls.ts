@@ -1,6 +1,6 @@
 /** The settings of a connection without TLS, and those of one without checks. */
 
-/** Like in etcd, auto TLS disables all certificate checks: no authority signs the certificates of the other members. */
+/** Like in etcd, auto TLS disables all certificate checks: no CA signs the certificates of the other members. */
 export const noChecks = {
   clientCertFile: "",
   clientKeyFile: "",

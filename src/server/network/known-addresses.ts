@@ -21,7 +21,7 @@ export class KnownAddresses implements Resolver {
   private readonly kept: Map<string, readonly string[]>;
   /** The last answer of DNS for each name, however late it was. */
   private readonly found = new Map<string, readonly string[]>();
-  /** Questions that DNS has not answered yet. Each one takes a thread. */
+  /** Queries that DNS has not answered yet. Each one takes a thread. */
   private readonly asked = new Map<string, Promise<readonly string[]>>();
   private isSaved = true;
   private isSaving = false;

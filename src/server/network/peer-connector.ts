@@ -97,7 +97,7 @@ function peerConnector(
 
 /** Below the 5 s after which etcd closes an idle connection. */
 const idleMsMax = 4_000;
-/** Connections to one member for questions. Its port has room for ten of each member, and two are for streams. */
+/** Connections to one member for RPCs. Its port has room for ten of each member, and two are for streams. */
 const connectionsMax = 8;
 
 /** Begins requests to members that speak etcd's protocol. */

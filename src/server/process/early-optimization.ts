@@ -1,6 +1,6 @@
 /**
  * Lets V8 optimise early while the member has time for it. Under full load, functions soon run often enough anyway, and the compiler
- * would take processor time from the requests. So it would on a machine that others keep busy: in the first two seconds, a member answered
+ * would take CPU time from the requests. So it would on a machine that others keep busy: in the first two seconds, a member answered
  * 150 requests with early optimisation, and 330 without (load average 25 on two cores).
  */
 
@@ -11,7 +11,7 @@ import { cpuMeter } from "./idle-collector.js";
 
 const intervalMs = 500;
 /**
- * A member that uses more of one processor than this, or waits for one, is busy. Three members that share two cores do not get much more
+ * A member that uses more of one core than this, or waits for one, is busy. Three members that share two cores do not get much more
  * each.
  */
 const busyShare = 0.35;

@@ -6,9 +6,9 @@ import v8 from "node:v8";
 import { limits } from "../../base/limits.js";
 import { sharedInterval } from "../../base/shared-interval.js";
 
-/** The processor time of the member is measured in intervals of this length. */
+/** The CPU time of the member is measured in intervals of this length. */
 const intervalMs = 500;
-/** An interval is idle if the member used less of one processor than this: heartbeats and a few requests. */
+/** An interval is idle if the member used less of one core than this: heartbeats and a few requests. */
 const idleShare = 0.05;
 const idleIntervals = 3;
 /**
@@ -17,7 +17,7 @@ const idleIntervals = 3;
  */
 const quietIntervals = 15;
 
-/** Returns a function that returns the processor time of this process since its last call, in ms. */
+/** Returns a function that returns the CPU time of this process since its last call, in ms. */
 export function cpuMeter(): () => number {
   let before = process.cpuUsage();
   return () => {
@@ -44,7 +44,7 @@ export function startIdleCollector(collect: () => void, cachedBytes: () => numbe
     const { used_heap_size: heapBytes, external_memory: externalBytes } = v8.getHeapStatistics();
     const besideCacheBytes = heapBytes + externalBytes - cachedBytes();
     if (collecting) {
-      // This interval contains the processor time of the collection, so it says nothing about the load.
+      // This interval contains the CPU time of the collection, so it says nothing about the load.
       collecting = false;
       aliveBytes = besideCacheBytes;
       return;

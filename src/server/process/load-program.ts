@@ -1,6 +1,6 @@
 /**
  * Runs a bundled program, the server or the commands, with the V8 code cache that the build wrote (`build/bundle-code.mjs`,
- * `build/bundle-used-code.mjs`). The cache saves the server 130 of 380 ms of processor time per start on a busy machine. It is used
+ * `build/bundle-used-code.mjs`). The cache saves the server 130 of 380 ms of CPU time per start on a busy machine. It is used
  * only by the release of Node.js that wrote it. V8 rejects it if other flags are set. In both cases V8 compiles the program.
  */
 import { existsSync, readFileSync } from "node:fs";

@@ -1,13 +1,13 @@
 import { readdirSync } from "node:fs";
 import { getPriority, setPriority } from "node:os";
 
-/** As "nice" counts: a thread at -5 gets three times the processor time of one at 0. */
+/** As "nice" counts: a thread at -5 gets three times the CPU time of one at 0. */
 const raisedPriority = -5;
 
 /**
  * Raises the priority of this process. A member answers in one thread, and beside programs that compute, this thread would wait for a
- * processor with every message, because it uses more time than its share; etcd spreads the same work over many threads. The threads
- * that hash passwords need it too: a log-in on a full machine took 2.5 s without it, and takes 1.1 s.
+ * CPU with every message, because it uses more time than its share; etcd spreads the same work over many threads. The threads
+ * that hash passwords need it too: a login on a full machine took 2.5 s without it, and takes 1.1 s.
  * Nothing changes without the right to do so, or if the process was started with another priority (`nice`).
  */
 export function raisePriority(): void {

@@ -54,7 +54,7 @@ export class ProcessLife {
   }
 
   /**
-   * Stops the member, and lets the process go on without one until the next `serve`. Resolves with false if a signal came
+   * Stops the member, and lets the process continue without one until the next `serve`. Resolves with false if a signal came
    * meanwhile: the process then ends.
    */
   async pause(): Promise<boolean> {

@@ -6,7 +6,7 @@ import { type DerElement, DerError, DerTag, derChildren, derElement } from "../.
 import { pemBlocks } from "../../base/pem.js";
 
 /**
- * The revoked serial numbers. In PEM there may be several lists, for example of an authority and of those below it. Throws
+ * The revoked serial numbers. In PEM there may be several lists, for example of a CA and of those below it. Throws
  * DerError if `bytes` is not a revocation list.
  */
 export function parseRevocationLists(bytes: Buffer): ReadonlySet<bigint> {

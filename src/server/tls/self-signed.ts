@@ -80,7 +80,7 @@ function extensions(hosts: readonly string[], publicPoint: Buffer): readonly Buf
   return [
     extension(Id.keyUsage, usages, critical),
     extension(Id.extendedKeyUsage, sequence(objectId(Id.serverAuth))),
-    // The certificate is also an authority. A client that trusts it can verify the server.
+    // The certificate is also a CA. A client that trusts it can verify the server.
     extension(Id.basicConstraints, sequence(critical), critical),
     extension(Id.subjectKeyIdentifier, element(Tag.OctetString, keyId)),
     ...(names.length === 0 ? [] : [extension(Id.subjectAltName, sequence(...names))]),

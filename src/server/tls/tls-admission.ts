@@ -1,8 +1,8 @@
 /**
- * Checks a certificate that a trusted authority has signed, by etcd's rules. It is accepted if
+ * Checks a certificate that a trusted CA has signed, by etcd's rules. It is accepted if
  *
  * - its common name or one of its host names is allowed,
- * - neither it nor an authority above it is revoked,
+ * - neither it nor a CA above it is revoked,
  * - and, for a member, it is valid for the address that the connection comes from.
  */
 
@@ -50,7 +50,7 @@ export const notAllowedText = "client certificate authentication failed";
 
 interface Revocations {
   readonly serials: ReadonlySet<bigint>;
-  /** The trusted authorities that another authority has certified. Clients need not send their certificates. */
+  /** The trusted CAs that another CA has certified. Clients need not send their certificates. */
   readonly intermediates: readonly X509Certificate[];
 }
 

@@ -76,7 +76,7 @@ const certainFaults: readonly ChainFault[] = [
   "INSECURE_SIGNATURE",
 ];
 
-/** The other members trust the same authorities. They would only say that the connection was lost. */
+/** The other members trust the same CAs. They would only say that the connection was lost. */
 function warnOfOwnCertificate(chain: readonly X509Certificate[], tls: TlsConfig, log: Logger): void {
   const fault = chainFault(chain, trustIn(loadPem(tls.trustedCaFile)).authorities, "client");
   if (fault === undefined || !certainFaults.includes(fault)) return;
@@ -125,9 +125,9 @@ interface TlsContext {
 
 /**
  * The context for connections, made of the files of certificate and key in `pair`, if there are any. `verifies`: the other side
- * needs a certificate of an authority in `trustedCaFile`, or without that file, of one that the system trusts.
+ * needs a certificate of a CA in `trustedCaFile`, or without that file, of one that the system trusts.
  *
- * A member dials an absent one every second. With the authorities of the system, a context takes 30 ms to create.
+ * A member dials an absent one every second. With the CAs of the system, a context takes 30 ms to create.
  */
 function watchedContext(
   pair: readonly string[],

@@ -3,7 +3,7 @@
  * name with the index of its first entry and the member that wrote it:
  *
  *   m1-2026-12-19T18-04-05.db                                     complete, with its SHA-256
- *   m1-2026-12-19T18-04-05.0000000000012345-8e9e05c52164694d.log  the log after it, in pieces
+ *   m1-2026-12-19T18-04-05.0000000000012345-8e9e05c52164694d.log  the log after it, in segments
  *   m1-2026-12-20T18-04-05.db.part                                being written, or left by a crash
  */
 

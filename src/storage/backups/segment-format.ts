@@ -1,5 +1,5 @@
 /**
- * A piece of the archived log: the entries that a member applied, with their time. The bytes of a file:
+ * A segment of the archived log: the entries that a member applied, with their time. The bytes of a file:
  *
  *   quoralog   u32 version of this format
  *   records    u32 length   u32 CRC32C of the content   content; little-endian
@@ -42,7 +42,7 @@ export interface SegmentHead {
 export interface Batch {
   /** When the newest entry was applied, to a tenth of a second. */
   readonly timeMs: EpochMs;
-  /** The revision of the store after the last entry; undefined if the next batch goes on with the same time. */
+  /** The revision of the store after the last entry; undefined if the next batch continues with the same time. */
   readonly revision: Revision | undefined;
   readonly entries: readonly Entry[];
 }

@@ -1,5 +1,5 @@
 /**
- * Reads a piece of the archived log record by record. Whoever follows a piece that grows opens it for each look, and goes on where the last
+ * Reads a segment of the archived log record by record. Whoever follows a segment that grows opens it for each look, and continues where the last
  * one ended: tools such as rsync replace a copy by a new file, and a network file system looks for new bytes when a file is opened.
  */
 
@@ -20,12 +20,12 @@ import {
   type SegmentHead,
 } from "./segment-format.js";
 
-/** The rest of a piece cannot be read. At the end of a piece this is normal after a crash. */
+/** The rest of a segment cannot be read. At the end of a segment this is normal after a crash. */
 export class TruncatedSegment extends Error {
   override readonly name = "TruncatedSegment";
 }
 
-/** Up to where a piece was read. It names the last record, because the file may be replaced by one with other records. */
+/** Up to where a segment was read. It names the last record, because the file may be replaced by one with other records. */
 export interface SegmentPosition {
   readonly recordAt: number;
   readonly checksum: number;
@@ -68,7 +68,7 @@ export class SegmentReader implements AsyncDisposable {
   }
 
   /**
-   * Goes on at the place of an earlier reader. False: there are other records now, and this reader begins with the first one. Errors: TruncatedSegment
+   * Continues at the position of an earlier reader. False: there are other records now, and this reader begins with the first one. Errors: TruncatedSegment
    * if the file has got shorter, because it is being written again.
    */
   async goOn(position: SegmentPosition): Promise<boolean> {

@@ -1,4 +1,4 @@
-/** Etcd's database file as a file on disk, with the SHA-256 that a snapshot has behind its last page. */
+/** Etcd's database file as a file on disk, with the SHA-256 that a snapshot has after its last page. */
 import { createHash } from "node:crypto";
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import { allocateBytes, emptyBytes, equalBytes } from "../../base/bytes.js";

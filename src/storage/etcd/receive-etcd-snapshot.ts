@@ -64,7 +64,7 @@ export async function receiveEtcdSnapshot(
   return { message: { ...message, snapshot: { data: emptyBytes, metadata } }, snapshot };
 }
 
-/** Fills `store` with everything that a member of the same cluster has at that place in the log. */
+/** Fills `store` with everything that a member of the same cluster has at that position in the log. */
 async function joinStore(
   file: EtcdFile,
   store: RevisionStore,

@@ -33,7 +33,7 @@ export interface RestoredSnapshotRecord extends SnapshotRecord {
 }
 
 /**
- * `store` is new, and `members` are all of the new cluster. Returns the mark with which the log begins. Call `startTimeline` when the store has its last write. Errors: SnapshotError,
+ * `store` is new, and `members` are all of the new cluster. Returns the snapshot record with which the log begins. Call `startTimeline` when the store has its last write. Errors: SnapshotError,
  * and those of the store.
  */
 export async function restoreStore(

@@ -20,7 +20,7 @@ export interface EtcdSnapshotBody {
 
 /**
  * Finds the layout, which takes a while: begin the request afterwards, because etcd ends one that pauses for 5 s. The
- * view is a `StoreSnapshot`, for example, and must stay open until the last chunk was read. Its place in the log and its
+ * view is a `StoreSnapshot`, for example, and must stay open until the last chunk was read. Its position in the log and its
  * configuration replace those of `message`. Errors: DamageError.
  */
 export async function openEtcdSnapshot(message: SnapshotMessage, view: StoreView): Promise<EtcdSnapshotBody> {

@@ -1,6 +1,6 @@
 /**
  * The members as the store of etcd's old API v2, which goes along with a snapshot. Etcd 3.5 takes its members from there, 3.6
- * goes on writing to it, and 3.7 ignores it.
+ * keeps writing to it, and 3.7 ignores it.
  */
 import type { MemberId } from "../../base/brand.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";

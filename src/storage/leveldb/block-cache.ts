@@ -17,7 +17,7 @@ export class BlockCache {
     return this.bytes;
   }
 
-  /** Keeps `block`, unless it alone exceeds the budget. `indexed` is its place in the index. */
+  /** Keeps `block`, unless it alone exceeds the budget. `indexed` is its position in the index. */
   add(indexed: IndexedBlock, block: Block): void {
     assert(!this.blocks.has(indexed), "a block is cached once");
     if (block.sizeBytes > this.bytesMax) return;

@@ -24,7 +24,7 @@ export interface BlockDisk {
   append(writes: readonly BlockAppend[]): Promise<void>;
   /** Fewer bytes if the file ends earlier, none if it is missing. The caller may keep them. */
   readSync(file: number, offset: number, length: number): Uint8Array;
-  /** As `readSync`, while other work goes on. */
+  /** As `readSync`, while other work continues. */
   read(file: number, offset: number, length: number): Promise<Uint8Array>;
   remove(file: number): Promise<void>;
   close(): Promise<void>;

@@ -3,7 +3,7 @@
  * would write each block into its log, then into a table, and again when it merges tables; this way a block is written
  * once. WiscKey (Lu and others, FAST 2016) separates values from keys in the same way.
  *
- * - A block is on stable storage before the batch that names its place. After a crash between the two, the file ends with
+ * - A block is on stable storage before the batch that names its location. After a crash between the two, the file ends with
  *   bytes that no key names; they count as garbage.
  * - A file is removed after the batch that deletes the key of its last block, and not while a view is open that may still
  *   read it. After a crash between the two, the next start removes the file.
@@ -90,7 +90,7 @@ export class BlockFiles {
     }
   }
 
-  /** Writes blocks and returns their places, in order. They are on stable storage when it resolves. */
+  /** Writes blocks and returns their locations, in order. They are on stable storage when it resolves. */
   async write(blocks: readonly Uint8Array[]): Promise<readonly BlockLocation[]> {
     const writes = new Map<number, BlockAppend & { readonly parts: Uint8Array[] }>();
     const locations = blocks.map((block): BlockLocation => {

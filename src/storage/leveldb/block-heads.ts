@@ -1,6 +1,6 @@
 /**
  * The heads of a block: the same revisions in the same format, but with the heads of their pairs (core/mvcc/key-value.ts). LevelDB holds
- * them beside the place of a block that lies in a file. So a start, a hash and a compaction take a time that depends on the number of
+ * them beside the location of a block that lies in a file. So a start, a hash and a compaction take a time that depends on the number of
  * keys, and not on the size of their values.
  *
  * Short pairs have no heads, which would take too much of the space that they save. Nor have the blocks that an earlier release wrote,

@@ -1,4 +1,4 @@
-/** The durable content at one moment, decoded. An image of the store has the same content as LevelDB records. */
+/** The durable content at one moment, decoded. A snapshot has the same content as LevelDB records. */
 import type { StoreView } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
 import { damagedStore } from "./damage.js";

@@ -16,7 +16,7 @@
  * bytes in use and to verify the whole content against the mark. It also reveals an old or foreign block in place of
  * the right one.
  *
- * Prefixes of state keys, and the rooms that own them (the names are defined where they are used):
+ * Prefixes of state keys, and the layers that own them (the names are defined where they are used):
  *   raft/  mvcc/  (member/core)   member/ removed/ cluster/  (membership)   alarm/ limit/ standby/ (apply)   lease/ (lease)   auth
  * Each record also has a place in backups: storage/etcd/save-state.ts and import-snapshot.ts.
  */
@@ -51,7 +51,7 @@ export interface StoredBlockKey extends BlockKey {
 export const blockKeyBytes = 21;
 const placedKeyBytes = blockKeyBytes + 8;
 
-/** The key of a block that lies in LevelDB, or without its place. The mark and images of the store know only this one. */
+/** The key of a block that lies in LevelDB, or without its location. The mark and snapshots know only this one. */
 export function encodeBlockKey(key: BlockKey): Uint8Array {
   return encodeFields(key, blockKeyBytes);
 }

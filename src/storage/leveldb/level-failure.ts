@@ -9,7 +9,7 @@ import { refusal } from "../refusal.js";
 import { damagedStore } from "./damage.js";
 import { findDamagedTable } from "./table-check.js";
 
-/** The store can be closed between two slices, at shutdown or to be replaced by an image. */
+/** The store can be closed between two slices, at shutdown or to be replaced by a snapshot. */
 const closedCodes: ReadonlySet<string | undefined> = new Set([
   "LEVEL_DATABASE_NOT_OPEN",
   "LEVEL_ITERATOR_NOT_OPEN",
@@ -37,7 +37,7 @@ export function openFailure(directory: string, error: unknown): Error {
 
 /**
  * The error of a read or write in the open database `directory`. If the content of a table may be the reason, all tables
- * are read; `tables` returns LevelDB's list of them. This blocks the event loop, but the member can not go on if a table
+ * are read; `tables` returns LevelDB's list of them. This blocks the event loop, but the member cannot continue if a table
  * is damaged.
  */
 export function useFailure(directory: string, error: unknown, tables: () => string): Error {

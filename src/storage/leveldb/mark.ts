@@ -9,7 +9,7 @@
  * it accepts the loss of a batch whose every effect was replaced later.
  *
  * A damaged *last* batch is not detected here, because the mark before it matches the content that is left. The start
- * of the member detects it: the Raft log is cut only after a synced batch, so a mark below the first log entry is
+ * of the member detects it: the Raft log is compacted only after a synced batch, so a mark below the first log entry is
  * damage as well.
  *
  * A power cut must not look like damage. Each batch must therefore be on stable storage before the next one is

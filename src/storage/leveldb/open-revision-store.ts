@@ -15,7 +15,7 @@ import {
 } from "./store-directory.js";
 
 /**
- * Opens the revision store in `directory` (`<data-dir>/member/store`), or creates it. Removes images that were not
+ * Opens the revision store in `directory` (`<data-dir>/member/store`), or creates it. Removes snapshots that were not
  * installed before a crash. Errors: StoreError FailedPrecondition if the store is already open, here or in another
  * process; DamageError if the content is not what was written; RefusalError if it can not be read now.
  */
@@ -28,7 +28,7 @@ export function openRevisionStore(
 }
 
 /**
- * Opens the database that an installed image made active, and removes the replaced one. Images that are still being
+ * Opens the database that an installed snapshot made active, and removes the replaced one. Snapshots that are still being
  * received are kept. Errors as `openRevisionStore`.
  */
 export function openInstalledStore(

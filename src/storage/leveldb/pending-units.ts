@@ -138,7 +138,7 @@ export class PendingUnits {
  * Memory for values that wait for their flush. If each value had its own buffer until then, V8 would mark the whole heap every ten
  * thousand puts.
  *
- * Values lie on pages, one after the other. One that will make a block alone gets its own piece, with room for the rest of the block.
+ * Values lie on pages, one after the other. One that will make a block alone gets its own buffer, with room for the rest of the block.
  */
 class ValuePages {
   /** The page that takes the next small values. */

@@ -7,7 +7,7 @@
  * copied in one step.
  *
  * Example: values "abc" and "de" at 8 to 11 and 11 to 13 of the buffer m, and "f" at 0 to 1 of the buffer n, give the
- * starts 8, 11, 0, the ends 11, 13, 1, and the pieces { first 0, m } and { first 2, n }.
+ * starts 8, 11, 0, the ends 11, 13, 1, and the buffers { first 0, m } and { first 2, n }.
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
@@ -28,7 +28,7 @@ export interface ValueMemory {
   readonly hasBlockRoom: boolean;
 }
 
-/** The memory that holds the values from position `first` on, up to the next piece. */
+/** The memory that holds the values from position `first` on, up to the next buffer. */
 interface ValueBuffer {
   first: number;
   readonly memory: ValueMemory;
@@ -212,7 +212,7 @@ export function columnsOf(records: readonly RevisionRecord[]): RevisionColumns {
   return columns;
 }
 
-/** Index of the piece that contains `position`: the last one that begins at or before it. The list must not be empty. */
+/** Index of the buffer that contains `position`: the last one that begins at or before it. The list must not be empty. */
 function bufferAt(buffers: readonly { readonly first: number }[], position: number): number {
   let low = 0;
   let high = buffers.length - 1;

@@ -6,11 +6,11 @@
  *   append, setState ─→ PendingUnits ──flush──→ DurableContent: BlockTable, StateTable, mark ─→ OrderedStore
  *   read ─→ PendingUnits, then BlockTable: index → cache → OrderedStore.getSync
  *
- * Writers take turns (write-turns.ts): a flush, one slice of a compaction, the opening of an image or of a scan.
+ * Writers take turns (write-turns.ts): a flush, one slice of a compaction, the opening of a snapshot or of a scan.
  * Reads see a batch all at once, after it is durable. Until then they still find the blocks that it deletes.
  *
  * On disk, the store may lag behind the Raft log but is never ahead of it. The caller guarantees three things: it tells `flush` when
- * the log has an entry; the log is cut only after a flush; the process ends after a failed flush.
+ * the log has an entry; the log is compacted only after a flush; the process ends after a failed flush.
  */
 
 import { assert } from "../../base/assert.js";
@@ -216,7 +216,7 @@ export class LevelRevisionStore implements RevisionStore {
     }
   }
 
-  /** Call the result when the image or view is closed. */
+  /** Call the result when the snapshot or view is closed. */
   private timeSnapshot(): () => void {
     const startedMs = this.deps.clock.monotonicMs();
     return () => this.deps.observer.snapshotClosed(this.sinceMs(startedMs));

@@ -4,10 +4,10 @@
  *   active            names the database in use: "db-1 <crc32c of the name, hex>\n"; replaced by rename
  *   active.part       an unfinished replacement of `active`; earlier releases called it active.tmp
  *   db-<n>/           a LevelDB; one is active, others were replaced or never became active
- *   incoming-<n>/     an image that is being received
- *   next-<id>/        a complete store that may take the place of the one in use (snapshot/next-stores.ts)
+ *   incoming-<n>/     a snapshot that is being received
+ *   next-<id>/        a complete store that may replace the one in use (snapshot/next-stores.ts)
  *
- * A received image becomes active in three steps, each durable before the next: rename incoming-<n> to db-<n>; write
+ * A received snapshot becomes active in three steps, each durable before the next: rename incoming-<n> to db-<n>; write
  * active.part; rename it to active. After a crash before the last step the old database is still in use, after it the
  * new one.
  *
@@ -59,7 +59,7 @@ export async function listDatabases(directory: string): Promise<string[]> {
   return (await readdir(directory)).filter((name) => databasePattern.test(name)).sort();
 }
 
-/** A directory for an incoming image. `number` is that of its future database. */
+/** A directory for an incoming snapshot. `number` is that of its future database. */
 export interface Incoming {
   readonly path: string;
   readonly number: number;
@@ -87,7 +87,7 @@ async function freeNumber(directory: string): Promise<number> {
   return number;
 }
 
-/** Keeps an incoming database, which must be complete and synced, until `removeNext`. It takes the place of another one with this id. */
+/** Keeps an incoming database, which must be complete and synced, until `removeNext`. It replaces another one with this id. */
 export async function keepAsNext(directory: string, incoming: Incoming, id: string): Promise<void> {
   const path = join(directory, `next-${id}`);
   assert(nextPattern.test(`next-${id}`), "the id of a next store can stand in a name");
@@ -151,7 +151,7 @@ export async function activateIncoming(directory: string, incoming: Incoming): P
   await writeActive(directory, name);
 }
 
-/** "databases" keeps incoming images: another one may be arriving while an image is installed. */
+/** "databases" keeps incoming snapshots: another one may be arriving while a snapshot is installed. */
 export type Leftovers = "all" | "databases";
 
 /** Removes unused databases and, with "all", unfinished files. Returns their names. */

@@ -9,7 +9,7 @@ export interface RevisionStoreObserver {
   /** True at the start of a defragmentation, false at its end, even if it failed. */
   defragmenting(isUnderWay: boolean): void;
   defragmented(durationMs: number): void;
-  /** An image was closed `durationMs` after it was requested. */
+  /** A snapshot was closed `durationMs` after it was requested. */
   snapshotClosed(durationMs: number): void;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Gives back the space of deleted and replaced records. Blocks are rewritten in slices, and reads and writes go on between
+ * Gives back the space of deleted and replaced records. Blocks are rewritten in slices, and reads and writes continue between
  * them.
  */
 import { assert } from "../../base/assert.js";
@@ -119,7 +119,7 @@ export class StoreRewriter {
 
   /**
    * Removes the files of which less than `livePart` is in use, after it moved their blocks to another. It empties one after
-   * the other, so that a nearly full disk needs room for one only. Large blocks inside LevelDB, where the first release left them,
+   * the other, so that a nearly full disk needs free space for one only. Large blocks inside LevelDB, where the first release left them,
    * move to files too.
    */
   private async moveBlocks(livePart: number): Promise<void> {

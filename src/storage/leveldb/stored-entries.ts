@@ -1,6 +1,6 @@
 /**
  * Reads a range of records as if LevelDB held them all: each large block is fetched from its file, and its key loses the
- * place.
+ * location.
  */
 import { limits } from "../../base/limits.js";
 import type { BlockFiles } from "./block-files.js";
@@ -14,7 +14,7 @@ import {
 import type { KeyRange, OrderedStore, OrderedView, StoreEntry } from "./ordered-store.js";
 
 /**
- * Says whether a block in a file is read. If not, its entry is that of LevelDB: the key has the place, and the value is `heads`
+ * Says whether a block in a file is read. If not, its entry is that of LevelDB: the key has the location, and the value is `heads`
  * (block-heads.ts), which may be empty.
  */
 export type NeedsBlock = (key: StoredBlockKey, heads: Uint8Array) => boolean;

@@ -2,9 +2,9 @@
  * Verifies the checksums of LevelDB's table files. LevelDB 1.20, as the package builds it, does not verify them itself.
  *
  *   table = blocks, footer     block = content, type (1 byte), masked CRC32C of both (4 bytes)
- *   footer (48 bytes) = places of the metaindex and of the index, padding, magic number
+ *   footer (48 bytes) = locations of the metaindex and of the index, padding, magic number
  *
- * The index names the place of each data block, the metaindex that of the filter. Both list them as entries of
+ * The index names the location of each data block, the metaindex that of the filter. Both list them as entries of
  * (shared key bytes, own key bytes, value bytes, own part of the key, value), followed by the restart points.
  */
 import { readFileSync } from "node:fs";

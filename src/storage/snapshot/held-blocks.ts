@@ -1,5 +1,5 @@
 /**
- * The blocks that the receiver of an image has already: from an image that broke off, or in the store that the image will replace. The
+ * The blocks that the receiver of a snapshot has already: from a snapshot that broke off, or in the store that the snapshot will replace. The
  * sender leaves them out. A block never changes, so one with the same key is the same block.
  */
 import { concatBytes } from "../../base/bytes.js";
@@ -44,7 +44,7 @@ function nameOf({ main, sub }: RevisionId): string {
   return `${main}.${sub}`;
 }
 
-/** The list that a receiver sends: the keys without their places, one after the other. */
+/** The list that a receiver sends: the keys without their locations, one after the other. */
 export function encodeHeld(keys: readonly Uint8Array[]): Uint8Array {
   return concatBytes(keys.map((key) => key.subarray(0, blockKeyBytes)));
 }

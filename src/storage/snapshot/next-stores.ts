@@ -1,6 +1,6 @@
 /**
  * Keeps complete stores beside the one in use (core/ports/snapshot-store.ts, `NextStores`). leveldb/store-directory.ts has their names,
- * and the steps by which one takes its place.
+ * and the steps by which one replaces it.
  */
 
 import { rm } from "node:fs/promises";

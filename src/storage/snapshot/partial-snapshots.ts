@@ -1,5 +1,5 @@
 /**
- * A database for the next image of the store, with blocks that the sender leaves out (held-blocks.ts): those of an image that broke off,
+ * A database for the next snapshot, with blocks that the sender leaves out (held-blocks.ts): those of a snapshot that broke off,
  * or of the store in use. So a member that needs gigabytes gets them in spite of breaks, and then only what has changed meanwhile.
  */
 import { rm } from "node:fs/promises";
@@ -11,7 +11,7 @@ import { openLevelStore } from "../leveldb/level-store.js";
 import { type Incoming, makeIncoming } from "../leveldb/store-directory.js";
 import { encodeHeld } from "./held-blocks.js";
 
-/** An image comes soon after the question for its blocks, or it is sent again soon after a break. */
+/** A snapshot comes soon after the RPC that lists its blocks, or it is sent again soon after a break. */
 const keptMsMax = 600_000;
 
 export class PartialSnapshots {
@@ -39,7 +39,7 @@ export class PartialSnapshots {
     return begun;
   }
 
-  /** Keeps a database that has a part of an image for the next one. */
+  /** Keeps a database that has a part of a snapshot for the next one. */
   async keep(begun: Incoming): Promise<void> {
     if (this.next !== undefined) return remove(begun);
     this.next = begun;

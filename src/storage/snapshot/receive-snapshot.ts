@@ -1,7 +1,7 @@
 /**
- * Receives a store image next to the store in use, and replaces that store once the image is complete. The steps, and
+ * Receives a snapshot next to the store in use, and replaces that store once the snapshot is complete. The steps, and
  * the effect of a crash between them, are in leveldb/store-directory.ts. The store in use is not touched before
- * `install`. An image in another format arrives the same way.
+ * `install`. A snapshot in another format arrives the same way.
  */
 
 import { rm } from "node:fs/promises";
@@ -23,18 +23,18 @@ import { writeSnapshot } from "./write-snapshot.js";
 export interface SnapshotOnDisk {
   readonly applied: AppliedPosition;
   /**
-   * Makes the image the active database, which the next `openRevisionStore` or `openInstalledStore` opens. The caller
+   * Makes the snapshot the active database, which the next `openRevisionStore` or `openInstalledStore` opens. The caller
    * must close the old store and open the new one: later writes to the old store are lost.
    */
   install(): Promise<void>;
-  /** Deletes the received image. */
+  /** Deletes the received snapshot. */
   discard(): Promise<void>;
   /** Keeps it beside the store in use, for next-stores.ts. */
   keep(id: string): Promise<void>;
 }
 
 /**
- * Writes an image durably to a new database in `directory`, or to the one in `begun`, and verifies it. If the stream is incomplete or
+ * Writes a snapshot durably to a new database in `directory`, or to the one in `begun`, and verifies it. If the stream is incomplete or
  * altered, rejects with StoreError DataLoss and leaves no files. If it breaks off, `begun` keeps what has arrived.
  * Do not call this while `openRevisionStore` of the same directory is running: that call deletes every unused
  * database. `openInstalledStore` does not.
@@ -61,7 +61,7 @@ export function receiveSnapshot(
 }
 
 /**
- * The same for an image in another format. `fill` gets an empty store, which it flushes to stable storage, and the path of a
+ * The same for a snapshot in another format. `fill` gets an empty store, which it flushes to stable storage, and the path of a
  * file that it may write; that file is removed afterwards. If `fill` rejects, so does this, and leaves no files.
  */
 export function receiveStore(

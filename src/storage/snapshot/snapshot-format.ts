@@ -1,5 +1,5 @@
 /**
- * The format of a store image, a stream of bytes. Numbers are big endian:
+ * The format of a snapshot, a stream of bytes. Numbers are big endian:
  *
  *   header    "quorate store image\n", format version u32, length of the mark u32, the mark (leveldb/mark.ts)
  *   records   key length u32, value length u32, key, value: blocks and state records as in LevelDB, in key order
@@ -17,7 +17,7 @@ import type { ContentSummary } from "../leveldb/mark.js";
 import { decodeState } from "../leveldb/state-table.js";
 
 export const snapshotMagic: Uint8Array = latin1ToBytes("quorate store image\n");
-/** The release before this one knows only the first. Only an image that leaves out blocks has the second. */
+/** The release before this one knows only the first. Only a snapshot that leaves out blocks has the second. */
 export const snapshotVersions = { whole: 1, partial: 2 } as const;
 /** In place of the length of a value that is left out. */
 export const heldValue = 0xffff_ffff;

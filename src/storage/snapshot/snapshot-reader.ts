@@ -1,4 +1,4 @@
-/** Parses a received image: chunks of any size in, complete records out. Any error in the stream rejects it. */
+/** Parses a received snapshot: chunks of any size in, complete records out. Any error in the stream rejects it. */
 
 import { createHash } from "node:crypto";
 import { assert } from "../../base/assert.js";
@@ -18,7 +18,7 @@ import {
   trailerStart,
 } from "./snapshot-format.js";
 
-/** The error for an incomplete or altered image. The sender may try again. */
+/** The error for an incomplete or altered snapshot. The sender may try again. */
 export function refusedSnapshot(what: string): StoreError {
   return new StoreError({ code: "Other", status: "DataLoss", text: `snapshot refused: ${what}` });
 }

@@ -1,4 +1,4 @@
-/** Sends an image: the durable store at one moment, in the format of snapshot-format.ts. */
+/** Sends a snapshot: the durable store at one moment, in the format of snapshot-format.ts. */
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { nextTurn } from "../../base/next-turn.js";

@@ -1,5 +1,5 @@
 /**
- * Writes a received image into a store that is empty, or has blocks from before (held-blocks.ts). Large blocks go into files, as when a
+ * Writes a received snapshot into a store that is empty, or has blocks from before (held-blocks.ts). Large blocks go into files, as when a
  * member writes them itself.
  */
 import { assert } from "../../base/assert.js";

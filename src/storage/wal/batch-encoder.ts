@@ -18,7 +18,7 @@ const headBytes = frameHeaderBytes + 3 + crcVarintBytes;
 /** The most bytes that a frame adds to its data: head, tag and length of the data, padding. */
 export const frameOverheadBytesMax = headBytes + 6 + 7;
 
-/** From this size on, another piece for `writev` costs less than a copy. */
+/** From this size on, another buffer for `writev` costs less than a copy. */
 const referredBytesMin = 16 * 1024;
 const initialBytes = 64 * 1024;
 const zeros = new Uint8Array(limits.walFillBytes);
@@ -54,7 +54,7 @@ export class BatchEncoder {
     );
   }
 
-  /** The bytes since `start`, in pieces; valid until the next `start`. */
+  /** The bytes since `start`, in buffers; valid until the next `start`. */
   parts(): readonly Uint8Array[] {
     return this.written.finish();
   }

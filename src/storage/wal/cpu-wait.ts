@@ -1,5 +1,5 @@
 /**
- * Tells waiting for the disk from waiting for a processor. On a busy machine a thread that slept for a moment, for instance in an
+ * Tells waiting for the disk from waiting for a CPU. On a busy machine a thread that slept for a moment, for instance in an
  * fdatasync, gets its turn only some milliseconds later. The disk is not to blame for that time.
  */
 import { closeSync, openSync, readSync } from "node:fs";
@@ -24,10 +24,10 @@ export class CpuWait {
     }
   }
 
-  /** How long this thread has waited for a processor since it began; 0 if that is unknown. */
+  /** How long this thread has waited for a CPU since it began; 0 if that is unknown. */
   totalMs(): number {
     if (this.file === undefined) return 0;
-    // "<time on a processor> <time waited for one> <number of turns>", in nanoseconds.
+    // "<time on a CPU> <time waited for one> <number of turns>", in nanoseconds.
     const length = readSync(this.file, this.text, 0, this.text.length, 0);
     return Number(this.text.toString("latin1", 0, length).split(" ")[1]) / 1e6;
   }

@@ -23,7 +23,7 @@ export interface WriterStart {
   readonly segmentBytes: number;
   /** Oldest first; the last one is in use. */
   readonly segments: readonly SegmentRef[];
-  /** The newest durable mark. */
+  /** The newest durable snapshot record. */
   readonly snapshotRecord: SnapshotRecordLocation;
   readonly offsetBytes: number;
   /** The space of the last segment is allocated on disk up to here. The rest of the file is sparse. */
@@ -44,7 +44,7 @@ export interface PlannedWrite {
 
 export interface SnapshotRecordLocation {
   readonly index: Index;
-  /** The segment that has the mark. */
+  /** The segment that has the snapshot record. */
   readonly segment: SegmentRef;
 }
 
@@ -72,7 +72,7 @@ export class LogWriter {
     this.lastIndex = start.lastIndex;
   }
 
-  /** The first bytes of a new log: the head of its first segment, with a mark at index 0. */
+  /** The first bytes of a new log: the head of its first segment, with a snapshot record at index 0. */
   static firstWrite(metadata: Uint8Array): { readonly bytes: Uint8Array; readonly chain: number } {
     const encoder = new BatchEncoder(0);
     encoder.chainRecord();
@@ -107,12 +107,12 @@ export class LogWriter {
     this.durableSnapshot = this.newestSnapshot;
   }
 
-  /** Index of the newest durable mark. */
+  /** Index of the newest durable snapshot record. */
   get snapshotIndex(): Index {
     return this.durableSnapshot.index;
   }
 
-  /** Removes and returns the oldest segments. The newest durable mark stays, and every entry after it. */
+  /** Removes and returns the oldest segments. The newest durable snapshot record stays, and every entry after it. */
   release(): SegmentRef[] {
     const { segments } = this;
     const { index, segment } = this.durableSnapshot;
@@ -139,7 +139,7 @@ export class LogWriter {
   private encode(append: LogAppend): void {
     const { encoder } = this;
     const { entries, hardState, snapshotRecord } = append;
-    // Entries that directly follow a mark belong to the log after a received snapshot, so the mark is written first.
+    // Entries that directly follow a snapshot record belong to the log after a received snapshot, so the snapshot record is written first.
     const isSnapshotFirst = snapshotRecord !== undefined && entries[0]?.index === snapshotRecord.index + 1;
     if (isSnapshotFirst) this.encodeSnapshotRecord(snapshotRecord);
     for (const entry of entries) {

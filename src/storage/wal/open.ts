@@ -143,7 +143,7 @@ export async function openWal(directory: string, options: OpenOptions, deps: Wal
 export async function readWal(directory: string): Promise<RecoveredLog> {
   const path = resolve(directory);
   const run = newestRun(sortedSegments(await readdir(path)));
-  // Every mark counts, because there is no store that could lag behind it.
+  // Every snapshot record counts, because there is no store that could lag behind it.
   return (await replayFiles(path, run, Number.MAX_SAFE_INTEGER)).recovered;
 }
 

@@ -4,12 +4,12 @@
  * incomplete write.
  *
  * Later records win. An entry whose index already exists replaces that entry and all after it, because a new leader
- * replaced the end of the log (Raft thesis, section 3.5). A mark beyond the last entry, or with another term than the
+ * replaced the end of the log (Raft thesis, section 3.5). A snapshot record beyond the last entry, or with another term than the
  * entry at its index, means that a received snapshot replaced all entries.
  *
  * The checksum does not cover the type of a record. A flipped bit there is found by these rules: an entry has a term
  * and an index and never replaces a committed one; terms never decrease, neither in entries nor in hard states; all
- * metadata records are equal; Crc records have no data; marks and membership changes have some.
+ * metadata records are equal; Crc records have no data; snapshot records and membership changes have some.
  */
 import type { Index, Term } from "../../base/brand.js";
 import { copyBytes, equalBytes } from "../../base/bytes.js";
@@ -37,7 +37,7 @@ export interface LogEnd {
   readonly chain: number;
   readonly lastIndex: Index;
   readonly hardState: HardState;
-  /** The segment that has the recovered mark. */
+  /** The segment that has the recovered snapshot record. */
   readonly snapshotSegment: SegmentRef;
   /** True if an incomplete write follows `offsetBytes`. It must be overwritten with zeros before the next write. */
   readonly torn: boolean;
@@ -91,7 +91,7 @@ export class LogReplay {
     if (snapshotRecord === undefined || snapshotRecord.index !== this.base) {
       throw unusableLog(`it begins after index ${this.base}, but the store ends at ${fromIndex}`);
     }
-    // A crash can keep the commit index of a received image but lose the mark from the same write. The store then has
+    // A crash can keep the commit index of a received snapshot but lose the snapshot record from the same write. The store then has
     // the entries that the log lacks, and the member starts a new log (member/start/reconcile.ts).
     if (this.hardState.commit > Math.max(lastIndex, fromIndex)) {
       throw unusableLog(`entries up to ${this.hardState.commit} were committed, but it ends at ${lastIndex}`);
@@ -224,9 +224,9 @@ export class LogReplay {
 }
 
 /**
- * The hard state, raised to match the entries and the mark. An incomplete write may have lost the hard state that
+ * The hard state, raised to match the entries and the snapshot record. An incomplete write may have lost the hard state that
  * belongs to its first records. Raising it is safe: no vote in the higher term was acknowledged, because its record
- * would still exist, and marks are made of committed entries only.
+ * would still exist, and snapshot records are made of committed entries only.
  */
 function consistentHardState(
   state: HardState,

@@ -22,7 +22,7 @@ const fileStatus = promisify(fs.fstat);
 /** Only the owner has access, because the log holds all data. */
 const fileMode = 0o600;
 
-/** Small enough for the processor's cache while it is compared and copied. */
+/** Small enough for the CPU cache while it is compared and copied. */
 const readBytes = 512 * 1024;
 const zeros = new Uint8Array(Math.max(readBytes, limits.walFillBytes));
 

@@ -5,7 +5,7 @@ import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import { count, readConfState, writeConfState } from "../../core/raft/codec.js";
 import { emptyConfState } from "../../core/raft/types.js";
 
-/** etcd's readers require a configuration in every mark except the first one of a log. */
+/** etcd's readers require a configuration in every snapshot record except the first one of a log. */
 export function encodeSnapshotRecord(snapshotRecord: SnapshotRecord): Uint8Array {
   const writer = new ProtoWriter(64);
   writer.varint(8).varint(snapshotRecord.index).varint(16).varint(snapshotRecord.term);

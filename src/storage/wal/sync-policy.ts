@@ -9,7 +9,7 @@
  * latency counts. With a large batch many clients wait, and the loop should prepare the next batch during the sync.
  *
  * A write without a sync goes to the page cache (32 KB: 10 to 20 µs) and does not wait for the disk, so it runs on
- * the loop even if the disk is slow. The pool needs ten times as much processor time for it. It can still block when
+ * the loop even if the disk is slow. The pool needs ten times as much CPU time for it. It can still block when
  * the system throttles writes or the file system's journal is full.
  *
  * A shared disk stalls now and then: one answer in a hundred takes milliseconds. Leaving the loop for that would make
@@ -18,9 +18,9 @@
  * the pool until the debt is zero. Example: after an answer of 30 ms the pool is used for the next 150 ms.
  *
  * Durations measured through the pool include the time that the event loop was busy, so only the smallest of a window
- * counts. On the loop they are exact, without the time that the thread waited for a processor (cpu-wait.ts).
+ * counts. On the loop they are exact, without the time that the thread waited for a CPU (cpu-wait.ts).
  *
- * On a busy machine each handover between threads waits for a processor, often for several milliseconds. The pool is then
+ * On a busy machine each handover between threads waits for a CPU, often for several milliseconds. The pool is then
  * the worst choice, and its durations say nothing about the disk. So the loop is tried after each window, and its debt shows
  * whether the disk is slow as well.
  */
@@ -29,7 +29,7 @@ export const syncPolicyFigures = {
   fastMs: 0.4,
   /** The loop is tried after one of this many syncs in the pool was that fast. */
   windowSyncs: 32,
-  /** It is also tried if the event loop had to wait for a processor for this long at each of them, on average. */
+  /** It is also tried if the event loop had to wait for a CPU for this long at each of them, on average. */
   busyMachineMs: 0.2,
   /** The average share of time that slower answers may block the loop. */
   debtShare: 0.2,
@@ -47,14 +47,14 @@ export class SyncPolicy {
   private fast = true;
   private seen = 0;
   private smallestMs = Number.POSITIVE_INFINITY;
-  /** The event loop's wait for a processor, in total, at the start of the window. */
+  /** The event loop's wait for a CPU, in total, at the start of the window. */
   private waitedMs = 0;
   /** The debt as of `debtAtMs`. */
   private debtMs = 0;
   private debtAtMs = 0;
   private inDebt = false;
 
-  /** `processorWaitMs` returns how long the event loop has waited for a processor so far. */
+  /** `processorWaitMs` returns how long the event loop has waited for a CPU so far. */
   constructor(private readonly processorWaitMs: () => number) {}
 
   /** True if a write of this size should run on the event loop. */

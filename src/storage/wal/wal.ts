@@ -103,7 +103,7 @@ export class Wal implements DurableLog {
   }
 
   async release(): Promise<void> {
-    // A running append may add a segment or a mark, which changes what can be deleted.
+    // A running append may add a segment or a snapshot record, which changes what can be deleted.
     await this.appending;
     this.checkUsable();
     const segments = this.writer.release();

@@ -138,8 +138,8 @@ export function encodeWatchAnswer(header: ResponseHeader, answer: WatchAnswer): 
 const copiedEventsBytesMax = 512;
 
 /**
- * Heads of answers with shared events are cut from pieces of this size. It is small because one waiting head
- * keeps the whole piece in memory.
+ * Heads of answers with shared events are cut from buffers of this size. It is small because one waiting head
+ * keeps the whole buffer in memory.
  */
 const headPoolBytes = 4096;
 let heads = new ProtoWriter(headPoolBytes);

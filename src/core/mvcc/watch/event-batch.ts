@@ -44,7 +44,7 @@ export class EncodedEvents {
     return this.events.length;
   }
 
-  /** The same events in pieces of less than `bytesMax` each. An event that is larger is a piece by itself. */
+  /** The same events in fragments of less than `bytesMax` each. An event that is larger is a fragment by itself. */
   split(bytesMax: number): readonly EncodedEvents[] {
     const fragments: Event[][] = [];
     let bytes = bytesMax;

@@ -12,7 +12,7 @@
  *
  * Invariants: a live watch has received everything up to `deliveredRevision`. Any other watch has received
  * everything below its `next`, and nothing from `next` on. So no event is lost, repeated or out of order,
- * whichever way a watch moves between these places.
+ * whichever way a watch moves between these states.
  *
  * Not in this file: time, sockets, promises. The owner calls `deliver` after each turn that may have applied
  * entries, before anything else touches the store, and calls `catchUp` soon after the hub called `wake`.
@@ -180,7 +180,7 @@ export class WatchHub implements StreamHub {
   }
 
   /**
-   * Another store took the place of this one. That of a standby may have another history: then the clients that have seen more than both
+   * Another store replaced this one. That of a standby may have another timeline: then the clients that have seen more than both
    * have in common read everything again, as after a compaction.
    */
   private adopt(store: MvccStore): void {
@@ -207,7 +207,7 @@ export class WatchHub implements StreamHub {
   }
 
   private deliverCommitted(source: WatchSource): void {
-    // Behind a gap (gaps.ts), some watches have seen what is lost. Only those in history are looked at.
+    // After a gap (gaps.ts), some watches have seen what is lost. Only those in history are looked at.
     if (!source.readable || source.store.gaps.isBetween(this.delivered, source.store.revision)) {
       this.serveFromHistory();
       return;

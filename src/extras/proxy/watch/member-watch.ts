@@ -29,7 +29,7 @@ export interface WatchOwner {
   shared(events: number, clients: number): void;
   /** It needs no stream any more. */
   closed(source: MemberWatch): void;
-  /** The stream has ended. `watches` go on at another member, or fail. */
+  /** The stream has ended. `watches` continue at another member, or fail. */
   lost(source: MemberWatch, status: RpcStatus, watches: readonly ClientWatch[]): void;
 }
 

@@ -5,7 +5,7 @@
  *     client a ──▶ watch "k" ──▶ member        client a ──┬─▶ watch "k" ──▶ member
  *     client b ──▶ watch "k" ──▶ member        client b ──┘
  *
- * After the loss of a member, each watch goes on at the next member, from its own revision.
+ * After the loss of a member, each watch continues at the next member, from its own revision.
  */
 import type { MetricRegistry } from "../../../base/etcd/metrics.js";
 import { WatchResponse } from "../../../gen/etcdserver.js";
@@ -91,7 +91,7 @@ export class WatchHub implements WatchOwner {
   }
 
   /**
-   * The watches go on at the next member, also if only the user who opened the shared one lost the right to watch. A member that
+   * The watches continue at the next member, also if only the user who opened the shared one lost the right to watch. A member that
    * ended the stream before it answered would do so again.
    */
   lost(source: MemberWatch, status: RpcStatus, watches: readonly ClientWatch[]): void {

@@ -1,6 +1,6 @@
 /**
  * Times of the week at which machines may reboot: "Mon-Fri 22:00-04:00", "Sat 00:00-24:00", "03:00-05:00" for every day. A
- * window that ends before it starts goes on into the next day, and its days are those on which it starts. Times are those of
+ * window that ends before it starts continues into the next day, and its days are those on which it starts. Times are those of
  * the group's time zone, so they follow summer time.
  */
 const dayNames = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"] as const;

@@ -43,7 +43,7 @@ export class Identification {
   }
 
   /**
-   * A client may use its token at a member that has not applied the log-in yet. This member must then catch up with the
+   * A client may use its token at a member that has not applied the login yet. This member must then catch up with the
    * log first: returns a promise that resolves when it has. Undefined: there is no need to wait.
    */
   catchUp(call: CallContext, untilMs: number): Promise<void> | undefined {

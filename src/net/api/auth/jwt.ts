@@ -1,5 +1,5 @@
 /**
- * Signed tokens (RFC 7519). The claims name the user and the auth revision of the log-in, so a member needs only the key to
+ * Signed tokens (RFC 7519). The claims name the user and the auth revision of the login, so a member needs only the key to
  * check them. Supported are the methods of RFC 7518 with RSA, elliptic curves and shared secrets, and EdDSA of RFC 8037.
  */
 import {

@@ -1,5 +1,5 @@
 /**
- * Bcrypt hashes of passwords. A hash takes 0.1 s of processor time on purpose, so other threads compute them (hash-queue.ts).
+ * Bcrypt hashes of passwords. A hash takes 0.1 s of CPU time on purpose, so other threads compute them (hash-queue.ts).
  * Wrong passwords are slowed (wrong-tries.ts).
  */
 import { timingSafeEqual } from "node:crypto";

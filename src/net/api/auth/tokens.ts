@@ -8,7 +8,7 @@ import type { Member } from "../../../member/contract.js";
 export interface LoggedIn {
   readonly name: string;
   readonly authRevision: Revision;
-  /** The token that went through the log with the log-in, so that all members know it; "" if tokens are signed. */
+  /** The token that went through the log with the login, so that all members know it; "" if tokens are signed. */
   readonly token: string;
 }
 
@@ -31,7 +31,7 @@ const draftLetters = 16;
 const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 const simpleToken = /^[a-zA-Z]{16}\.(\d{1,15})$/;
 
-/** `<16 letters>.<index of the log-in, or of the entry before>`. Every member keeps these in memory (auth/sessions.ts). */
+/** `<16 letters>.<index of the login, or of the entry before>`. Every member keeps these in memory (auth/sessions.ts). */
 export function simpleTokens(member: Pick<Member, "access">): Tokens {
   return {
     // Not quite uniform, but 16 letters hold more than 90 random bits in any case.

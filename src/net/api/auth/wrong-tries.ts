@@ -7,7 +7,7 @@ import { limits } from "../../../base/limits.js";
 import type { Clock } from "../../../core/ports/clock.js";
 
 const firstWaitMs = 100;
-/** etcd's clients wait 2 s for a log-in, so a right one still succeeds after wrong ones from the same address. */
+/** etcd's clients wait 2 s for a login, so a right one still succeeds after wrong ones from the same address. */
 const waitMsMax = 1_000;
 /** After this time without a wrong try, the earlier ones are forgotten. */
 const keptMs = 10 * 60_000;

@@ -21,7 +21,7 @@ export interface HttpOptions extends AccessOptions {
   readonly endpoints: ReadonlyMap<string, Endpoint>;
   /** Called before each answer of /metrics. */
   readonly refreshMetrics: () => void;
-  /** Why another cluster takes the writes; undefined: this one does. */
+  /** Why another cluster accepts the writes; undefined: this one does. */
   readonly refusal: () => string | undefined;
 }
 

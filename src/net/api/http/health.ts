@@ -94,7 +94,7 @@ interface HealthDeps {
   readonly member: Member;
   readonly registry: MetricRegistry;
   readonly log: Logger;
-  /** Why another cluster takes the writes; undefined: this one does. */
+  /** Why another cluster accepts the writes; undefined: this one does. */
   readonly refusal: () => string | undefined;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Writes an encoded answer as JSON, in protobuf's mapping as etcd uses it: fields have the names of the .proto files, 64-bit
  * integers are strings, bytes are base64, and default values are omitted. An answer can have gigabytes, so its text is made
- * in pieces, straight from the encoded bytes.
+ * in chunks, straight from the encoded bytes.
  *
  * Texts are latin1 strings with one character for each byte of the answer's UTF-8. Node.js copies those fastest.
  */

@@ -179,7 +179,7 @@ function unexpectedEnd(): RpcStatus {
   return invalid("unexpected EOF");
 }
 
-/** Returns the place of the quote that ends a string, or -1. */
+/** Returns the position of the quote that ends a string, or -1. */
 function stringEnd(json: string, from: number): number {
   for (let end = json.indexOf('"', from); end >= 0; end = json.indexOf('"', end + 1)) {
     let before = end;

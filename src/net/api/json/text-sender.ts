@@ -1,22 +1,22 @@
 /**
- * Sends texts of any length to one client, in their order. A long text is made piece by piece, only as fast as the client
+ * Sends texts of any length to one client, in their order. A long text is made chunk by chunk, only as fast as the client
  * reads, and other requests are served in between.
  *
- * The only text of a response leaves in these pieces. Each text of a stream leaves in one write, and thus as one chunk of
+ * The only text of a response leaves in these chunks. Each text of a stream leaves in one write, and thus as one chunk of
  * HTTP/1.1: etcd does this, and some clients (OpenStack's etcd3gw) take a chunk for an answer. Only a text that is too long
- * for memory is sent in pieces there too.
+ * for memory is sent in chunks there too.
  */
 import { limits } from "../../../base/limits.js";
 import { MemoryUse, Reservation, unlimitedAccount } from "../../../base/memory-budget.js";
 import { nextShare } from "../../../base/next-turn.js";
 import type { HttpResponse } from "../../../http2/server-contract.js";
 
-/** A text that is made while it is sent. Its pieces are latin1 strings with one character for each byte. */
+/** A text that is made while it is sent. Its chunks are latin1 strings with one character for each byte. */
 export interface LongText {
-  /** True after the last piece. */
+  /** True after the last chunk. */
   readonly isOver: boolean;
   next(): string;
-  /** Frees what the text holds. Called after the last piece, and when no more is sent. It may be called again. */
+  /** Frees what the text holds. Called after the last chunk, and when no more is sent. It may be called again. */
   end(): void;
 }
 
@@ -40,7 +40,7 @@ export class TextSender {
     response.on("drain", () => this.charge()).on("close", () => this.unsent.release());
   }
 
-  /** Sends one of several texts. Its first piece is made at once. Returns false if the client is behind. */
+  /** Sends one of several texts. Its first chunk is made at once. Returns false if the client is behind. */
   send(text: LongText): boolean {
     const first = text.next();
     if (text.isOver && this.waiting === 0) return this.write(first);
@@ -71,7 +71,7 @@ export class TextSender {
     await this.room();
   }
 
-  /** Pieces are joined up to `joinedMax` characters. */
+  /** Chunks are joined up to `joinedMax` characters. */
   private async sendLong(first: string, text: LongText, joinedMax: number): Promise<void> {
     this.waiting++;
     await this.last;

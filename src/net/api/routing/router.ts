@@ -262,7 +262,7 @@ function decoded(method: Pick<RpcMethod, "decode" | "kind">, bytes: Uint8Array):
   }
 }
 
-/** Returns the result of `work`. If that fails, now or later, the result of `instead` takes its place. */
+/** Returns the result of `work`. If that fails, now or later, the result of `instead` replaces it. */
 function orElse(work: () => unknown, instead: (error: unknown) => Promise<unknown>): unknown {
   let result: unknown;
   try {

@@ -63,7 +63,7 @@ export function encodeMetaPage(id: 0 | 1, meta: Meta): Uint8Array {
   return bytes;
 }
 
-/** Reads the 64 bytes behind the header of a meta page. Returns bbolt's error text where they are not valid. */
+/** Reads the 64 bytes after the header of a meta page. Returns bbolt's error text where they are not valid. */
 export function decodeMeta(bytes: Uint8Array): Meta | string {
   const view = viewOf(bytes);
   if (view.getUint32(0, true) !== magic) return "invalid database";

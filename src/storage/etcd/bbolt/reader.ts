@@ -137,7 +137,7 @@ export class DatabaseReader {
     return page.count === 0 ? undefined : page.key(page.count - 1);
   }
 
-  /** A small bucket has its only page behind its value. */
+  /** A small bucket has its only page after its value. */
   private *leavesOf(bucket: Uint8Array): Generator<Page> {
     const root = rootOf(bucket);
     if (root !== 0) {
@@ -191,7 +191,7 @@ export class DatabaseReader {
   }
 }
 
-/** 0: the only page stands behind the value of the bucket. */
+/** 0: the only page stands after the value of the bucket. */
 function rootOf(bucket: Uint8Array): number {
   return Number(viewOf(bucket).getBigUint64(0, true));
 }
