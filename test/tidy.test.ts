@@ -1,5 +1,5 @@
 /**
- * The rules of the house as a test: which room may import which, what the pure rooms must not touch, how long a
+ * The rules of the house as a test: which layer may import which, what the pure layers must not touch, how long a
  * file may grow. A rule that is broken here would otherwise be found by a reviewer, late.
  */
 import { execFileSync } from "node:child_process";
@@ -42,13 +42,13 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
   "src/net/etcd-peer/": ["src/net/api/"],
 };
 
-/** Extras are guests: beside the commands, only these lists know them. */
+/** Extensions are optional: beside the commands, only these lists know them. */
 const knowExtensions = ["src/server/extensions.ts", "src/server/programs.ts"];
 
 /** Only these folders may import `base/runtime`. */
 const runtimeUsers = ["src/base/runtime/", "src/server/", "src/http2/", "src/cli/"];
 
-/** Node.js and V8 do not document these. They stand in `runtime` alone, so that a new version of Node.js breaks one room. */
+/** Node.js and V8 do not document these. They stand in `runtime` alone, so that a new version of Node.js breaks one layer. */
 const undocumented: readonly (readonly [what: string, pattern: RegExp])[] = [
   ["a V8 flag changed at run time", /\bsetFlagsFromString\b|\brunInNewContext\b/],
   ["a private field of a Node.js object", /\w\._[a-z]|\b_handle\b|\bprocess\.binding\b/],
@@ -57,7 +57,7 @@ const undocumented: readonly (readonly [what: string, pattern: RegExp])[] = [
   ["a hidden method of Buffer", /\b(?:latin1|utf8|ascii|hex)(?:Slice|Write)\b/],
 ];
 
-/** `base` imports no room, and its strings are in every hot path. */
+/** `base` imports no layer, and its strings are in every hot path. */
 const undocumentedInBase: Readonly<Record<string, string>> = {
   "src/base/bytes.ts": "a hidden method of Buffer",
 };
@@ -130,13 +130,13 @@ function importsOf(file: string): string[] {
 
 const sources = tracked("src/*.ts").filter((file) => !file.startsWith("src/gen/"));
 
-describe("rooms", () => {
-  test("every folder of src is a known room", () => {
+describe("layers", () => {
+  test("every folder of src is a known layer", () => {
     const unknown = sources.filter((file) => file.split("/").length > 2 && !layers.includes(layerOf(file)));
     expect(unknown).toEqual([]);
   });
 
-  test("a room imports only rooms above it", () => {
+  test("a layer imports only layers above it", () => {
     const broken: string[] = [];
     for (const file of sources) {
       const hidden = Object.entries(forbidden)
@@ -152,7 +152,7 @@ describe("rooms", () => {
     expect(broken).toEqual([]);
   });
 
-  test("only the files on the list know an extra by name, and no extra knows another", () => {
+  test("only the files on the list know an extension by name, and no extension knows another", () => {
     const extensionOf = (file: string): string | undefined => /^src\/extras\/[^/]+/.exec(file)?.[0];
     const knowing = sources.filter(
       (file) =>
@@ -172,7 +172,7 @@ describe("rooms", () => {
     expect(strangers).toEqual([]);
   });
 
-  test("only the runtime room uses what Node.js and V8 do not document", () => {
+  test("only the runtime layer uses what Node.js and V8 do not document", () => {
     const broken: string[] = [];
     for (const file of sources) {
       const imports = importsOf(file).some((imported) => imported.startsWith("src/base/runtime/"));
@@ -212,7 +212,7 @@ describe("rooms", () => {
 
 /**
  * A bound that load, a client or an operator can reach stands in `base/limits.ts`, with its reason. `http2`, the client and the extras
- * work without a member, so they have a `limits.ts` each. Any other constant is a detail of its own room.
+ * work without a member, so they have a `limits.ts` each. Any other constant is a detail of its own layer.
  */
 describe("limits", () => {
   const ownLimits = /^src\/(?:http2|client|extras\/[^/]+)\//;
@@ -222,7 +222,7 @@ describe("limits", () => {
   const users = (name: string, definedIn: string): string[] =>
     sources.filter((file) => file !== definedIn && identifiers.get(file)!.has(name));
 
-  test("stand in one file for the member, and in one for each room that works without it", () => {
+  test("stand in one file for the member, and in one for each layer that works without it", () => {
     const files = sources.filter((file) => file.endsWith("/limits.ts"));
     expect(files.filter((file) => !ownLimits.test(file))).toEqual(["src/base/limits.ts"]);
   });
@@ -240,7 +240,7 @@ describe("limits", () => {
     expect(misplaced).toEqual([]);
   });
 
-  test("outside of these files are known to one room only", () => {
+  test("outside of these files are known to one layer only", () => {
     const isFar = (name: string, user: string, file: string): boolean =>
       layerOf(user) !== layerOf(file) && new RegExp(`^import [^;]*\\b${name}\\b`, "m").test(code(user));
     const shared = sources
@@ -255,7 +255,7 @@ describe("limits", () => {
 });
 
 describe("purity", () => {
-  test("the pure rooms have no clock, no chance, no promise, no Node.js", () => {
+  test("the pure layers have no clock, no chance, no promise, no Node.js", () => {
     const pureFiles = sources.filter(
       (name) => pureFolders.some((folder) => name.startsWith(folder)) && !name.startsWith(interfaces),
     );

@@ -17,7 +17,7 @@ import { changedByTxn, countInSpan, countInTxn, keysOfTxn } from "./txn-keys.js"
 
 /**
  * "store": what it changes is in the store, which other clusters have too. "members": it is about this cluster alone, its members and its
- * place beside others. "nothing": it changes nothing that lasts. A login is such a request: each cluster with the store takes its own ones,
+ * replication role. "nothing": it changes nothing that lasts. A login is such a request: each cluster with the store takes its own ones,
  * and also knows those of the primary.
  */
 export type Concern = "store" | "members" | "nothing";

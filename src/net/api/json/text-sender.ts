@@ -2,8 +2,8 @@
  * Sends texts of any length to one client, in their order. A long text is made chunk by chunk, only as fast as the client
  * reads, and other requests are served in between.
  *
- * The only text of a response leaves in these chunks. Each text of a stream leaves in one write, and thus as one chunk of
- * HTTP/1.1: etcd does this, and some clients (OpenStack's etcd3gw) take a chunk for an answer. Only a text that is too long
+ * The only text of a response leaves in these chunks. Each text of a stream leaves in one write, and thus as one chunk in the sense of
+ * HTTP/1.1: etcd does this, and some clients (OpenStack's etcd3gw) take such a chunk for an answer. Only a text that is too long
  * for memory is sent in chunks there too.
  */
 import { limits } from "../../../base/limits.js";
