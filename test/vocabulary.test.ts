@@ -37,8 +37,8 @@ const retiredInDocuments: readonly Retired[] = [
   [/\ban extra\b(?! \w)|\bextras\b(?!\/)/, "extension"],
 ];
 
-/** Texts that keep a retired phrase: the magic bytes of a format, and the subjects of two error messages. */
-const kept = ["quorate store image", "standbys and their first clusters", "changes between two places"];
+/** Texts that keep a retired phrase: the magic bytes of a format. */
+const kept = ["quorate store image"];
 
 /** Returns a line for each retired phrase in `text`, also for one that a line break splits. */
 function findRetired(text: string, retired: readonly Retired[]): readonly string[] {

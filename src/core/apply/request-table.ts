@@ -136,8 +136,8 @@ export const requestTable: { readonly [Field in RequestField]: Row<Field> } = {
   [RequestField.DowngradeVersionTest]: withoutEffect,
 
   [RequestField.UsageLimitSet]: { ...ofStore, subject: "usage limits", featureVersion: 1 },
-  [RequestField.Standby]: { ...ofMembers, subject: "standbys and their first clusters", featureVersion: 2 },
-  [RequestField.Place]: { ...ofMembers, subject: "changes between two places", featureVersion: 3 },
+  [RequestField.Standby]: { ...ofMembers, subject: "standbys and their primaries", featureVersion: 2 },
+  [RequestField.Place]: { ...ofMembers, subject: "failovers and switchovers", featureVersion: 3 },
   [RequestField.Site]: { ...ofMembers, subject: "changes to the known sites", featureVersion: 4 },
 };
 
