@@ -61,6 +61,11 @@ export interface RecordedWatch {
   readonly prevKv: boolean;
   readonly noPut: boolean;
   readonly noDelete: boolean;
+  /**
+   * The client resumes unseen, and after its last event instead of that event's header, as Go's does. A member that lags can then send a
+   * header between the two.
+   */
+  readonly resumesAfterEvent?: boolean | undefined;
   readonly answers: readonly RecordedAnswer[];
   /** All events up to this revision must have arrived. Undefined: the recording ended early. */
   readonly completeTo: number | undefined;
@@ -145,6 +150,8 @@ class WatchCheck {
   private position = 0;
   /** The last header confirmed that all events up to this revision have arrived. */
   private bookmark = 0;
+  /** No later header may be below this. */
+  private headerMin = 0;
   private lastRevision = 0;
   private over = false;
   private present: RecordedAnswer | undefined;
@@ -193,9 +200,11 @@ class WatchCheck {
     for (const event of answer.events) this.event(event);
     if (answer.fragment) return;
     if (answer.events.length > 0) this.expectWhole(answer.events.at(-1)!.pair.modRevision);
-    if (answer.revision < this.bookmark) {
-      this.report("bookmarkable", `the header goes back from ${this.bookmark} to ${answer.revision}`);
+    if (answer.revision < this.headerMin) {
+      this.report("bookmarkable", `the header goes back from ${this.headerMin} to ${answer.revision}`);
     }
+    const resumedAfter = this.watch.resumesAfterEvent ? answer.events.at(-1)?.pair.modRevision : undefined;
+    this.headerMin = Math.max(this.headerMin, resumedAfter ?? answer.revision);
     const promise = answer.events.length > 0 ? "reliable" : "bookmarkable";
     this.expectAllUpTo(answer.revision, promise, `before a header of ${answer.revision}`);
     this.bookmark = Math.max(this.bookmark, answer.revision);

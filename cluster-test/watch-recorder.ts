@@ -8,6 +8,8 @@ export interface WatchPlan {
   readonly prevKv: boolean;
   readonly noPut: boolean;
   readonly noDelete: boolean;
+  /** See `RecordedWatch`. */
+  readonly resumesAfterEvent?: boolean;
   /** For the first create request; 0: the present. */
   readonly startRevision: number;
 }
@@ -42,6 +44,7 @@ export class WatchRecord implements RecordedWatch {
   readonly prevKv: boolean;
   readonly noPut: boolean;
   readonly noDelete: boolean;
+  readonly resumesAfterEvent: boolean | undefined;
 
   constructor(
     readonly name: string,
@@ -53,5 +56,6 @@ export class WatchRecord implements RecordedWatch {
     this.prevKv = plan.prevKv;
     this.noPut = plan.noPut;
     this.noDelete = plan.noDelete;
+    this.resumesAfterEvent = plan.resumesAfterEvent;
   }
 }

@@ -136,7 +136,9 @@ export class Watches implements Workload {
       ...this.streams,
       new ClientWatch(connectTo(access), plan({}), { ...deps("client 1"), someWrites }),
       new ClientWatch(open(1), plan({ prevKv: false }), { ...deps("client 2"), someWrites }),
-      ...(go === undefined ? [] : [new GoWatch(go, access, plan({}), deps("Go client"))]),
+      ...(go === undefined
+        ? []
+        : [new GoWatch(go, access, plan({ resumesAfterEvent: true }), deps("Go client"))]),
     ];
     this.clients = new Clients({ count: 2, restMs: 80, open }, (client, name) => {
       this.disturb();

@@ -141,3 +141,11 @@ describe("the watch checker", () => {
     expect(promisesBroken([right[0]!, answer(3, put(a3), put(b3))], {}, 2)).toEqual(["previous"]);
   });
 });
+
+test("a header may go back only at a client that resumes after its last event, and not below that event", () => {
+  const onlyB = { key: "b", rangeEnd: "" };
+  const resumed = (revision: number): readonly RecordedAnswer[] => [answer(5, put(b3)), answer(revision)];
+  expect(promisesBroken(resumed(4), onlyB)).toEqual(["bookmarkable"]);
+  expect(promisesBroken(resumed(4), { ...onlyB, resumesAfterEvent: true })).toEqual([]);
+  expect(promisesBroken(resumed(2), { ...onlyB, resumesAfterEvent: true })).toEqual(["bookmarkable"]);
+});
