@@ -215,7 +215,7 @@ export class StandbyCommands {
     if (other === "") return;
     const advice = shell`to make this one its standby: quorate standby follow ${other}`;
     const text = `the cluster at ${other} is a primary, so resuming here would cause a split brain`;
-    throw refused("FailedPrecondition", `${text}; ${advice}; to resume all the same: --force`);
+    throw refused("FailedPrecondition", `${text}; ${advice}; to resume anyway: --force`);
   }
 }
 
