@@ -40,7 +40,8 @@ function withoutSecondTerm(out: Buffer): Buffer {
 
 /** Removes what always differs between runs: log lines of Go's client and durations. */
 export function comparableParts({ exitCode, out, error }: Outcome) {
-  const withoutTimes = (text: string): string => text.replace(/(took"?[ =:]+"?)[0-9.]+(µs|ms|s)/g, "$1…");
+  // Standard output is read as Latin-1, where the "µ" of a duration has two characters.
+  const withoutTimes = (text: string): string => text.replace(/(took"?[ =:]+"?)[0-9.]+(Â?µ|m)?s/g, "$1…");
   const withoutLogs = error.replace(/^\{"level".*\n/gm, "");
   return { exitCode, out: withoutTimes(out.toString("latin1")), error: withoutTimes(withoutLogs) };
 }
