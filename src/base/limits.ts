@@ -146,8 +146,8 @@ export const limits = {
    * second costs little.
    */
   quietGarbageBytesMin: 2 * mib,
-  /** An idle member does not collect a larger JavaScript heap than this: the pause would exceed about 0.2 s. */
-  idleCollectHeapBytesMax: 512 * mib,
+  /** A member does not force the collection of a larger JavaScript heap than this: the pause would exceed about 0.2 s. */
+  collectedHeapBytesMax: 512 * mib,
   /** Size of a LevelDB table file. A store of 8 GiB has 1,000 files, and LevelDB maps no more than that into memory. */
   storeFileBytes: 8 * mib,
   /**

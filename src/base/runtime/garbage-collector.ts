@@ -19,8 +19,7 @@ import { runInNewContext } from "node:vm";
  * milliseconds.
  */
 export function garbageCollector(): () => void {
-  setFlagsFromString("--expose-gc");
-  const collect = runInNewContext("gc") as (options: { readonly type: "minor" }) => void;
+  const collect = exposedCollector();
   return () => {
     setFlagsFromString("--stress-incremental-marking");
     // An object that survives two young collections moves to the old generation, so the young one is empty afterwards.
@@ -28,4 +27,13 @@ export function garbageCollector(): () => void {
     collect({ type: "minor" });
     setFlagsFromString("--no-stress-incremental-marking");
   };
+}
+
+/**
+ * Returns V8's `gc`. Without options it frees all garbage before it returns, which pauses the process and discards compiled code.
+ * That is for exact figures: a collection in steps keeps whatever was allocated while it ran.
+ */
+export function exposedCollector(): (options?: { readonly type: "minor" }) => void {
+  setFlagsFromString("--expose-gc");
+  return runInNewContext("gc");
 }

@@ -5,7 +5,9 @@
  * A member with a full heap must still be able to delete all its keys at once. That takes memory before a compaction frees
  * any, because each key gets an older revision. So room for that is kept.
  *
- * What V8 calls used contains garbage. If it seems to be too much, a collection shows how much of it is alive.
+ * What V8 calls used contains garbage. If it seems to be too much, a collection shows how much of it is alive. That
+ * collection runs in steps, and keeps the garbage of the requests that are served meanwhile, which can be half of a small heap. So a
+ * shortage is confirmed by a collection that pauses the process.
  *
  * In a program that embeds members, most of the heap may be the program's own, which does not grow with the keys.
  *
@@ -17,7 +19,7 @@ import { getHeapStatistics } from "node:v8";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { clientMemory } from "../../base/memory-budget.js";
-import { garbageCollector } from "../../base/runtime/garbage-collector.js";
+import { exposedCollector, garbageCollector } from "../../base/runtime/garbage-collector.js";
 import { sharedInterval } from "../../base/shared-interval.js";
 
 const caller = "server/heap";
@@ -110,14 +112,27 @@ export class HeapHeadroom {
    */
   private observeCollections(): () => void {
     const room = new WeakRef(this);
+    const collectNow = exposedCollector();
+    let decidedMs = 0;
     new PerformanceObserver((list, observer) => {
       const existing = room.deref();
       if (existing === undefined) observer.disconnect();
       const collections = list.getEntries() as readonly (PerformanceEntry & { detail?: { kind: number } })[];
-      if (collections.some(({ detail }) => detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR))
-        existing?.decide(getHeapStatistics().used_heap_size);
+      const newest = collections.findLast(
+        ({ detail }) => detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR,
+      );
+      // The collection that confirms a shortage is reported too.
+      if (existing === undefined || newest === undefined || newest.startTime < decidedMs) return;
+      if (existing.needsConfirmation(getHeapStatistics().used_heap_size)) collectNow();
+      existing.decide(getHeapStatistics().used_heap_size);
+      decidedMs = performance.now();
     }).observe({ type: "gc" });
     return garbageCollector();
+  }
+
+  /** In a large heap the pause would be long, and the garbage of one collection is a small part. */
+  private needsConfirmation(usedBytes: number): boolean {
+    return this.reason === undefined && !this.hasRoom(usedBytes) && usedBytes <= limits.collectedHeapBytesMax;
   }
 
   private hasRoom(aliveBytes: number): boolean {

@@ -52,7 +52,7 @@ export function startIdleCollector(collect: () => void, cachedBytes: () => numbe
     idle = usedMs < idleShare * intervalMs ? idle + 1 : 0;
     if (idle < idleIntervals) return;
     // Collecting a larger heap would pause the member long enough to disturb clients or an election.
-    if (heapBytes > limits.idleCollectHeapBytesMax) return;
+    if (heapBytes > limits.collectedHeapBytesMax) return;
     const quiet = idle >= quietIntervals;
     const isSecond = collected && quiet;
     const worthBytes = quiet ? limits.quietGarbageBytesMin : limits.idleGarbageBytesMin;

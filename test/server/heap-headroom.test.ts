@@ -1,0 +1,35 @@
+/** If this fails, garbage is taken for keys, and the large requests of one client stop the writes of all. */
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { interpreterFlags, repositoryRoot, requireOurBinary } from "../support/server-binary.js";
+
+const headroomModule = JSON.stringify(join(repositoryRoot, "dist/server/process/heap-headroom.js"));
+
+/** In a heap of 64 MiB, each of 500 turns makes a text of 1 MiB, and the last `kept` of them stay alive. Returns the warnings. */
+function warningsWith(kept: number): string {
+  const script = `
+    import { setImmediate as nextTurn } from "node:timers/promises";
+    import { HeapHeadroom } from ${headroomModule};
+    const headroom = new HeapHeadroom("member", { info() {}, warn: (_, text) => console.log(text) });
+    let turn = 0;
+    headroom.watch(() => 0, () => turn * 2 ** 20);
+    const bytes = Buffer.alloc(2 ** 20, "x");
+    const texts = [];
+    for (; turn < 500 && headroom.shortage === undefined; turn++) {
+      texts[turn % ${kept}] = bytes.toString();
+      if (turn % 16 === 0) await nextTurn();
+    }`;
+  const flags = [...interpreterFlags(requireOurBinary().path), "--max-old-space-size=64"];
+  return execFileSync(process.execPath, [...flags, "--input-type=module", "-e", script], {
+    encoding: "utf8",
+  });
+}
+
+test("texts that die while V8 marks the heap cause no shortage", () => {
+  expect(warningsWith(20)).toBe("");
+});
+
+test("texts that stay do", () => {
+  expect(warningsWith(48)).toContain("the memory for keys is nearly full");
+});
