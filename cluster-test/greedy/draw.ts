@@ -17,13 +17,16 @@ export const largeKey = (number: number): string => `g/large/${number}`;
 const extremes = [1n, 2n, 1_000n, 2n ** 31n, 2n ** 53n, 2n ** 63n - 1n, -1n, -(2n ** 63n)];
 /** Lengths of the lists at each depth. Each sum is within --max-txn-ops. */
 const listLengths = [[1], [3, 3], [128], [60, 60], [40, 40, 40]];
-const fillBytes = limits.requestBytesMax - 64 * 1024;
+export const fillBytes = limits.requestBytesMax - 64 * 1024;
 /** Keys are in the heap for good, so there are few long ones. */
 const longKeys = 4;
+/** What long texts are filled with. All but the first grow when they are quoted or escaped. The last is no UTF-8. */
+export const fillers = [utf8Bytes(" x"), utf8Bytes("é"), utf8Bytes("\x01"), Uint8Array.of(0xff)];
 
 export class RequestShape {
   private readonly forms = new Map<DescField | DescOneof, unknown>();
   private readonly lengths: readonly number[];
+  private readonly filler: Uint8Array;
   private serial: number;
 
   constructor(
@@ -31,6 +34,7 @@ export class RequestShape {
     private readonly random: Random,
   ) {
     this.lengths = pick(random, listLengths);
+    this.filler = pick(random, fillers);
     this.serial = random.below(100_000);
   }
 
@@ -74,21 +78,27 @@ export class RequestShape {
     else if (values !== undefined) writer.int64Field(number, this.form(field, values.values).number);
     else if (scalar === ScalarType.BOOL) writer.boolField(number, this.form(field, [false, false, true]));
     else if (scalar === ScalarType.BYTES || scalar === ScalarType.STRING)
-      writer.bytesField(number, utf8Bytes(this.text(field, Math.max(0, Math.floor(bytesMax)))));
+      writer.bytesField(number, this.text(field, Math.max(0, Math.floor(bytesMax))));
     else if (scalar !== ScalarType.DOUBLE && this.form(field, [false, false, false, true]))
       writer.bigField(number, pick(this.random, extremes));
   }
 
   /** No text is a host name or a URL, because each has a space. */
-  private text(field: DescField, bytesMax: number): string {
-    if (field.name === "range_end") return this.form(field, ["", greedyKeys.rangeEnd, greedyKeys.rangeEnd]);
+  private text(field: DescField, bytesMax: number): Uint8Array {
+    if (field.name === "range_end")
+      return utf8Bytes(this.form(field, ["", greedyKeys.rangeEnd, greedyKeys.rangeEnd]));
     const serial = this.serial++;
-    if (field.name !== "key") return `g ${serial}`.padEnd(this.form(field, [0, 0, bytesMax]), " x");
+    if (field.name !== "key") return this.filled(`g ${serial}`, this.form(field, [0, 0, bytesMax]));
     return this.form(field, [
-      () => smallKey(serial % 40_000),
-      () => largeKey(serial % 64),
-      () => largeKey(serial % 64),
-      () => `g/long/${serial % longKeys}`.padEnd(bytesMax / 2, "x"),
+      () => utf8Bytes(smallKey(serial % 40_000)),
+      () => utf8Bytes(largeKey(serial % 64)),
+      () => utf8Bytes(largeKey(serial % 64)),
+      () => this.filled(`g/long/${serial % longKeys}`, bytesMax / 2),
     ])();
+  }
+
+  private filled(start: string, bytesMax: number): Uint8Array {
+    const times = Math.max(0, Math.floor((bytesMax - start.length) / this.filler.length));
+    return Buffer.concat([utf8Bytes(start), Buffer.alloc(times * this.filler.length, this.filler)]);
   }
 }

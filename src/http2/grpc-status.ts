@@ -1,6 +1,7 @@
 /** Encodes status, deadline and error texts as header fields (gRPC over HTTP/2). */
 
 import { encodeHeaders, type HeaderPair } from "./hpack-encoder.js";
+import { http2Limits } from "./limits.js";
 import { RpcStatus, StatusCode } from "./rpc.js";
 
 /** The trailers of a call whose head was already sent. */
@@ -19,10 +20,17 @@ export function trailersOnly(status: RpcStatus, httpStatus = 200): Buffer {
 
 function statusPairs(status: RpcStatus): HeaderPair[] {
   const pairs: HeaderPair[] = [["grpc-status", String(status.code)]];
-  if (status.message !== "") pairs.push(["grpc-message", percentEncode(status.message)]);
+  if (status.message !== "") pairs.push(["grpc-message", percentEncode(shortened(status.message))]);
   if (status.details !== undefined)
     pairs.push(["grpc-status-details-bin", Buffer.from(status.details).toString("base64")]);
   return pairs;
+}
+
+/** Cuts a long text between two characters. */
+function shortened(text: string): string {
+  if (Buffer.byteLength(text) <= http2Limits.statusTextBytesMax) return text;
+  const { read } = new TextEncoder().encodeInto(text, new Uint8Array(http2Limits.statusTextBytesMax));
+  return `${text.slice(0, read)}…`;
 }
 
 /** "Percent-Encoded": `%` and all UTF-8 bytes outside space to tilde become %XX. */

@@ -70,6 +70,11 @@ export const http2Limits = {
   headerListBytesMax: 64 * kib,
   /** Encoded size of a header block. It exceeds the decoded size only if the client adds useless bytes on purpose. */
   headerBlockBytesMax: 64 * kib,
+  /**
+   * Bytes of an error text, which may quote a request. Percent-encoding can triple them, and clients in C and Java accept 8 KiB of
+   * trailers.
+   */
+  statusTextBytesMax: 2 * kib,
   /** Frames of one header block. Four of 16 KiB hold the largest block; some clients send smaller frames. */
   continuationFramesMax: 32,
   /** Parsed header blocks that are cached per connection: clients call few methods. */

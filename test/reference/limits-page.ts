@@ -6,6 +6,7 @@ import { auditLimits } from "../../src/extras/audit/limits.js";
 import { dnsLimits } from "../../src/extras/dns/limits.js";
 import { keyListLimits } from "../../src/extras/keys/limits.js";
 import { rebootLimits } from "../../src/extras/reboots/limits.js";
+import { standbyLimits } from "../../src/extras/standby/limits.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { configOf } from "../server/flags/loaded.js";
 import { page, table } from "./markdown.js";
@@ -93,6 +94,8 @@ const data: readonly Row[] = [
     `ResourceExhausted: \`there are ${member.usageLimitsMax} limits already\``,
   ],
   ["name of such a user or prefix", size(member.limitSubjectBytesMax), "InvalidArgument"],
+  ["peer URLs of a member", `${count(member.peerUrlsCharactersMax)} characters`, error("MemberBadURLs")],
+  ["client URLs of another site", `${count(standbyLimits.urlsCharactersMax)} characters`, "InvalidArgument"],
   [
     "the file of `--config-file`",
     size(member.configFileBytesMax),
@@ -129,6 +132,7 @@ const connections: readonly Row[] = [
     `${size(http2.headerBlockBytesMax)} in ${http2.continuationFramesMax} frames`,
     goAway,
   ],
+  ["the text of a gRPC error", size(http2.statusTextBytesMax), "it is cut, and ends with `…`"],
   ["time for a TLS handshake, or for headers", seconds(http2.handshakeTimeoutMs), "the connection is closed"],
   [
     "time between pings (`--grpc-keepalive-min-time`)",

@@ -3,9 +3,10 @@
  * at each start.
  */
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { newMessage } from "../../src/base/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
+import { StandbyWaitRequest, StandbyWaitResponse } from "../../src/gen/quorate.js";
 import { RawClient } from "../net/api/raw-client.js";
 import { TestProcess } from "../support/child-process.js";
 import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../support/cluster.js";
@@ -20,10 +21,10 @@ let plan: ClusterPlan;
 let member: RunningMember;
 let client: RawClient;
 
-beforeAll(async () => {
+beforeEach(async () => {
   plan = await planCluster(1);
 });
-afterAll(async () => {
+afterEach(async () => {
   client?.close();
   await member?.process.kill();
   await plan.directory.remove();
@@ -81,4 +82,16 @@ test("a member with a full heap refuses keys, starts again, and goes on when the
   await client.call(paths.compact, pb.CompactionRequest, pb.CompactionResponse, compaction);
   expect(await fill("b")).toBeGreaterThan(20_000);
   expect(member.process.running).toBe(true);
+});
+
+test("an error that quotes a long request does not fill the heap", async () => {
+  await start();
+  const request = newMessage(StandbyWaitRequest, { standby: "é".repeat(700_000) });
+  const waited = client.call(
+    "/quorate.v1.Standby/StandbyWait",
+    StandbyWaitRequest,
+    StandbyWaitResponse,
+    request,
+  );
+  await expect(waited).rejects.toThrow(/no standby with the client URL é+…$/);
 });

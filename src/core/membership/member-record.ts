@@ -3,7 +3,7 @@
  * context of a membership change. etcd's own tools can read both.
  */
 import type { Index, MemberId } from "../../base/brand.js";
-import { bytesToLatin1, utf8Bytes } from "../../base/bytes.js";
+import { utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
 import { Member as StoredMember } from "../../gen/membership.js";
 
@@ -88,7 +88,7 @@ export function encodeChangeContext(id: MemberId, context: ChangeContext): Uint8
 /** Undefined if the context is empty or is not JSON. This cluster never writes such a context. */
 export function decodeChangeContext(bytes: Uint8Array): ChangeContext | undefined {
   try {
-    const parsed: unknown = JSON.parse(decodeUtf8(bytes));
+    const parsed: unknown = JSON.parse(utf8Text(bytes));
     if (typeof parsed !== "object" || parsed === null) return undefined;
     const fields = parsed as Record<string, unknown>;
     return {
@@ -110,17 +110,6 @@ export function readPlan(hex: string): LearnerPlan {
 
 function stringList(value: unknown): string[] {
   return Array.isArray(value) ? value.filter((item): item is string => typeof item === "string") : [];
-}
-
-/** Decodes UTF-8 by way of percent-encoding, because TextDecoder is not available in the pure layers. */
-function decodeUtf8(bytes: Uint8Array): string {
-  const latin1 = bytesToLatin1(bytes);
-  let escaped = "";
-  for (let at = 0; at < latin1.length; at++) {
-    const code = latin1.charCodeAt(at);
-    escaped += code < 0x80 && code !== 0x25 ? latin1[at] : `%${code.toString(16).padStart(2, "0")}`;
-  }
-  return decodeURIComponent(escaped);
 }
 
 /** The leader gives this learner a vote by itself, as soon as it is in sync. */

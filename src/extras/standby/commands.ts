@@ -28,7 +28,7 @@ import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
 import type { Source } from "./source.js";
 import type { StandbyStatus } from "./status.js";
-import { beginToFollow, clientUrlsOf, refused, writePlace, writeStep } from "./steps.js";
+import { beginToFollow, checkUrlsLength, clientUrlsOf, refused, writePlace, writeStep } from "./steps.js";
 import type { Switchover } from "./switchover.js";
 
 /** For each call to the other cluster. */
@@ -139,9 +139,10 @@ export class StandbyCommands {
     const { member, connect } = this.deps;
     if (endpoints.length === 0)
       throw refused("InvalidArgument", "name the client URLs of a cluster to follow");
+    checkUrlsLength(endpoints);
     await member.requests.linearize(caller);
-    await using other = connect(endpoints);
     try {
+      await using other = connect(endpoints);
       await tryLogin(other, timeoutMs);
       const status = await other.standby.status({ timeoutMs });
       const { role, histories, others } = status;
@@ -188,6 +189,7 @@ export class StandbyCommands {
   private async handOver(request: StandbyHandOverRequest, caller: Caller): Promise<StandbyHandOverResponse> {
     const { member, clock, roles } = this.deps;
     const { successors, id, isFinal, force = false } = request;
+    checkUrlsLength(successors);
     const isResume = successors.length === 0 && id === "";
     await nameTimeline(this.deps);
     if (isResume && !force && !roles.acceptsWrites) await this.checkNoOtherPrimary();

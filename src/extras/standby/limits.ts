@@ -8,6 +8,8 @@ export const standbyLimits = {
   partBytes: 256 * kib,
   /** Records in one entry, such as leases, for the same reason. */
   partRecords: 4_096,
+  /** Length of the list of client URLs of a site, in characters: some hundred URLs. They go into the store and into reports. */
+  urlsCharactersMax: 16 * kib,
   /** A standby that is further behind would keep the primary from writing for too long in a switchover. */
   nearMsMax: 3_000,
   nearRevisionsMax: 50_000,

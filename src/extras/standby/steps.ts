@@ -7,6 +7,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { commonPosition } from "../../core/timeline/history.js";
 import { PlaceEntry, SiteEntry, StandbyEntry, type StoreHistory } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
+import { standbyLimits } from "./limits.js";
 
 export type StandbyStep = NonNullable<StandbyEntry["step"]>;
 export type PlaceStep = NonNullable<PlaceEntry["step"]>;
@@ -55,4 +56,11 @@ export function clientUrlsOf({ cluster }: Member): string[] {
 
 export function refused(status: keyof typeof GrpcCode, reason: string): StoreError {
   return new StoreError({ code: "Other", status, text: `etcdserver: ${reason}` });
+}
+
+/** For the URLs in a request. Errors: InvalidArgument. */
+export function checkUrlsLength(urls: readonly string[]): void {
+  const { urlsCharactersMax } = standbyLimits;
+  if (urls.join().length > urlsCharactersMax)
+    throw refused("InvalidArgument", `the URLs of a site have more than ${urlsCharactersMax} characters`);
 }

@@ -10,6 +10,7 @@
 
 import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
+import { limits } from "../../base/limits.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { type MemberChange, readPeerUrls } from "../../core/membership/change.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
@@ -130,7 +131,8 @@ function answer(member: Member, members: readonly MemberRecord[]): Answer {
 
 function checkedUrls(texts: readonly string[]): readonly string[] {
   const urls = readPeerUrls(texts);
-  if (urls === undefined) throw storeError("MemberBadURLs");
+  if (urls === undefined || urls.join().length > limits.peerUrlsCharactersMax)
+    throw storeError("MemberBadURLs");
   return urls;
 }
 

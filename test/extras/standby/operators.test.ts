@@ -1,6 +1,7 @@
 /** What people type at two sites. If this fails, two clusters take writes and nobody knows, or writes vanish without a trace. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { GrpcCode } from "../../../src/base/grpc-code.js";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { server, type TwoSites, typed } from "./sites.js";
 
@@ -80,4 +81,11 @@ test("two sites that were both started as a standby of the other say how to go o
   await expect
     .poll(async () => (await second.client().standby.status()).problem)
     .toContain("start one of both without --standby-of");
+});
+
+test("`standby follow` names a URL that is malformed", async () => {
+  const member = await server();
+  const begun = member.client().standby.begin(["http://127.0.0.1:port"]);
+  await expect(begun).rejects.toMatchObject({ code: GrpcCode.FailedPrecondition });
+  await expect(begun).rejects.toThrow('endpoint "http://127.0.0.1:port"');
 });
