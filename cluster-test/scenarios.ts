@@ -15,7 +15,7 @@ import { effects } from "./effects/scenario.js";
 import { runFailpointLoop } from "./failpoint-loop.js";
 import { runFullDisk } from "./full-disk.js";
 import { greedy } from "./greedy/scenario.js";
-import { kubeDay, kubernetes } from "./kubernetes/scenarios.js";
+import { kubeDay, kubeFailover, kubernetes } from "./kubernetes/scenarios.js";
 import { runLeaseMass } from "./lease-mass.js";
 import { mix } from "./mix/scenario.js";
 import { type MixedReport, runMixed } from "./mixed.js";
@@ -351,6 +351,7 @@ export const scenarios: readonly Scenario[] = [
   takeover,
   takeoverLarge,
   kubernetes,
+  kubeFailover,
   kubeDay,
   alerts,
   effects,

@@ -215,6 +215,11 @@ export class KubeApiServer {
     return path;
   }
 
+  /** The lines of its log that match. */
+  logged(pattern: RegExp): readonly string[] {
+    return this.process.stderr.text.split("\n").filter((line) => pattern.test(line));
+  }
+
   async stop(): Promise<void> {
     this.agent.destroy();
     await this.process.stop(stopMsMax);

@@ -10,6 +10,7 @@ import type { FleetSize } from "./fleet.js";
 import { kwokProgram } from "./kwok.js";
 import { checkLead } from "./leads.js";
 import { runKubernetes } from "./run.js";
+import { runTwoSites } from "./two-sites.js";
 
 export const kubernetes: Scenario = {
   name: "kubernetes",
@@ -21,6 +22,18 @@ export const kubernetes: Scenario = {
     log(`Kubernetes ${programs.version}`);
     const program = programs.paths["kube-apiserver"];
     return runKubernetes(binary, { program, clients: 6, rounds: rounds ?? 6, changesBetween: 50, log });
+  },
+};
+
+export const kubeFailover: Scenario = {
+  name: "kube-failover",
+  about:
+    "an API server of Kubernetes and npm's etcd3 list a primary and its standby: neither notices a switchover, both continue after a failover, and the compactor too",
+  run: async ({ binary, members = 3, log }) => {
+    const programs = await kubernetesPrograms();
+    if ("missing" in programs) return programs.missing;
+    log(`Kubernetes ${programs.version}`);
+    return runTwoSites(binary, { program: programs.paths["kube-apiserver"], members, log });
   },
 };
 
