@@ -142,6 +142,10 @@ export class Victims {
     return this.plan.members.map((member) => this.ground.endpoint(member));
   }
 
+  get urls(): readonly string[] {
+    return this.running.map((member) => member.url(""));
+  }
+
   endpoint(at: number): string {
     return this.endpoints[at]!;
   }
@@ -193,6 +197,12 @@ export class Victims {
     if (this.process(at).running) return;
     this.endedErrors.push(...errorLinesOf(this.running[at]!));
     this.running[at] = this.spawn(at, env, args);
+  }
+
+  /** Starts all members that have ended, and waits until all are healthy. */
+  async restartAll(): Promise<void> {
+    for (let at = 0; at < this.count; at++) this.restart(at);
+    await this.allHealthy();
   }
 
   /** Member `at` runs this server from its next start on. */

@@ -33,9 +33,10 @@ export class Prometheus {
     private readonly url: string,
   ) {}
 
+  /** `sites`: the endpoints of each. */
   static async start(
     job: string,
-    { targets, alerts }: { readonly targets: readonly string[]; readonly alerts: readonly Alert[] },
+    { sites, alerts }: { readonly sites: readonly (readonly string[])[]; readonly alerts: readonly Alert[] },
   ): Promise<Prometheus> {
     const program = await goTool("prometheus");
     const directory = await makeTempDir("prometheus");
@@ -45,7 +46,12 @@ export class Prometheus {
     const config = {
       global: { scrape_interval: "1s", scrape_timeout: "1s", evaluation_interval: "1s" },
       rule_files: [file("rules.json")],
-      scrape_configs: [{ job_name: job, static_configs: [{ targets }] }],
+      scrape_configs: [
+        {
+          job_name: job,
+          static_configs: sites.map((targets, at) => ({ targets, labels: { site: `${at}` } })),
+        },
+      ],
     };
     await writeFile(file("rules.json"), JSON.stringify({ groups: [{ name: "all", rules: alerts }] }));
     await writeFile(file("prometheus.json"), JSON.stringify(config));

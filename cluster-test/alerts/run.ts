@@ -1,13 +1,13 @@
 /**
- * Prometheus watches a cluster with the alerts of etcd's operators. None fires while the cluster does well. Each fires when its cause
+ * Prometheus watches a cluster and its standby with the alerts of etcd's operators. None fires while the cluster does well. Each fires when its cause
  * is there, and ends with it.
  */
 import { availableParallelism, loadavg } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import { MixGround } from "../mix/ground.js";
-import type { Route } from "../mix/links.js";
-import { Victims } from "../victims.js";
+import { loopback, Victims } from "../victims.js";
+import { type Cause, causes, quotaBytes, slowRequests } from "./causes.js";
 import { startLoad } from "./load.js";
 import { Prometheus } from "./prometheus.js";
 import { etcdAlerts, ownAlerts } from "./rules.js";
@@ -19,120 +19,11 @@ export interface AlertsReport {
   readonly unseen: readonly string[];
 }
 
-interface Field {
-  readonly victims: Victims;
-  readonly ground: MixGround;
-}
-
-interface Cause {
-  readonly name: string;
-  readonly alerts: readonly string[];
-  /** Returns how to end it. Its alerts must end then. */
-  readonly begin: (field: Field) => Promise<() => unknown>;
-}
-
 const job = "etcd";
-const slowRequests = "etcdGRPCRequestsSlow critical";
-const quotaBytes = 64 * 1024 * 1024;
 const pollMs = 500;
 /** The longest rules look at 15 minutes, or wait for 20. In this time there are 40 (rules.ts). */
 const healthyMs = 60_000;
 const causeMsMax = 100_000;
-
-const causes: readonly Cause[] = [
-  {
-    name: "slow links",
-    alerts: ["etcdMemberCommunicationSlow warning"],
-    begin: async ({ victims, ground }) => {
-      const all = Array.from({ length: victims.count }, (_, at) => at);
-      const routes = all.flatMap((from) => victims.others(from).map((to): Route => [from, to]));
-      return ground.links.impose({ routes, cut: false, delayMs: 100, jitterMs: 0, lossRate: 0 });
-    },
-  },
-  {
-    name: "slow disks",
-    alerts: [
-      "etcdHighFsyncDurations warning",
-      "etcdHighFsyncDurations critical",
-      "etcdHighCommitDurations warning",
-      slowRequests,
-      "SlowDisk warning",
-    ],
-    begin: async ({ victims, ground }) => {
-      const set = (failure: "lateSyncs" | "nothing"): Promise<unknown> =>
-        Promise.all(victims.endpoints.map((_, at) => ground.faultyDisks?.fail(victims.member(at), failure)));
-      await set("lateSyncs");
-      return () => set("nothing");
-    },
-  },
-  {
-    name: "a leader that changes each second",
-    alerts: ["etcdHighNumberOfLeaderChanges warning", "ManyLeaderChanges warning"],
-    begin: async ({ victims }) => {
-      let isOver = false;
-      const moving = (async () => {
-        for (let at = 0; !isOver; at++) {
-          await victims.makeLeader(at % victims.count).catch(() => {});
-          await delay(1_000);
-        }
-      })();
-      return () => {
-        isOver = true;
-        return moving;
-      };
-    },
-  },
-  {
-    name: "a dead member",
-    alerts: ["etcdMembersDown warning", "MemberDown warning", "MembersDisconnected warning"],
-    begin: async ({ victims }) => {
-      await victims.kill(0);
-      return () => restart(victims, [0]);
-    },
-  },
-  {
-    name: "no majority",
-    alerts: [
-      "etcdInsufficientMembers critical",
-      "etcdNoLeader critical",
-      "etcdHighNumberOfFailedProposals warning",
-      "etcdHighNumberOfFailedGRPCRequests warning",
-      "etcdHighNumberOfFailedGRPCRequests critical",
-      "NoQuorum critical",
-      "NoLeader critical",
-      "FailedProposals warning",
-    ],
-    begin: async ({ victims }) => {
-      await Promise.all([victims.kill(0), victims.kill(1)]);
-      return () => restart(victims, [0, 1]);
-    },
-  },
-  {
-    name: "a store that fills",
-    alerts: [
-      "etcdDatabaseQuotaLowSpace critical",
-      "etcdExcessiveDatabaseGrowth warning",
-      "StoreAlmostFull warning",
-      "AlarmRaised critical",
-    ],
-    begin: async ({ victims }) => {
-      await using client = victims.connect();
-      const value = Buffer.alloc(1024 * 1024, 1);
-      for (let at = 0; at * value.length < 2 * quotaBytes; at++)
-        await client.kv.put(`full/${at}`, value).catch(() => {}); // The store is full.
-      return async () => {
-        await using cleaner = victims.connect();
-        const { header } = await cleaner.kv.delete("full/", { prefix: true });
-        await cleaner.kv.compact(header!.revision, { physical: true });
-      };
-    },
-  },
-];
-
-async function restart(victims: Victims, members: readonly number[]): Promise<void> {
-  for (const at of members) victims.restart(at);
-  await victims.allHealthy();
-}
 
 /** Throws at the end if an alert was wrong, so that one run shows all that are. */
 export async function runAlerts(
@@ -150,6 +41,7 @@ export async function runAlerts(
     },
     behindRelays: true,
   });
+  let standby: Victims | undefined;
   let endLoad: (() => Promise<void>) | undefined;
   let prometheus: Prometheus | undefined;
   const faults: string[] = [];
@@ -159,7 +51,9 @@ export async function runAlerts(
   };
   try {
     endLoad = await startLoad(victims.connect(), { storeBytes: quotaBytes / 3 });
-    prometheus = await Prometheus.start(job, { targets: victims.endpoints, alerts });
+    const extraArgs = [`--standby-of=${victims.urls.join()}`, `--quota-backend-bytes=${quotaBytes}`];
+    standby = await Victims.start(binary, { count: 1, extraArgs, ground: loopback, isStandby: true });
+    prometheus = await Prometheus.start(job, { sites: [victims.endpoints, standby.endpoints], alerts });
     const wrong = await firedWithin(prometheus, healthyMs, () => false);
     // On a machine with much other work, requests are slow indeed.
     if (loadavg()[0]! > availableParallelism() && wrong.delete(slowRequests))
@@ -168,7 +62,7 @@ export async function runAlerts(
     const seconds: Record<string, number> = {};
     for (const cause of causes) {
       const startedMs = performance.now();
-      const end = await cause.begin({ victims, ground: ground! });
+      const end = await cause.begin({ victims, ground: ground!, standby });
       const fired = await firedWithin(prometheus, causeMsMax, (seen) =>
         cause.alerts.every((name) => seen.has(name)),
       );
@@ -187,6 +81,7 @@ export async function runAlerts(
   } finally {
     await prometheus?.stop();
     await endLoad?.();
+    await standby?.destroy();
     await victims.destroy();
   }
 }

@@ -49,7 +49,10 @@ const compactorFailure = /compact failed/;
 export async function runTwoSites(binary: ServerBinary, options: TwoSitesOptions): Promise<TwoSitesReport> {
   const undo: (() => unknown)[] = [];
   const startSite = async (primary?: Site): Promise<Site> => {
-    const extraArgs = ["--standby-forward", ...(primary ? [`--standby-of=${urlsOf(primary).join()}`] : [])];
+    const extraArgs = [
+      "--standby-forward",
+      ...(primary ? [`--standby-of=${primary.members.urls.join()}`] : []),
+    ];
     // Either site may be the standby when it starts again.
     const members = await Victims.start(binary, {
       count: options.members,
@@ -137,19 +140,19 @@ class TwoSitesRun {
   /** The standby is down while the primary accepts its last writes. */
   async failOverWithLoss(primary: Site, standby: Site): Promise<Recovery> {
     const { mirror } = this.clients;
-    await restart(standby);
+    await standby.members.restartAll();
     await this.follow(standby, primary);
     await standby.members.killAll();
     await this.create("lost");
     await primary.members.killAll();
-    await restart(standby);
+    await standby.members.restartAll();
     const recovery = await this.promote(standby, "failover-with-loss");
     if (mirror.objects.has("lost")) throw new Error("the API server still shows an object that was lost");
     return recovery;
   }
 
   private async follow(standby: Site, primary: Site): Promise<void> {
-    await standby.client.standby.begin(urlsOf(primary));
+    await standby.client.standby.begin(primary.members.urls);
     await caughtUp(standby.client);
     const name = `confirmed-${this.confirmed.length}`;
     await this.create(name);
@@ -198,15 +201,6 @@ class TwoSitesRun {
     };
     await within(patienceMs(1), `a compaction above revision ${revision}`, dropped());
   }
-}
-
-function urlsOf({ members }: Site): readonly string[] {
-  return members.endpoints.map((endpoint) => `http://${endpoint}`);
-}
-
-async function restart({ members }: Site): Promise<void> {
-  for (let at = 0; at < members.count; at++) members.restart(at);
-  await members.allHealthy();
 }
 
 function versionsOf(objects: readonly KubeObject[]): ReadonlyMap<string, string> {

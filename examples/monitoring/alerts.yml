@@ -3,7 +3,7 @@ groups:
   - name: quorate
     rules:
       - alert: NoQuorum
-        expr: sum by (job) (up{job="quorate"}) < floor(count by (job) (up{job="quorate"}) / 2) + 1
+        expr: sum by (job, site) (up{job="quorate"}) < floor(count by (job, site) (up{job="quorate"}) / 2) + 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -102,7 +102,8 @@ groups:
         annotations:
           summary: "A machine of the group {{ $labels.group }} has waited {{ $value | humanizeDuration }} to reboot."
 
-      # The next three are for two sites (docs/recover/standby.md). Scrape the members of both.
+      # The next three are for two sites (docs/recover/standby.md). Scrape the members of both, and give each site its own
+      # value of the label "site": NoQuorum counts by it.
       - alert: StandbyLagging
         expr: quorate_standby_age_seconds{job="quorate"} > 30
         for: 2m
