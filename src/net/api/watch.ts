@@ -163,9 +163,12 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
     return watchHandover(this.stream.continuations());
   }
 
-  /** A client resumes a watch after its last event, which a compaction may have passed since. */
+  /**
+   * A client resumes a watch after its last response, which a compaction may have passed since. Only watches with `progress_notify`
+   * may be told, each by its id: npm's etcd3 throws at a notification for the whole stream.
+   */
   prepareResume(): void {
-    if (this.stream.isCompactedAfter(this.openedRevision)) this.stream.requestProgress();
+    if (this.stream.isCompactedAfter(this.openedRevision)) this.stream.notifyAll();
   }
 
   events(watch: Watch, events: EncodedEvents, revision: Revision): boolean {

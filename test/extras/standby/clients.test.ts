@@ -134,3 +134,18 @@ test("a standby that is cut off ends the watches that ask for a leader, and keep
   content.create("k");
   expect((await content.take()).created).toBe(true);
 });
+
+test("before its stream ends, only a watch with progress_notify hears that it is past a compaction, by its own id", async () => {
+  const { first, standby } = await startSites();
+  const client = rawClientOf(first);
+  const session = client.watch();
+  for (const progressNotify of [false, true]) {
+    session.create("k", { progressNotify });
+    await session.take();
+  }
+  const revision = await client.put("other", "");
+  await client.compact(revision);
+  await standby.client().standby.promote({ afterLastWrite: true });
+  await session.ended;
+  expect(session.untaken).toMatchObject([{ watchId: 1n, header: { revision: BigInt(revision) } }]);
+});

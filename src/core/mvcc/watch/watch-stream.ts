@@ -89,10 +89,16 @@ export class WatchStream implements StreamOfWatch {
     for (const watch of this.watches.values()) {
       if (++looked % limits.sliceKeysMax === 0) yield;
       if (!watch.has(WatchOption.ProgressNotify)) continue;
-      if (watch.idle && !this.behind && this.isUpToDate(watch)) {
-        this.behind = !this.outlet.progress(watch.id, this.hub.deliveredRevision);
-      }
+      if (watch.idle) this.notify(watch);
       watch.idle = true;
+    }
+  }
+
+  /** Sends a progress notification now to each watch that asked for them, as long as the client keeps up. */
+  notifyAll(): void {
+    for (const watch of this.watches.values()) {
+      if (this.behind) return;
+      if (watch.has(WatchOption.ProgressNotify)) this.notify(watch);
     }
   }
 
@@ -168,6 +174,11 @@ export class WatchStream implements StreamOfWatch {
     }
     if (running) this.behind = !this.outlet.progress(noWatchId, this.hub.deliveredRevision);
     return true;
+  }
+
+  private notify(watch: Watch): void {
+    if (this.behind || !this.isUpToDate(watch)) return;
+    this.behind = !this.outlet.progress(watch.id, this.hub.deliveredRevision);
   }
 
   private isUpToDate(watch: Watch): boolean {
