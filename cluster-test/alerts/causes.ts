@@ -1,5 +1,6 @@
 /** What the scenario does to a cluster, and the alerts that must fire then. */
 import { setTimeout as delay } from "node:timers/promises";
+import { postJson } from "../../test/support/http-post.js";
 import type { MixGround } from "../mix/ground.js";
 import type { Route } from "../mix/links.js";
 import type { Victims } from "../victims.js";
@@ -95,7 +96,13 @@ export const causes: readonly Cause[] = [
     ],
     begin: async ({ victims }) => {
       await Promise.all([victims.kill(0), victims.kill(1)]);
-      return () => victims.restartAll();
+      // The puts of the load are redirected before they become proposals. Those of a JSON client wait, and fail.
+      const put = () => postJson(`${victims.urls[2]}/v3/kv/put`, { key: "YQ==" }).catch(() => {});
+      const timer = setInterval(put, 200);
+      return () => {
+        clearInterval(timer);
+        return victims.restartAll();
+      };
     },
   },
   {
