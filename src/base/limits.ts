@@ -42,7 +42,7 @@ export const limits = {
   sessionsMax: 100_000,
   /** Signed tokens whose signature was checked. Another one costs 0.1 ms. They take 5 MB. */
   tokensCheckedMax: 10_000,
-  /** Passwords that wait to be hashed, each up to the length of a request. One takes 0.1 s, so later callers would give up. */
+  /** Passwords that wait to be hashed. One takes 0.1 s, so later callers would give up. */
   passwordsWaitingMax: 10_000,
   /** The same from one address, so that ten of them must conspire to keep others out. */
   passwordsOfAddressMax: 1_000,
@@ -279,6 +279,8 @@ export const limits = {
   /** A configuration file. One with every setting and its comment has 20 KB; a larger one is another file, given by mistake. */
   configFileBytesMax: 4 * mib,
 
+  /** One text in a log line, in characters. It may be a name from a request; the longest of our own is a stack trace. */
+  logTextCharactersMax: 16 * kib,
   /** Log lines that wait for a slow reader: about 40,000 lines, more than are needed to explain a crash. */
   logBacklogBytesMax: 8 * mib,
   /** The slowest requests of one minute that a member remembers, and the minutes. With their keys they take 100 KB. */

@@ -4,6 +4,7 @@
  */
 
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { addUsers } from "../../cluster-test/greedy/users.js";
 import { newMessage } from "../../src/base/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { StandbyWaitRequest, StandbyWaitResponse } from "../../src/gen/quorate.js";
@@ -94,4 +95,18 @@ test("an error that quotes a long request does not fill the heap", async () => {
     request,
   );
   await expect(waited).rejects.toThrow(/no standby with the client URL é+…$/);
+});
+
+test("logins with long names that need escapes fill neither the heap nor the log", async () => {
+  await start();
+  await addUsers(member.endpoint);
+  const request = newMessage(pb.AuthenticateRequest, { name: "\x01".repeat(1_400_000), password: "wrong" });
+  const logIn = () =>
+    client.call("/etcdserverpb.Auth/Authenticate", pb.AuthenticateRequest, pb.AuthenticateResponse, request);
+  const failures = await Promise.all(Array.from({ length: 6 }, () => logIn().catch(String)));
+  for (const failure of failures) expect(failure).toContain("authentication failed");
+  const line = await member.process.stderr.waitFor("a failed login", (text) =>
+    text.includes("invalid password"),
+  );
+  expect(line.length).toBeLessThan(100_000);
 });

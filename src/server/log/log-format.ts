@@ -1,4 +1,5 @@
 /** The two formats of a log line. A field that cannot be written as JSON never makes logging fail. */
+import { limits } from "../../base/limits.js";
 import type { LogFields, LogLevel } from "../../base/logger.js";
 import { WallTime } from "../../base/wall-time.js";
 
@@ -38,7 +39,6 @@ function fieldsText(fields: LogFields | undefined, before: string, colon: string
 
 function valueText(value: unknown): string {
   if (typeof value === "bigint") return String(value);
-  if (value instanceof Error) return JSON.stringify(value.message);
   if (typeof value === "number" && !Number.isFinite(value)) return `"${value}"`;
   try {
     return JSON.stringify(value, innerValue) ?? `"${typeof value}"`;
@@ -49,7 +49,9 @@ function valueText(value: unknown): string {
 
 function innerValue(_key: string, value: unknown): unknown {
   if (typeof value === "bigint") return value.toString();
-  return value instanceof Error ? value.message : value;
+  const shown = value instanceof Error ? value.message : value;
+  const isLong = typeof shown === "string" && shown.length > limits.logTextCharactersMax;
+  return isLong ? `${shown.slice(0, limits.logTextCharactersMax)}…` : shown;
 }
 
 const driftMsMax = 2;

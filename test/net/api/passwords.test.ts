@@ -9,8 +9,8 @@ import { nextTurn } from "../../../src/base/next-turn.js";
 import type { PasswordHasher } from "../../../src/net/api/auth/hash-queue.js";
 import { type LogIn, Passwords } from "../../../src/net/api/auth/passwords.js";
 
-const call = { cancelled: false, peer: "192.0.2.1:1000" };
-const other = { cancelled: false, peer: "192.0.2.2:1000" };
+const call = { cancelled: false, onCancel: () => {}, peer: "192.0.2.1:1000" };
+const other = { cancelled: false, onCancel: () => {}, peer: "192.0.2.2:1000" };
 const hash = `$2a$04$${"x".repeat(53)}`;
 const logIn = (password: string, changes: Partial<LogIn> = {}): LogIn => ({
   user: "app",
@@ -184,4 +184,17 @@ test("passwords that wait are bounded for each address, and none is longer than 
   await hasher.next();
   await hasher.next();
   expect(await right).toBe(true);
+});
+
+test("a login stops waiting when its client has gone, and the queue keeps only the start of a long password", async () => {
+  const first = passwords.matches(logIn("p".repeat(1_000_000)), call);
+  let leave = (): void => {};
+  const onCancel = (listener: () => void): void => {
+    leave = listener;
+  };
+  const abandoned = passwords.matches(logIn("wrong"), { ...call, onCancel });
+  leave();
+  await expect(abandoned).rejects.toThrow(storeError("Canceled"));
+  await hasher.next();
+  expect([await first, hasher.begun[0]!.password]).toEqual([false, "p".repeat(73)]);
 });

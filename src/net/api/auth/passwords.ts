@@ -2,8 +2,9 @@
  * Bcrypt hashes of passwords. A hash takes 0.1 s of CPU time on purpose, so other threads compute them (hash-queue.ts).
  * Wrong passwords are slowed (wrong-tries.ts).
  */
-import { timingSafeEqual } from "node:crypto";
-import { utf8Bytes } from "../../../base/bytes.js";
+import { createHash, timingSafeEqual } from "node:crypto";
+import { utf8Bytes, utf8Text } from "../../../base/bytes.js";
+import { storeError } from "../../../base/etcd/errors.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { HashQueue, type HashQueueDeps } from "./hash-queue.js";
@@ -12,7 +13,7 @@ import { WrongTries } from "./wrong-tries.js";
 /** Bcrypt ignores the bytes after these. */
 const passwordBytesMax = 72;
 
-type CallOfClient = Pick<CallContext, "cancelled" | "peer">;
+type CallOfClient = Pick<CallContext, "cancelled" | "onCancel" | "peer">;
 
 export interface LogIn {
   readonly user: string;
@@ -52,9 +53,21 @@ export class Passwords {
   /**
    * True if `hash` was made from this password. Without a usable hash it does the same work with `decoy`, the hash of another
    * user: hashes can have another cost than new ones. After wrong passwords for this user from the same address, it waits
-   * before the work. Errors: RequestTooManyRequests.
+   * before the work. Errors: RequestTooManyRequests; Canceled.
    */
-  async matches({ user, password, hash, decoy }: LogIn, call: CallOfClient): Promise<boolean> {
+  matches(logIn: LogIn, call: CallOfClient): Promise<boolean> {
+    // Anybody can send a name and a password of a megabyte. They are charged to the memory budget only while the call lasts, so the
+    // queue gets short forms, and the caller stops waiting when its client has gone.
+    const user = createHash("sha256").update(logIn.user).digest("base64");
+    const password = utf8Text(utf8Bytes(logIn.password.slice(0, passwordBytesMax + 1)));
+    const checked = this.check({ ...logIn, user, password }, call);
+    return new Promise((resolve, reject) => {
+      checked.then(resolve, reject);
+      call.onCancel(() => reject(storeError("Canceled")));
+    });
+  }
+
+  private async check({ user, password, hash, decoy }: LogIn, call: CallOfClient): Promise<boolean> {
     const isUsable = (text: string | undefined): text is string =>
       text !== undefined && bcryptHash.test(text);
     const expected = [hash, decoy].find(isUsable) ?? hashOfNobody(this.options.cost);

@@ -2,7 +2,6 @@
  * Slows the search for a password: each wrong one doubles the time until the next try of that user from that address. Names of
  * users that do not exist count in the same way, so the waits do not tell which exist.
  */
-import { createHash } from "node:crypto";
 import { limits } from "../../../base/limits.js";
 import type { Clock } from "../../../core/ports/clock.js";
 
@@ -24,13 +23,14 @@ export interface TriesOf {
 }
 
 export class WrongTries {
-  /** In the order of the last one. The keys are hashes, because names can be long. */
+  /** In the order of the last one. */
   private readonly tries = new Map<string, Tries>();
 
   constructor(private readonly deps: { readonly clock: Pick<Clock, "monotonicMs"> }) {}
 
+  /** `user`: a hash of the name, which may be long. */
   of(user: string, address: string): TriesOf {
-    const key = createHash("sha256").update(`${address} ${user}`).digest("base64");
+    const key = `${address} ${user}`;
     return {
       waitMs: () => {
         const tries = this.tries.get(key);
