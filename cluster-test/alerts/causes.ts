@@ -1,6 +1,5 @@
 /** What the scenario does to a cluster, and the alerts that must fire then. */
 import { setTimeout as delay } from "node:timers/promises";
-import { postJson } from "../../test/support/http-post.js";
 import type { MixGround } from "../mix/ground.js";
 import type { Route } from "../mix/links.js";
 import type { Victims } from "../victims.js";
@@ -49,6 +48,18 @@ export const causes: readonly Cause[] = [
     },
   },
   {
+    name: "stalled disks",
+    alerts: ["etcdHighNumberOfFailedProposals warning", "FailedProposals warning"],
+    begin: async ({ victims, ground }) => {
+      const set = (isStalled: boolean): Promise<unknown> =>
+        Promise.all(
+          victims.endpoints.map((_, at) => ground.faultyDisks?.stall(victims.member(at), isStalled)),
+        );
+      await set(true);
+      return () => set(false);
+    },
+  },
+  {
     name: "one slow disk",
     alerts: ["MemberDegraded warning"],
     begin: async ({ victims, ground }) => {
@@ -86,23 +97,15 @@ export const causes: readonly Cause[] = [
     alerts: [
       "etcdInsufficientMembers critical",
       "etcdNoLeader critical",
-      "etcdHighNumberOfFailedProposals warning",
       "etcdHighNumberOfFailedGRPCRequests warning",
       "etcdHighNumberOfFailedGRPCRequests critical",
       "NoQuorum critical",
       "NoLeader critical",
-      "FailedProposals warning",
       "StandbyLagging warning",
     ],
     begin: async ({ victims }) => {
       await Promise.all([victims.kill(0), victims.kill(1)]);
-      // The puts of the load are redirected before they become proposals. Those of a JSON client wait, and fail.
-      const put = () => postJson(`${victims.urls[2]}/v3/kv/put`, { key: "YQ==" }).catch(() => {});
-      const timer = setInterval(put, 200);
-      return () => {
-        clearInterval(timer);
-        return victims.restartAll();
-      };
+      return () => victims.restartAll();
     },
   },
   {
