@@ -7,6 +7,7 @@ import type { Member } from "../../member/contract.js";
 import { reading } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { resultFor } from "../../net/api/long-work.js";
+import { heapCopiesBytes } from "../../net/api/request-memory.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension } from "../../server/extension.js";
 import * as listing from "./key-list.js";
@@ -39,7 +40,10 @@ function keyListMethod(member: Member): ServiceMethod {
     },
     handle: async (request, caller, call) => {
       const wanted = listingOf(request);
-      call.reserve(wanted.limit * keyListLimits.entryBytes);
+      const { prefix, from, delimiter, contains } = request;
+      call.reserve(
+        wanted.limit * keyListLimits.entryBytes + heapCopiesBytes(prefix, from, delimiter, contains),
+      );
       const steps = listing.listKeys(member.keys.names(caller), wanted);
       const { entries, entryCount, total } = await resultFor(call, steps);
       return {

@@ -43,13 +43,14 @@ import { type CallRow, reading } from "./call-row.js";
 import { nextTurnOf, resultFor } from "./long-work.js";
 import type { ReadTimes } from "./read-times.js";
 import { keepBytes, type Received } from "./received.js";
+import { heapCopiesBytes } from "./request-memory.js";
 import type { ServerStreamService } from "./service.js";
 
 type Encoded = readonly Uint8Array[];
 
 export interface RangeBy {
   readonly caller: Caller;
-  readonly call: Pick<CallContext, "cancelled" | "account">;
+  readonly call: Pick<CallContext, "cancelled" | "account" | "reserve">;
 }
 
 interface BegunTxn {
@@ -70,6 +71,7 @@ export function rangeInSlices(
   const isDone = cursor.nextInto(encoder, undefined, isCongested ? limits.answerShortBytesMax : undefined);
   const atOnceBytesMax = isCongested ? limits.answerShortBytesMax : Number.POSITIVE_INFINITY;
   if (isDone && encoder.bytes <= atOnceBytesMax) return encoder.finish(cursor);
+  call.reserve(heapCopiesBytes(request.key, request.rangeEnd));
   cursor.hold();
   return longRange(cursor, isCongested ? undefined : encoder, { header, call });
 }
@@ -262,9 +264,13 @@ async function streamRange(
     return { cursor, done: cursor.nextInto(encoder, keysMax) };
   });
   const { cursor } = first;
+  call.reserve(heapCopiesBytes(request.key, request.rangeEnd));
+  // A sort target without an order is accepted, as in etcd, and sorts.
+  const list = new Reservation(call.account, MemoryUse.Sorts);
   cursor.hold();
   try {
     for (let { done } = first; !done; done = times.local("Range", () => cursor.nextInto(encoder, keysMax))) {
+      list.resize(cursor.listBytes);
       const parts = encoder.takeParts();
       // A slice that found only deleted keys has no pairs.
       if (parts.length > 0 && !sink.write(wrap(parts))) await sink.drained();
@@ -273,6 +279,7 @@ async function streamRange(
       await sleepAt("beforeRangeStreamChunk");
     }
   } finally {
+    list.release();
     cursor.release();
   }
   const header = { ...member.header(), revision: cursor.revision };

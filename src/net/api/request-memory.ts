@@ -1,5 +1,5 @@
-/** What writes need of the memory budget beside their own bytes. It is reserved before they enter the log, where nothing can be refused. */
-import { bytesToLatin1 } from "../../base/bytes.js";
+/** What requests need of the memory budget beside their own bytes. Writes reserve it before they enter the log, where nothing can be refused. */
+import { bytesToLatin1, partsBytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { clientMemory } from "../../base/memory-budget.js";
@@ -11,6 +11,14 @@ export function storedBytes(member: Member, key: Uint8Array): number {
   return member.keys.sizeOf(bytesToLatin1(key));
 }
 
+/**
+ * A read of several steps keeps up to two copies of the keys of its request in V8's heap. Half of what requests are charged counts as heap
+ * (`MemoryBudget.heapBytes`), so they need four times their length, and the request itself is charged once.
+ */
+export function heapCopiesBytes(...keys: readonly Uint8Array[]): number {
+  return 3 * partsBytes(keys);
+}
+
 export function txnMemoryBytes(member: Member, { compares, success, failure }: TxnRequest): number {
   return compares.length * limits.txnOpBytes + opsBytes(member, success) + opsBytes(member, failure);
 }
@@ -19,6 +27,7 @@ function opsBytes(member: Member, ops: readonly RequestOp[]): number {
   let bytes = ops.length * limits.txnOpBytes;
   for (const op of ops) {
     if (op.kind === "txn") bytes += txnMemoryBytes(member, op.request);
+    else if (op.kind === "range") bytes += heapCopiesBytes(op.request.key, op.request.rangeEnd);
     else if (op.kind === "put" && op.request.ignoreValue) bytes += storedBytes(member, op.request.key);
   }
   return bytes;

@@ -297,3 +297,28 @@ test("each chunk of a stream is timed, and the failpoint beforeRangeStreamChunk 
   expect(calls).toEqual(["failpoint", "10 pairs", "failpoint", "10 pairs"]);
   expect(metrics).toContain('etcd_server_range_duration_seconds_count{success="true"} 2\n');
 });
+
+test("streams that sort are refused beyond the memory budget too", async () => {
+  const store = storeOfSlices(5);
+  const { budget, call } = callWithin(4 * 2 ** 20);
+  const method = rangeStreamMethod(
+    memberOf(store),
+    new ReadTimes({ clock: nodeClock, times: rangeDurations(new MetricRegistry()) }),
+  );
+  const message = range("k", "l", { sortTarget: SortTarget.Mod, serializable: true });
+  const sink = { write: () => true, drained: async () => {} };
+  const streams = Array.from({ length: 10 }, () =>
+    method.handle({ message, body: new Uint8Array() }, patientClient, call, sink),
+  );
+  const outcomes = await Promise.allSettled(streams);
+  expect(outcomes.filter(({ status }) => status === "fulfilled").length).toBe(3);
+  expect([budget.refusals, budget.usedBytes]).toEqual([7, 0]);
+});
+
+test("a long read reserves memory for the copies of its keys", async () => {
+  const reserved: number[] = [];
+  const call = { ...patientCall, reserve: (bytes: number) => void reserved.push(bytes) };
+  const request = range("k", "l".repeat(100_000));
+  await received(rangeInSlices(memberOf(storeOfSlices(2)), request, { caller: patientClient, call }));
+  expect(reserved).toEqual([300_003]);
+});
