@@ -1,5 +1,6 @@
 /** If this fails, each client that ever waited for a lock leaves its watches in the member's memory. */
 import { expect, test } from "vitest";
+import { MemoryBudget } from "../../../src/base/memory-budget.js";
 import type { Member } from "../../../src/member/contract.js";
 import { KeyEventReader } from "../../../src/net/api/key-events.js";
 import { range } from "../../core/mvcc/fakes.js";
@@ -9,9 +10,11 @@ import { patientCall } from "../../support/callers.js";
 test("a reader of events ends its watches when it is disposed", () => {
   const { hub } = new WatchBench();
   const member = { keys: { watch: hub.open.bind(hub) } } as Pick<Member, "keys">;
-  const reader = new KeyEventReader(member, [range("a"), range("b")], 2, patientCall);
+  // The account of `patientCall` is shared with the tests of other files.
+  const account = new MemoryBudget(2 ** 20).openPermanent();
+  const reader = new KeyEventReader(member, [range("a"), range("b")], 2, { ...patientCall, account });
   expect(hub.watchCount).toBe(2);
   reader[Symbol.dispose]();
-  expect(patientCall.account.heldBytes).toBe(0);
+  expect(account.heldBytes).toBe(0);
   expect([hub.watchCount, hub.streamCount]).toEqual([0, 0]);
 });
