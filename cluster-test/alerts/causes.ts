@@ -1,5 +1,6 @@
 /** What the scenario does to a cluster, and the alerts that must fire then. */
 import { setTimeout as delay } from "node:timers/promises";
+import { postJson } from "../../test/support/http-post.js";
 import type { MixGround } from "../mix/ground.js";
 import type { Route } from "../mix/links.js";
 import type { Victims } from "../victims.js";
@@ -56,7 +57,13 @@ export const causes: readonly Cause[] = [
           victims.endpoints.map((_, at) => ground.faultyDisks?.stall(victims.member(at), isStalled)),
         );
       await set(true);
-      return () => set(false);
+      // etcd's rule wants more than five failures a second at one member.
+      const put = () => postJson(`${victims.urls[0]}/v3/kv/put`, { key: "YQ==" }).catch(() => {});
+      const timer = setInterval(put, 50);
+      return () => {
+        clearInterval(timer);
+        return set(false);
+      };
     },
   },
   {
