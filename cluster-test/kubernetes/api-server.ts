@@ -217,7 +217,7 @@ export class KubeApiServer {
 
   /** The lines of its log that match. */
   logged(pattern: RegExp): readonly string[] {
-    return this.process.stderr.text.split("\n").filter((line) => pattern.test(line));
+    return this.process.stderr.lines.filter((line) => pattern.test(line));
   }
 
   async stop(): Promise<void> {
