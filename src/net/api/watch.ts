@@ -165,7 +165,7 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
 
   /**
    * A client resumes a watch after its last response, which a compaction may have passed since. Only watches with `progress_notify`
-   * may be told, each by its id: npm's etcd3 throws at a notification for the whole stream.
+   * get a progress notification, each with its id: npm's etcd3 throws at one with the watch id -1.
    */
   prepareResume(): void {
     if (this.stream.isCompactedAfter(this.openedRevision)) this.stream.notifyAll();
