@@ -1,9 +1,9 @@
 /**
  * Members open the data directories of earlier releases whole. If this fails, an upgrade loses data.
  *
- * old-data/ has those of commits c572e56 (format 1), f0e1c4a (format 2), c6811559 and c430cf51 (format 2 with additions): the files by
- * path, compressed with Brotli. Their member was killed after it had compacted its log at --snapshot-count=20, so its last writes are in
- * the log alone. It was given what `writes` below says.
+ * old-data/ has those of commits c572e56 (format 1), f0e1c4a (format 2), c6811559, c430cf51 and ddf69b98 (format 2 with additions):
+ * the files by path, compressed with Brotli. Their member was killed after it had compacted its log at --snapshot-count=20, so its last
+ * writes are in the log alone. It was given what `writes` below says.
  */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -37,6 +37,7 @@ test.each([
   { name: "format-2", users: ["alice"] },
   { name: "c6811559", users: ["alice"] },
   { name: "c430cf51", users: ["alice"] },
+  { name: "ddf69b98", users: ["alice"] },
 ])("data of $name are there after an upgrade, and after a restart", async ({ name, users }) => {
   const { members } = plan;
   await unpack(name, members[0]!.dataDir);

@@ -19,7 +19,6 @@ import { administration } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Conditions } from "./conditions.js";
-import { ignoresDiverged, startTimelineByResume } from "./last-release/timeline-by-resume.js";
 import { promoteWithGap, type TimelineDeps } from "./new-timeline.js";
 import { primaryAmong, survey, tryLogin, withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
@@ -144,8 +143,7 @@ export class StandbyCommands {
     try {
       await using other = connect(endpoints);
       await tryLogin(other, timeoutMs);
-      const status = await other.standby.status({ timeoutMs });
-      const { role, histories, others } = status;
+      const { role, histories, others } = await other.standby.status({ timeoutMs });
       if (role === "standby") throw writesElsewhere({ others, follows: true });
       this.checkRelated(histories);
       const diverged = this.divergedRevision(histories);
@@ -153,7 +151,6 @@ export class StandbyCommands {
       if (role === "active") await reportDiverged(other, diverged);
       await beginToFollow(this.deps, { endpoints, theirs: histories }, caller);
       const urls = clientUrlsOf(member);
-      if (ignoresDiverged(status, diverged)) await startTimelineByResume(other, urls, timeoutMs);
       // It had handed over to this cluster, which is now its standby.
       if (role === "handed over" && others.some((url) => urls.includes(url))) {
         await other.standby.handOver([], { force: true, timeoutMs });

@@ -6,11 +6,11 @@ import type { Random } from "../../base/prng.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { firstUnusedRevision, type LastKnown } from "../../core/timeline/first-revision.js";
+import type { TimelineStarted } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
-import { startTimelineByPause } from "./last-release/timeline-by-pause.js";
 import { standbyLimits } from "./limits.js";
-import { refused, writePlace, writeSite } from "./steps.js";
+import { clientUrlsOf, refused, writePlace, writeSite, writeStep } from "./steps.js";
 
 export interface TimelineDeps {
   readonly member: Member;
@@ -52,4 +52,24 @@ export async function continueAbove(deps: TimelineDeps, revision: Revision, call
     "diverged-revision": revision,
     revision: member.header().revision,
   });
+}
+
+/**
+ * The first entry of feature version 4 is rejected while a member is down, because its release is unknown. Two older entries have the same
+ * effect: a pause as in a switchover, and a promotion. Writes are rejected between both, and the pause ends by itself if the second fails.
+ */
+async function startTimelineByPause(
+  member: Member,
+  { history, firstRevision }: TimelineStarted,
+  caller: Caller,
+): Promise<void> {
+  const { histories, relatives } = member.access.standby;
+  const successors = relatives.at(-1)?.endpoints ?? clientUrlsOf(member);
+  const pause = { successors, id: history, isFinal: false, atMs: 0n, ofHistory: histories.at(-1)?.id ?? "" };
+  await writeStep(member, { $case: "handOver", value: pause }, caller);
+  await writePlace(
+    member,
+    { $case: "promotion", value: { history, firstRevision, isPractice: false } },
+    caller,
+  );
 }

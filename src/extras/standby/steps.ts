@@ -22,7 +22,7 @@ export async function writePlace(member: Member, step: PlaceStep, caller: Caller
   await member.requests.propose(RequestField.Place, PlaceEntry.encode({ step }).finish(), caller);
 }
 
-/** The same for entries of feature version 4. Errors: also FailedPrecondition while a member runs c430cf51, or may. */
+/** The same for entries of feature version 4. Errors: also FailedPrecondition while a member is not known to have that version. */
 export async function writeSite(
   member: Member,
   step: NonNullable<SiteEntry["step"]>,
