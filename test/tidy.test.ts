@@ -270,6 +270,32 @@ describe("purity", () => {
   });
 });
 
+describe("TLS", () => {
+  const filesWith = (pattern: RegExp): string[] => sources.filter((file) => pattern.test(code(file)));
+
+  test("only the code that verifies a chain reads a certificate or a verdict from a socket", () => {
+    expect(filesWith(/\bgetPeer\w*Certificate\b|\.authorized\b|\bauthorizationError\b/)).toEqual([
+      "src/http2/client-tls.ts",
+      "src/http2/refused-chain.ts",
+      "src/http2/server-tls.ts",
+    ]);
+    expect(filesWith(/(?<!function )\b(?:verifyAgain|recordVerifiedCertificate)\(/)).toEqual([
+      "src/http2/client-tls.ts",
+      "src/http2/server-tls.ts",
+    ]);
+  });
+
+  test("all listeners share one handshake, and all secure contexts one function, which forbids renegotiation", () => {
+    expect(filesWith(/\bnew (?:tls\.)?TLSSocket\b|from "(?:node:)?http[s2]"/)).toEqual([
+      "src/http2/server-tls.ts",
+    ]);
+    expect(
+      filesWith(/\btls\.(?:createServer|Server)\b|[{ ](?:createServer|Server)\b[^;]*"node:tls"/),
+    ).toEqual([]);
+    expect(filesWith(/\bcreateSecureContext\b/)).toEqual(["src/http2/tls-context.ts"]);
+  });
+});
+
 describe("time", () => {
   test("durations are measured with a clock that nobody sets: after a step back, a client would wait for hours", () => {
     const dated = sources.filter(

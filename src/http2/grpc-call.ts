@@ -10,8 +10,9 @@ import { nextShare } from "../base/next-turn.js";
 import type { CallMeter } from "./call-meter.js";
 import { compressMessage } from "./compression.js";
 import type { Connection } from "./connection.js";
+import type { ConnectionIdentity } from "./connection-identity.js";
 import { messagePrefix, messagePrefixBytes } from "./grpc-framing.js";
-import type { GrpcService, PeerIdentity } from "./grpc-service.js";
+import type { GrpcService } from "./grpc-service.js";
 import { statusTrailers, trailersOnly } from "./grpc-status.js";
 import { encodeHeaders } from "./hpack-encoder.js";
 import type { HeaderField } from "./hpack-table.js";
@@ -31,7 +32,9 @@ import type { HeaderBlock, Stream, StreamHandler } from "./stream.js";
 export interface CallSession {
   readonly service: GrpcService;
   readonly connection: Connection;
-  readonly peer: PeerIdentity;
+  /** "host:port" */
+  readonly peer: string;
+  readonly identity: ConnectionIdentity;
   /** New connections from the address of this one wait for so many ms. */
   readonly holdBack: (ms: number) => void;
 }
@@ -76,11 +79,12 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
   protected abstract requestsEnded(): void;
 
   get peer(): string {
-    return this.session.peer.address;
+    return this.session.peer;
   }
 
   get certificateCommonName(): string | undefined {
-    return this.session.peer.certificateCommonName;
+    const { certificate, commonName } = this.session.identity;
+    return certificate && (commonName ?? "");
   }
 
   get account(): MemoryAccount {

@@ -10,12 +10,6 @@ export interface GrpcServiceOptions {
   readonly receiveBytesMax: number;
 }
 
-export interface PeerIdentity {
-  /** "host:port" */
-  readonly address: string;
-  readonly certificateCommonName: string | undefined;
-}
-
 export interface ServedMethod {
   readonly method: RpcMethod;
   readonly meter: CallMeter;

@@ -1,12 +1,11 @@
 /** The server's side of one HTTP/2 connection: each request becomes a gRPC call or an HTTP exchange. */
 import type { Socket } from "node:net";
-import { TLSSocket } from "node:tls";
-import { commonNameOf } from "./certificate-name.js";
 import { acceptedEncodings } from "./compression.js";
 import { Connection } from "./connection.js";
 import type { ConnectionOptions, ConnectionOwner } from "./connection-contract.js";
+import { connectionIdentity } from "./connection-identity.js";
 import { type CallSession, GrpcCall } from "./grpc-call.js";
-import type { GrpcService, PeerIdentity } from "./grpc-service.js";
+import type { GrpcService } from "./grpc-service.js";
 import { deadlineExceeded, isOverdue, parseTimeoutMs, trailersOnly } from "./grpc-status.js";
 import { BidiCall } from "./grpc-stream-call.js";
 import { SingleRequestCall } from "./grpc-unary-call.js";
@@ -39,9 +38,10 @@ export class ServerSession implements ConnectionOwner {
     private readonly deps: ServerSessionDeps,
   ) {
     const { socket, service, holdBack } = deps;
-    const peer = identify(socket);
+    const peer = formatRemoteAddress(socket);
+    const identity = connectionIdentity(socket);
     this.connection = new Connection(options, { socket, owner: this });
-    this.session = { service, connection: this.connection, peer, holdBack };
+    this.session = { service, connection: this.connection, peer, identity, holdBack };
   }
 
   request(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined {
@@ -161,13 +161,4 @@ function refuse(head: RequestHead): Buffer | undefined {
     }
   }
   return isOverdue(head.timeoutMs) ? trailersOnly(deadlineExceeded()) : undefined;
-}
-
-function identify(socket: Socket): PeerIdentity {
-  const certificate =
-    socket instanceof TLSSocket && socket.authorized ? socket.getPeerX509Certificate() : undefined;
-  return {
-    address: formatRemoteAddress(socket),
-    certificateCommonName: certificate && (commonNameOf(certificate) ?? ""),
-  };
 }

@@ -1,5 +1,5 @@
 /** The server's side of a TLS handshake. Nothing is read from a client before its certificate is verified and admitted. */
-import type { X509Certificate } from "node:crypto";
+import { constants, type X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import { type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
 import type { LogFields } from "../base/logger.js";
@@ -7,6 +7,7 @@ import { readCertificates } from "../base/pem.js";
 import { emitTlsErrors, opensslRefusal } from "../base/runtime/tls-server.js";
 import { type TlsSocketError, tlsErrorText } from "../base/tls-error.js";
 import { alternativeNames } from "./certificate-name.js";
+import { recordVerifiedCertificate } from "./connection-identity.js";
 import { fairTimeout } from "./fair-timer.js";
 import { http2Limits } from "./limits.js";
 import { verifyAgain } from "./refused-chain.js";
@@ -58,13 +59,13 @@ export class ServerTls {
           : verifyAgain(secure, refusal, trusted, "client");
       if (certificate === undefined) throw new Error("tls: client didn't provide a certificate");
       await admit(secure, certificate);
-      secure.authorized = true;
-      return secure;
     } catch (error) {
       this.refused(refusalFields(secure, address, certificate, error as TlsSocketError));
       secure.destroy();
       return undefined;
     }
+    recordVerifiedCertificate(secure, certificate);
+    return secure;
   }
 }
 
@@ -73,7 +74,11 @@ function credentialsOf(options: SecureContextOptions): Credentials {
   const trusted = cas.flatMap((pem) => readCertificates({ name: "ca", bytes: Buffer.from(pem) }));
   // Both as in `tls.Server`. Without an id, OpenSSL fails the handshake of a client that offers a session.
   const ofServer = { honorCipherOrder: true, sessionIdContext: "quorate" };
-  return { secureContext: trustingContext({ ...ofServer, ...options }, trusted), trusted };
+  // Without tickets Node.js resumes no session, so each connection proves its identity in a full handshake. A resumed session would lack
+  // the certificates of the client's issuers, which a check for revocation needs. OpenSSL 3.0 would also decode the client's
+  // certificate again for each of its two tickets, which most clients never use.
+  const secureOptions = constants.SSL_OP_NO_TICKET;
+  return { secureContext: trustingContext({ ...ofServer, ...options, secureOptions }, trusted), trusted };
 }
 
 /** False if the client closed the connection without sending anything, like a load balancer that checks the port. */

@@ -1,5 +1,5 @@
 /** Secure contexts that trust CAs as Go does: each one that is listed, also if it is not a root. */
-import type { X509Certificate } from "node:crypto";
+import { constants, type X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 
 /** For a server, or for a client with `withoutCycles(trusted)`. Undefined: the certificate of the other side is not verified. */
@@ -8,7 +8,9 @@ export function trustingContext(
   trusted: readonly X509Certificate[] | undefined,
 ): SecureContext {
   const trust = trusted && { ca: trusted.map(String), allowPartialTrustChain: true };
-  return createSecureContext({ ...options, ...trust });
+  // As in Go, a connection has one handshake. In a second one, the other side could show a certificate that nobody verifies.
+  const secureOptions = (options.secureOptions ?? 0) | constants.SSL_OP_NO_RENEGOTIATION;
+  return createSecureContext({ ...options, ...trust, secureOptions });
 }
 
 /** The context for connections to servers. */

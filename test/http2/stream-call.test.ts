@@ -43,7 +43,8 @@ function call() {
   const session = {
     service,
     connection,
-    peer: { address: "", certificateCommonName: undefined },
+    peer: "",
+    identity: { certificate: undefined, commonName: undefined },
     holdBack: () => {},
   };
   const head: RequestHead = {

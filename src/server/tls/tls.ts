@@ -1,6 +1,6 @@
 /** Converts the TLS flags to the TLS options of Node.js. */
 
-import { constants, type X509Certificate } from "node:crypto";
+import type { X509Certificate } from "node:crypto";
 import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
 import { type ChainFault, chainFault } from "../../base/certificate-chain.js";
 import type { Logger } from "../../base/logger.js";
@@ -27,10 +27,6 @@ export interface ListenAddress {
  * TLS options for a listener. Before each connection it checks if the certificate files have changed, and reads them again
  * if so. Certificates can therefore be renewed without a restart. If certificate and key do not match, for example during
  * a renewal, the old pair stays in use and the next connection tries again. Throws ConfigError if a file cannot be used.
- *
- * Each connection makes a full handshake, because Node.js resumes no session without session tickets. OpenSSL 3.0 sends two
- * of them, and decodes the client's certificate again for each. Most clients never use one. A resumed session would also lack
- * the certificates of the client's issuers, which a check for revocation needs.
  */
 export function listenTls(
   tls: TlsConfig,
@@ -40,7 +36,7 @@ export function listenTls(
 ): TlsListenOptions {
   checkFlags(tls, address);
   const { certFile, keyFile, trustedCaFile } = tls;
-  const common = { ...policyOptions(policy), secureOptions: constants.SSL_OP_NO_TICKET };
+  const common = policyOptions(policy);
   const requestCert = tls.clientCertAuth || trustedCaFile !== "";
   const files = watchedContext([certFile, keyFile], { trustedCaFile, verifies: requestCert }, common);
   // Connections over a unix socket have no address.

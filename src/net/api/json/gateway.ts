@@ -6,13 +6,12 @@
  * The gateway calls the same methods as gRPC does, with encoded messages. So every service has only one entry.
  */
 
-import { TLSSocket } from "node:tls";
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/long-message.js";
 import { type MemoryAccount, MemoryUse, Reservation } from "../../../base/memory-budget.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
 import { accountOf } from "../../../http2/accounts.js";
-import { commonNameOf } from "../../../http2/certificate-name.js";
+import { connectionIdentity } from "../../../http2/connection-identity.js";
 import { decodeFailure } from "../../../http2/grpc-call.js";
 import { checkMessageSize } from "../../../http2/grpc-framing.js";
 import type { GrpcService, ServedMethod } from "../../../http2/grpc-service.js";
@@ -151,13 +150,8 @@ const refusal =
 /** Refuses clients whose certificate has a common name, while `namesCount` is true: where such names are users. */
 export function refuseCertificateNames(next: HttpHandler, namesCount: () => boolean): HttpHandler {
   return (request, response) => {
-    if (namesCount() && hasCommonName(request)) respondError(response, 400, refusal);
+    const { commonName } = connectionIdentity(request.socket);
+    if (commonName !== undefined && namesCount()) respondError(response, 400, refusal);
     else next(request, response);
   };
-}
-
-function hasCommonName({ socket }: HttpRequest): boolean {
-  if (!(socket instanceof TLSSocket) || !socket.authorized) return false;
-  const certificate = socket.getPeerX509Certificate();
-  return certificate !== undefined && commonNameOf(certificate) !== undefined;
 }
