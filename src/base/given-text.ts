@@ -22,6 +22,9 @@ export class Utf8Converter {
   /** Undefined for UTF-8. */
   private decoder: InstanceType<typeof TextDecoder> | undefined;
 
+  /** `fatal`: invalid UTF-16 throws a TypeError, and does not become U+FFFD. */
+  constructor(private readonly options: { readonly fatal: boolean }) {}
+
   convert(part: Uint8Array): Uint8Array {
     if (this.start === undefined) return this.decode(part);
     const bytes = concatBytes([this.start, part]);
@@ -29,7 +32,7 @@ export class Utf8Converter {
     const mayFollow = marks.some((each) => bytes.every((byte, at) => each.bytes[at] === byte));
     this.start = mark === undefined && mayFollow ? bytes : undefined;
     if (this.start !== undefined) return emptyBytes;
-    if (mark?.encoding !== undefined) this.decoder = new TextDecoder(mark.encoding);
+    if (mark?.encoding !== undefined) this.decoder = new TextDecoder(mark.encoding, this.options);
     return this.decode(bytes.subarray(mark?.bytes.length ?? 0));
   }
 
@@ -46,6 +49,6 @@ export class Utf8Converter {
 }
 
 export function toUtf8(bytes: Uint8Array): Buffer {
-  const converter = new Utf8Converter();
+  const converter = new Utf8Converter({ fatal: false });
   return Buffer.concat([converter.convert(bytes), converter.end()]);
 }

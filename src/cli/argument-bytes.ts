@@ -1,6 +1,7 @@
 /**
- * Keys and values on the command line that are not UTF-8. Node.js replaces their bytes by U+FFFD, so that another key would be
- * read or written. Here such a byte is a lone surrogate, U+DC80 for 0x80 to U+DCFF for 0xff, as in Python.
+ * Arguments, environment variables and passwords that are not UTF-8. Node.js replaces their bytes by U+FFFD, so that another key would be
+ * written, or another password would log in. Here such a byte is a lone surrogate, U+DC80 for 0x80 to U+DCFF for 0xff, as in Python.
+ * A key or a value gets its bytes back. The client refuses to send such a name or password.
  */
 import { readFileSync } from "node:fs";
 import { concatBytes, utf8Bytes } from "../base/bytes.js";
@@ -9,20 +10,35 @@ import { utf8Length } from "../base/go/format.js";
 const replacement = "\ufffd";
 const surrogateOfZero = 0xdc00;
 
-/** Returns the arguments of this process, of which Node.js gives `decoded`. Only Linux has their bytes. */
+/** Returns the arguments of this process, of which Node.js gives `decoded`. */
 export function exactArguments(decoded: readonly string[]): readonly string[] {
-  if (!decoded.some((text) => text.includes(replacement))) return decoded;
-  let commandLine: string;
-  try {
-    commandLine = readFileSync("/proc/self/cmdline", "latin1");
-  } catch {
-    return decoded;
-  }
-  const words = commandLine.split("\0").slice(0, -1);
-  return words.slice(-decoded.length).map((word) => textOf(Buffer.from(word, "latin1")));
+  return exactWords("cmdline", decoded)?.slice(-decoded.length) ?? decoded;
 }
 
-function textOf(bytes: Buffer): string {
+/** Returns the environment of this process, of which Node.js gives `decoded`. */
+export function exactEnvironment(decoded: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const exact = { ...decoded };
+  for (const word of exactWords("environ", Object.values(exact)) ?? []) {
+    const [name = ""] = word.split("=", 1);
+    if (exact[name]?.includes(replacement)) exact[name] = word.slice(name.length + 1);
+  }
+  return exact;
+}
+
+/** Undefined if `decoded` has lost nothing, or if the bytes are unknown: only Linux has them. */
+function exactWords(file: string, decoded: readonly (string | undefined)[]): readonly string[] | undefined {
+  if (!decoded.some((text) => text?.includes(replacement))) return undefined;
+  try {
+    return exactText(readFileSync(`/proc/self/${file}`))
+      .split("\0")
+      .slice(0, -1);
+  } catch {
+    return undefined;
+  }
+}
+
+/** The inverse of `argumentBytes`. */
+export function exactText(bytes: Buffer): string {
   let text = "";
   for (let at = 0; at < bytes.length; ) {
     const length = utf8Length(bytes, at);

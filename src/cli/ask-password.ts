@@ -1,5 +1,6 @@
 /** Reads names and passwords: from an argument, from the terminal without showing them, or from a pipe. */
 
+import { argumentBytes, exactText } from "./argument-bytes.js";
 import { badArguments, CliExit, ExitCode } from "./failure.js";
 import type { CliHost } from "./host.js";
 
@@ -48,12 +49,12 @@ export async function askPassword(host: CliHost, prompt: string): Promise<string
 
 /** Removes the last character, which has several bytes in UTF-8 if it is not in ASCII. */
 function removeCharacter(typed: number[]): void {
-  const isContinuation = (byte: number | undefined): boolean => byte !== undefined && (byte & 0xc0) === 0x80;
-  while (isContinuation(typed.pop()));
+  const last = [...exactText(Buffer.from(typed.slice(-4)))].at(-1) ?? "";
+  typed.length -= argumentBytes(last).length;
 }
 
 function textOf(typed: readonly number[]): string {
-  return Buffer.from(typed).toString("utf8").trim();
+  return exactText(Buffer.from(typed)).trim();
 }
 
 /**
@@ -79,5 +80,5 @@ async function firstWord({ stdin }: CliHost): Promise<string> {
   // Each character is one byte here. \s would also find bytes of letters such as à.
   const [start, word] = /^[ \t]*([^ \t\n\v\f\r]*)/.exec(bytes.toString("latin1"))!;
   stdin.giveBack(bytes.subarray(start.length + 1));
-  return Buffer.from(word!, "latin1").toString("utf8");
+  return exactText(Buffer.from(word!, "latin1"));
 }

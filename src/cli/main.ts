@@ -7,7 +7,7 @@ import { fileErrorText } from "../base/file-error.js";
 import { nameProcess } from "../base/shown-arguments.js";
 import { certificateWarningCode } from "../base/tls-error.js";
 import { resolveSrv } from "../server/network/resolve-srv.js";
-import { exactArguments } from "./argument-bytes.js";
+import { exactArguments, exactEnvironment } from "./argument-bytes.js";
 import { execute } from "./execute.js";
 import { ExitCode } from "./failure.js";
 import type { CliHost, ProgramName, TerminalScreen } from "./host.js";
@@ -21,7 +21,7 @@ const unfinishedExitCode = 13;
 
 const host: CliHost = {
   program: programs.find((name) => name === process.env.QUORATE_ARGV0) ?? "quorate",
-  environment: process.env,
+  environment: exactEnvironment(process.env),
   out: (text) => void process.stdout.write(text),
   error: (text) => void process.stderr.write(text),
   errorIsTerminal: process.stderr.isTTY === true,

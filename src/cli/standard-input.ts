@@ -1,12 +1,13 @@
 /** Reads standard input completely, line by line, or by several readers one after the other. */
 import { bytesToLatin1, emptyBytes } from "../base/bytes.js";
 import { Utf8Converter } from "../base/given-text.js";
+import { CliFailure, ExitCode } from "./failure.js";
 
 /** Standard input for more than one reader: what the first one leaves is for the next. */
 export class StandardInput implements AsyncIterable<Uint8Array> {
   private parts: AsyncIterator<Uint8Array> | undefined;
   private rest: Uint8Array = emptyBytes;
-  private readonly converter = new Utf8Converter();
+  private readonly converter = new Utf8Converter({ fatal: true });
 
   constructor(private readonly source: AsyncIterable<Uint8Array>) {}
 
@@ -20,10 +21,18 @@ export class StandardInput implements AsyncIterable<Uint8Array> {
     return this.read((part) => part);
   }
 
-  /** The same as UTF-8 without a byte-order mark, for commands and passwords. */
+  /** The same as UTF-8 without a byte-order mark, for commands and passwords. Errors: CliFailure for invalid UTF-16. */
   async *text(): AsyncGenerator<Uint8Array, void, undefined> {
-    yield* this.read((part) => this.converter.convert(part));
-    yield this.converter.end();
+    try {
+      yield* this.read((part) => this.converter.convert(part));
+      yield this.converter.end();
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ERR_ENCODING_INVALID_ENCODED_DATA") throw error;
+      throw new CliFailure(
+        ExitCode.Error,
+        "standard input has the byte-order mark of UTF-16, but is not UTF-16",
+      );
+    }
   }
 
   /** Gives back the end of the last part, for the next reader. */

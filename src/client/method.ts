@@ -1,4 +1,5 @@
 /** Description of one RPC method for the connection. */
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { MethodPath } from "../gen/descriptors.js";
 import type { MessageFns } from "../gen/etcdserver.js";
 
@@ -15,6 +16,14 @@ export interface ClientMethod<Request, Response> {
   decode(bytes: Uint8Array): Response;
 }
 
+/** Refuses a lone surrogate, as Go's protobuf refuses invalid UTF-8. Sent as U+FFFD, two passwords or names would become one. */
+class StrictWriter extends BinaryWriter {
+  override string(text: string): this {
+    if (/\p{Surrogate}/u.test(text)) throw new Error("string field contains invalid UTF-8");
+    return super.string(text);
+  }
+}
+
 /** Describes a method that uses the generated codecs. "read" makes it repeatable. */
 export function clientMethod<Request, Response>(
   path: MethodPath,
@@ -25,7 +34,7 @@ export function clientMethod<Request, Response>(
   return {
     path,
     repeatable: kind === "read",
-    encode: (message) => request.encode(message).finish(),
+    encode: (message) => request.encode(message, new StrictWriter()).finish(),
     decode: (bytes) => response.decode(bytes),
   };
 }

@@ -89,3 +89,14 @@ test("`quorate serve`, which the start script does not know, runs the bundled se
   });
   expect(text).toMatch(/^etcd Version: /);
 });
+
+test("a password in the environment that is not UTF-8 is refused", async () => {
+  const fake = await startFakeServer({});
+  try {
+    const command = `ETCDCTL_USER="root:$(printf 'caf\\351')" exec "$0" get a "$@"`;
+    const args = ["-c", command, etcdctl, `--endpoints=${fake.endpoint}`, "--dial-timeout=50s"];
+    await expect(promisify(execFile)("sh", args)).rejects.toThrow("string field contains invalid UTF-8");
+  } finally {
+    fake.stop();
+  }
+});

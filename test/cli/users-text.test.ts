@@ -69,8 +69,48 @@ test("prefixes that are not UTF-8 keep different names", async () => {
   expect(String((await quorate("limit", "list")).out)).toMatch(/p\\xfe .*\n.*p\\xff /);
 });
 
-test.each(["user add a\udcff --no-password", "role add a\udcff"])("%j is refused", async (command) => {
-  expect((await quorate(...command.split(" "))).error).toBe('Error: the name "a\\xff" is not UTF-8\n');
+// As in etcdctl, a failed login has exit code 2. On the command line and in the environment, U+DCFF stands for the byte 0xff.
+test.each<[command: string, exitCode: number, stdin?: string, environment?: Record<string, string>]>([
+  ["user add a\udcff --no-password", 1],
+  ["user add a --new-user-password=\udcff", 1],
+  ["user add a:\udcff", 1],
+  ["user add a", 1, "\xff\n\xff\n"],
+  ["user add a --interactive=false", 1, "\xff\n"],
+  ["user passwd a", 1, "\xff\n\xff\n"],
+  ["user delete a\udcff", 1],
+  ["user grant-role a b\udcff", 1],
+  ["role add a\udcff", 1],
+  ["get a --user=a:\udcff", 2],
+  ["get a --user=\udcff --password=b", 2],
+  ["get a --user=a", 2, "\xff\n"],
+  ["watch a --user=a", 2, "", { ETCDCTL_PASSWORD: "\udcff" }],
+])(
+  "a name or password that is not UTF-8 is refused: %j",
+  async (command, exitCode, stdin = "", environment = {}) => {
+    const argv = [...command.split(" "), `--endpoints=${member.endpoint}`];
+    const outcome = await run(argv, { stdin: Buffer.from(stdin, "latin1"), environment });
+    expect(outcome.error).toMatch(/string field contains invalid UTF-8\n$/);
+    expect(outcome.exitCode).toBe(exitCode);
+  },
+);
+
+test("a password in invalid UTF-16 is refused", async () => {
+  const stdin = Buffer.from("\ufeff\ud800a\n", "utf16le");
+  const argv = ["user", "add", "b", "--interactive=false", `--endpoints=${member.endpoint}`];
+  expect(await run(argv, { stdin })).toMatchObject({
+    exitCode: 1,
+    error: expect.stringMatching(/is not UTF-16/),
+  });
+});
+
+test("a password may have U+FFFD itself, and characters of four bytes", async () => {
+  expect(await quorate("user", "add", "c:\ufffd\u{1f511}")).toMatchObject({ exitCode: 0 });
+});
+
+test("at the prompt, a backspace removes one character, or one byte that is not UTF-8", async () => {
+  const stdin = Buffer.concat([Buffer.from("a\u{1f511}\x7fb"), Buffer.of(0xb0), Buffer.from("\x7f\nab\n")]);
+  const outcome = await run(["user", "add", "d", `--endpoints=${member.endpoint}`], { stdin });
+  expect(outcome.exitCode).toBe(0);
 });
 
 test("a variable from a file with Windows line ends is refused", async () => {

@@ -3,7 +3,7 @@ import type { KeyRange } from "../../client/bytes.js";
 import type { PermissionKind } from "../../client/index.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { badArguments } from "../failure.js";
-import { changeAuth, nameOf, newName } from "./auth-change.js";
+import { changeAuth, nameOf } from "./auth-change.js";
 import { rangeFlags, readRange } from "./permission-range.js";
 
 const addCommand: Subcommand = {
@@ -11,7 +11,7 @@ const addCommand: Subcommand = {
   summary: "Adds a role",
   async run(context) {
     const role = nameOf(context, "role add");
-    await changeAuth(context, `Role ${role} created`, (auth) => auth.roleAdd(newName(role)));
+    await changeAuth(context, `Role ${role} created`, (auth) => auth.roleAdd(role));
   },
 };
 

@@ -6,7 +6,7 @@ import { newPassword, splitUser } from "../ask-password.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { badArguments } from "../failure.js";
 import type { CliHost } from "../host.js";
-import { changeAuth, nameOf, newName } from "./auth-change.js";
+import { changeAuth, nameOf } from "./auth-change.js";
 
 const interactiveFlag: FlagSpec = switchFlag(
   "interactive",
@@ -24,7 +24,7 @@ const addCommand: Subcommand = {
   ],
   async run(context) {
     const { user, options } = await readNewUser(context.host, context.flags, nameOf(context, "user add"));
-    await changeAuth(context, `User ${user} created`, (auth) => auth.userAdd(newName(user), options));
+    await changeAuth(context, `User ${user} created`, (auth) => auth.userAdd(user, options));
   },
 };
 

@@ -1,6 +1,6 @@
 /** `watch`: prints changes as they happen, and can run a program for each. */
 
-import { latin1ToBytes, utf8Bytes } from "../../base/bytes.js";
+import { latin1ToBytes } from "../../base/bytes.js";
 import {
   FlagError,
   type FlagSpec,
@@ -66,7 +66,7 @@ function readWatchArguments(
   }
   if (own.length > 0) throw badArguments(`${badCount} (found conflicting environment key)`);
   const keys = [environment.key, environment.rangeEnd].filter((key) => key !== "");
-  return { keys: keys.map(utf8Bytes), command };
+  return { keys: keys.map(argumentBytes), command };
 }
 
 /**
