@@ -1,5 +1,5 @@
 /** Intervals of keys as latin1 strings. `<` compares such strings in byte order. */
-import { bytesToLatin1, emptyBytes, prefixEnd, zeroByte } from "./bytes.js";
+import { bytesToLatin1, emptyBytes, latin1ToBytes, prefixEnd, zeroByte } from "./bytes.js";
 
 /**
  * The keys of a request. `rangeEnd` empty: only `key`. `rangeEnd` "\0": all keys from `key` on. Otherwise:
@@ -71,10 +71,8 @@ export function keyAlone(key: string): KeyInterval {
 
 /** The range of all keys that start with `prefix`, in latin1. */
 export function prefixRange(prefix: string): KeyInterval {
-  const rest = prefix.replace(/\xff+$/, "");
-  if (rest === "") return { start: prefix === "" ? clientKeys.start : prefix, end: undefined };
-  const next = String.fromCharCode(rest.charCodeAt(rest.length - 1) + 1);
-  return { start: prefix, end: rest.slice(0, -1) + next };
+  const end = bytesToLatin1(prefixEnd(latin1ToBytes(prefix)));
+  return { start: prefix === "" ? clientKeys.start : prefix, end: end === "\0" ? undefined : end };
 }
 
 /** Returns the keys that are in both; undefined if there are none. */

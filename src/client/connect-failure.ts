@@ -51,7 +51,7 @@ function handshakeFailure(
   return { problem: "tls-server", text, isFinal: false };
 }
 
-const refusedCertificate = /_ALERT_(\w*CERTIFICATE\w*|UNKNOWN_CA|ACCESS_DENIED)$/;
+const refusedCertificate = /_ALERT_(\w{0,20}CERTIFICATE|UNKNOWN_CA$|ACCESS_DENIED$)/;
 
 function tlsFailure(error: TlsSocketError, hasCertificate: boolean): ConnectFailure {
   const { code = "", reason = error.message } = error;

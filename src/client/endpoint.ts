@@ -26,9 +26,9 @@ export function parseEndpoint(text: string): ParsedEndpoint {
       // Also "unix:path", as gRPC's libraries write it.
       return { name, address: addressOf(name, rest), tls: "optional" };
     case "http":
-      return { name, address: addressOf(name, rest.replace(/\/.*$/, "")), tls: "forbidden" };
+      return { name, address: addressOf(name, rest.replace(/\/.*/s, "")), tls: "forbidden" };
     case "https":
-      return { name, address: addressOf(name, rest.replace(/\/.*$/, "")), tls: "required" };
+      return { name, address: addressOf(name, rest.replace(/\/.*/s, "")), tls: "required" };
     case "unix":
       return { name, address: addressOf(name, `unix:${rest}`), tls: "forbidden" };
     case "unixs":

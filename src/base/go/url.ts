@@ -43,8 +43,8 @@ export function parseAddressUrl(given: string): AddressUrl {
 }
 
 function readAuthority(scheme: string, rest: string, url: string): Omit<AddressUrl, "scheme"> {
-  const [, authority = "", path = ""] = /^\/\/([^/?#]*)(.*)$/.exec(rest) ?? [];
-  const [, inBrackets, name = "", end = ""] = /^(?:\[(.*)\]|([^:[\]]*))(.*)$/.exec(authority)!;
+  const [, authority = "", path = ""] = /^\/\/([^/?#]*)(.*)$/s.exec(rest) ?? [];
+  const [, inBrackets, name = "", end = ""] = /^(?:\[(.*)\]|([^:[\]]*))(.*)$/s.exec(authority)!;
   if (end !== "" && !/^:\d*$/.test(end))
     throw unreadable(url, `invalid port ${JSON.stringify(end)} after host`);
   const host = parseHost(inBrackets === undefined ? name : `[${inBrackets}]`, url);
@@ -94,8 +94,8 @@ function isIpv6(address: string): boolean {
 
 /** "unix:///run/m1.sock", and also "unix:/run/m1.sock", "unix:m1.sock" and "unix://m1.sock". */
 function readPath(scheme: string, rest: string, url: string): Omit<AddressUrl, "scheme"> {
-  const [, slashes = "", authority = "", path = ""] = /^(?:(\/\/)([^/]*))?(.*)$/.exec(rest)!;
-  const [port = ""] = /:.*$/.exec(authority) ?? [];
+  const [, slashes = "", authority = "", path = ""] = /^(?:(\/\/)([^/]*))?(.*)$/s.exec(rest)!;
+  const [port = ""] = /:.*/s.exec(authority) ?? [];
   if (!/^(?::\d*)?$/.test(port)) throw unreadable(url, `invalid port ${JSON.stringify(port)} after host`);
   if (/[?#]/.test(path)) throw new GoValueError(`URL must not contain a query: ${url}`);
   const host = `${readName(authority.slice(0, authority.length - port.length), url)}${port}${decoded(path, url)}`;

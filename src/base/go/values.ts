@@ -71,7 +71,7 @@ export function parseDurationMs(text: string): number {
   const quoted = JSON.stringify(text);
   const unsigned = text.replace(/^[-+]/, "");
   if (unsigned === "0") return 0;
-  const part = /(\d+\.?\d*|\.\d+)([^\d.]*)/y;
+  const part = /(\d+(?:\.\d*)?|\.\d+)([^\d.]*)/y;
   let totalMs = 0;
   do {
     const [, number, unit = ""] = part.exec(unsigned) ?? [];
@@ -104,7 +104,7 @@ export function formatDurationMs(durationMs: number): string {
 /** Prints `value` with its last `places` digits as decimals, without trailing zeros. */
 function decimal(value: bigint, places: number): string {
   const digits = value.toString().padStart(places + 1, "0");
-  const fraction = digits.slice(-places).replace(/0+$/, "");
+  const fraction = digits.slice(-places).replace(/(?<!0)0+$/, "");
   return digits.slice(0, -places) + (fraction === "" ? "" : `.${fraction}`);
 }
 

@@ -110,7 +110,7 @@ function targetOf(flags: FlagValues): RestoreTarget {
     return { kind: "revision", revision };
   }
   if (time === "") return { kind: "newest" };
-  const timeMs = /T.*(Z|[+-]\d\d:\d\d)$/.test(time) ? Date.parse(time) : Number.NaN;
+  const timeMs = /^[^T]*T.*(Z|[+-]\d\d:\d\d)$/.test(time) ? Date.parse(time) : Number.NaN;
   if (Number.isNaN(timeMs))
     throw badArguments(`--to-time ${JSON.stringify(time)} is not a time like 2026-12-19T18:04:05Z`);
   return { kind: "time", timeMs };

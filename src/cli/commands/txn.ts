@@ -81,7 +81,7 @@ async function readPart<Item>(
     if (unmarkedUtf16.test(line)) {
       throw invalidInput("the input looks like UTF-16 without a byte-order mark; save it as UTF-8");
     }
-    const trimmed = line.replace(/^[\t\n\v\f\r ]+|[\t\n\v\f\r ]+$/g, "");
+    const trimmed = line.replace(/^[\t\n\v\f\r ]+|(?<![\t\n\v\f\r ])[\t\n\v\f\r ]+$/g, "");
     if (trimmed === "") return items;
     items.push(await parse(trimmed));
   }

@@ -37,7 +37,7 @@ export function readDnsSettings(values: FlagValues): DnsSettings | undefined {
   if (zones.length === 0 || invalid !== undefined) {
     throw new ConfigError(`--dns-zones must be domain names, not ${JSON.stringify(invalid ?? "")}`);
   }
-  const prefix = `/${values.text("dns-prefix").replace(/^\/+|\/+$/g, "")}`;
+  const prefix = `/${values.text("dns-prefix").replace(/^\/+|(?<!\/)\/+$/g, "")}`;
   if (prefix === "/") throw new ConfigError("--dns-prefix must not be empty");
   return { listen, zones, prefix };
 }

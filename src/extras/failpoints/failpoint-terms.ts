@@ -53,7 +53,7 @@ function buildStep(
   argumentText: string | undefined,
 ): FailpointStep | undefined {
   const conditions: FailpointCondition[] = [];
-  for (const [, number, mark] of conditionsText.matchAll(/([\d.]+)([*%])/g)) {
+  for (const [, number, mark] of conditionsText.matchAll(/([\d.]+)([*%])/gy)) {
     if (mark === "*" && number!.includes(".")) return undefined;
     conditions.push(
       mark === "*"

@@ -54,7 +54,7 @@ function normalHost(host: string): string {
   const { address } = new IpAddress({ address: host, family: "ipv6" });
   const mapped = address.replace(/^::ffff:/, "");
   // IpAddress drops the zone of an address such as "fe80::1%eth0".
-  return isIPv4(mapped) ? mapped : `${address}${/%.*$/.exec(host)?.[0] ?? ""}`;
+  return isIPv4(mapped) ? mapped : `${address}${/%.*/.exec(host)?.[0] ?? ""}`;
 }
 
 /** The URL as it was given, with another port. */
