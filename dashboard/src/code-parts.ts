@@ -6,11 +6,12 @@ export type CodePart = readonly [kind: PartKind, text: string];
 /** Longer texts have no colours, because each letter that somebody types colours the text again. */
 const charactersMax = 50_000;
 
+/** A string without its end is one part, or each escaped quote in it would begin another search. */
 const jsonParts =
-  /(?<name>"(?:[^"\\]|\\.)*"(?=\s*:))|(?<string>"(?:[^"\\]|\\.)*")|(?<number>-?\b\d[\d.eE+-]*|\b(?:true|false|null)\b)/g;
+  /(?<name>"(?:[^"\\]|\\.)*"(?=\s*:))|(?<string>"(?:[^"\\]|\\.)*")|(?<plain>"(?:[^"\\]|\\.)*)|(?<number>-?\b\d[\d.eE+-]*|\b(?:true|false|null)\b)/g;
 const yamlParts =
-  /(?<lead>^[ \t]*(?:- +)*)(?<name>(?:"[^"\n]*"|'[^'\n]*'|[\w./][^:#\n]*)(?=:(?:\s|$)))|(?<comment>(?<=^|\s)#.*$)|(?<string>"[^"\n]*"|'[^'\n]*')|(?<number>(?<=[:-] )(?:-?\d[\d.]*|true|false|null)(?=\s*$))/gm;
-const yamlBegin = /^(?:\s*#.*\n|\s*\n)*(?:---|- |[\w./"'-]+:(?:\s|$))/;
+  /(?<lead>(?<![^\n])[ \t]*(?:- +)*)(?<name>(?:"[^"\n]*"|'[^'\n]*'|[\w./][^:#\n]*)(?=:(?:\s|$)))|(?<comment>(?<=^|\s)#.*$)|(?<string>"[^"\n]*"|'[^'\n]*')|(?<number>(?<=[:-] )(?:-?\d[\d.]*|true|false|null)(?=\s*$))/gm;
+const yamlBegin = /^(?:[^\S\n]*(?:#.*)?\n)*(?:---|- |[\w./"'-]+:(?:\s|$))/;
 
 /** Undefined if the text is neither JSON nor YAML. */
 export function codeParts(text: string, isJson: boolean): readonly CodePart[] | undefined {

@@ -49,7 +49,7 @@ export function fromForm(text: string, form: Form, old?: Uint8Array): Uint8Array
  */
 function tokensOf(text: string): readonly string[] {
   JSON.parse(text);
-  return text.match(/"(?:[^"\\]+|\\.)*"|[{}[\],:]|[^\s{}[\],:"]+/g) ?? [];
+  return text.match(/"[^"\\]*(?:\\.[^"\\]*)*"?|[{}[\],:]|[^\s{}[\],:"]+/g) ?? [];
 }
 
 function indented(tokens: readonly string[]): string {

@@ -45,3 +45,8 @@ test("so have those of YAML, and other text has none", () => {
   for (const other of ["10.0.0.1:80", "plain text", "http://a", ""])
     expect(codeParts(other, false)).toBeUndefined();
 });
+
+// Each further line once doubled the time, so whoever could write a key could freeze the browser of an operator.
+test("a text of comments and empty lines is told from YAML without backtracking", () => {
+  expect(codeParts(`${"#\n\n".repeat(100)}plain text`, false)).toBeUndefined();
+});
