@@ -82,7 +82,7 @@ export interface Confirmation extends Later<void> {
 export interface Requests {
   /**
    * Puts a request through the log. `body` is the protobuf bytes of the request as the client sent them: they are
-   * copied into the log and not encoded again. Resolves when the request was applied here.
+   * copied into the log, and encoded again only if they are not canonical. Resolves when the request was applied here.
    *
    * Without a leader the request waits for one. Errors (StoreError): what apply answered (KeyNotFound,
    * LeaseNotFound, Compacted…), RequestTooLarge, RequestTooManyRequests, Timeout, TimeoutDueToLeaderFail,

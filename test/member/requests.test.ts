@@ -8,9 +8,9 @@ import { Histogram } from "../../src/base/etcd/metrics.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { seededRandom } from "../../src/base/prng.js";
 import { isOwnField, ownFeatureVersion } from "../../src/core/apply/own-requests.js";
-import { RequestField } from "../../src/core/apply/raft-request.js";
+import { decodeRaftRequest, encodeRaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
-import type { Caller } from "../../src/core/auth/caller.js";
+import { anonymous, type Caller } from "../../src/core/auth/caller.js";
 import type { CoreEvent } from "../../src/core/member/events.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import { thisMember } from "../../src/core/ports/peer-transport.js";
@@ -65,6 +65,35 @@ test("a write whose client gave up while there was no leader is never applied", 
     expect(mvcc.keyCount).toBe(1);
     expect(mvcc.revision).toBe(2);
   }
+});
+
+/** The delete of the key "a", as npm's etcd3 sends it and as etcd writes it. */
+const deletes = { sent: Uint8Array.of(0x0a, 1, 97, 0x12, 0), canonical: [0x0a, 1, 97] };
+
+function lastBodies({ members }: CoreCluster): readonly (readonly number[])[] {
+  return members.map(({ core }) => {
+    const [entry] = core.appliedEntries(core.applied - 1, core.applied, 1_000)!;
+    return [...decodeRaftRequest(entry!.data).body];
+  });
+}
+
+test("an explicit empty range end, which etcd 3.6 reads as all later keys, is not in the log", () => {
+  const { cluster, member, requests } = setUp();
+  cluster.elect(member);
+  requests
+    .propose(RequestField.DeleteRange, deletes.sent, patientClient)
+    .settle({ resolve() {}, reject() {} });
+  cluster.settle();
+  expect(lastBodies(cluster)).toEqual(Array(3).fill(deletes.canonical));
+});
+
+test("nor is it if a follower of release 0.2.0 proposes it", () => {
+  const { cluster, member } = setUp();
+  cluster.elect(member);
+  const request = { id: 7n, identity: anonymous, field: RequestField.DeleteRange, body: deletes.sent };
+  cluster.followers[0]!.core.step({ type: "propose", id: 7n, data: encodeRaftRequest(request) });
+  cluster.settle();
+  expect(lastBodies(cluster)).toEqual(Array(3).fill(deletes.canonical));
 });
 
 test("a read ends at its client's deadline, or at the request timeout if that is earlier", async () => {

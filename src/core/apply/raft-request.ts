@@ -1,6 +1,6 @@
 /**
  * The content of a normal log entry: an etcdserverpb.InternalRaftRequest. The client's request is one of its
- * length-delimited fields, so the bytes from the client's frame go into the log unchanged.
+ * length-delimited fields, so a canonical request (canonical-request.ts) goes into the log as the bytes of the client's frame.
  */
 
 import type { RequestId, Revision } from "../../base/brand.js";

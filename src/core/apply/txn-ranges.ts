@@ -40,7 +40,7 @@ const successField = 2;
 const rangeTag = 1 * 8 + wireBytes;
 const txnField = 4;
 
-/** The same transaction with each range nested in one of its own. `unnested` undoes that in the answer. */
+/** The same transaction, which must be canonical, with each range nested in one of its own. `unnested` undoes that in the answer. */
 export function nestRanges(txn: Uint8Array): Uint8Array {
   const reader = new ProtoReader(txn);
   const writer = new ProtoWriter(txn.length + 64);

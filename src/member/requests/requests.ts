@@ -10,6 +10,7 @@ import { notBegunError, StoreError, storeError } from "../../base/etcd/errors.js
 import { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 import { reusedMemory } from "../../base/reused-memory.js";
+import { canonicalRequest } from "../../core/apply/canonical-request.js";
 import { ownRequest } from "../../core/apply/own-requests.js";
 import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";
 import { subjectOfEntry } from "../../core/apply/request-subject.js";
@@ -124,8 +125,9 @@ export class MemberRequests implements Requests {
       );
     }
     const isNested = field === RequestField.Txn && needsNesting(core.state.membership);
+    const canonical = canonicalRequest(field, body);
+    const done = isNested ? this.proposeNested(canonical, caller) : this.proposeAs(field, canonical, caller);
     // The applier answers each request with its kind of result.
-    const done = isNested ? this.proposeNested(body, caller) : this.proposeAs(field, body, caller);
     return done as Later<ResultOf<Field>>;
   }
 

@@ -1,5 +1,5 @@
 /**
- * The KV service. A write goes into the log as the bytes that the client sent; it is decoded here only to be checked.
+ * The KV service. A write is proposed as the bytes that the client sent; it is decoded here only to be checked.
  * Reads are answered from the local state. Before that, a quorum confirms the leader, unless the client asked for a
  * serializable read.
  */
