@@ -41,13 +41,8 @@ export function checkDeleteRange(request: DeleteRangeRequest): void {
   if (request.key.length === 0) throw storeError("EmptyKey");
 }
 
-/**
- * Errors: TooManyOps, EmptyKey, KeyNotFound (an empty operation), the errors of the operations inside,
- * DuplicateKey. `opsMax` limits the longest list of a transaction plus the longest list of a transaction
- * nested in it.
- */
-export function checkTxn(request: TxnRequest, opsMax: number): void {
-  checkTxnShape(request, opsMax);
+/** Follows `checkTxnShape`, and costs much more. Errors: DuplicateKey. */
+export function checkTxnWrites(request: TxnRequest): void {
   writesOf(request.success);
   writesOf(request.failure);
 }
@@ -101,7 +96,11 @@ export function hasRevisionFilters(request: RangeRequest): boolean {
   );
 }
 
-function checkTxnShape(request: TxnRequest, opsMax: number): void {
+/**
+ * Errors: TooManyOps, EmptyKey, KeyNotFound (an empty operation), the errors of the operations inside. `opsMax` limits the longest
+ * list of a transaction plus the longest list of a transaction nested in it.
+ */
+export function checkTxnShape(request: TxnRequest, opsMax: number): void {
   const ops = Math.max(request.compares.length, request.success.length, request.failure.length);
   if (ops > opsMax) throw storeError("TooManyOps");
   for (const compare of request.compares) {

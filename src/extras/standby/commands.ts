@@ -27,7 +27,7 @@ import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
 import type { Source } from "./source.js";
 import type { StandbyStatus } from "./status.js";
-import { beginToFollow, checkUrlsLength, clientUrlsOf, refused, writePlace, writeStep } from "./steps.js";
+import { beginToFollow, clientUrlsOf, refused, writePlace, writeStep } from "./steps.js";
 import type { Switchover } from "./switchover.js";
 
 /** For each call to the other cluster. */
@@ -138,7 +138,6 @@ export class StandbyCommands {
     const { member, connect } = this.deps;
     if (endpoints.length === 0)
       throw refused("InvalidArgument", "name the client URLs of a cluster to follow");
-    checkUrlsLength(endpoints);
     await member.requests.linearize(caller);
     try {
       await using other = connect(endpoints);
@@ -186,7 +185,6 @@ export class StandbyCommands {
   private async handOver(request: StandbyHandOverRequest, caller: Caller): Promise<StandbyHandOverResponse> {
     const { member, clock, roles } = this.deps;
     const { successors, id, isFinal, force = false } = request;
-    checkUrlsLength(successors);
     const isResume = successors.length === 0 && id === "";
     await nameTimeline(this.deps);
     if (isResume && !force && !roles.acceptsWrites) await this.checkNoOtherPrimary();

@@ -5,7 +5,7 @@
 import type { Clock } from "../../core/ports/clock.js";
 import type { StatusResponse } from "../../gen/etcdserver.js";
 import type { Tokens } from "../../net/api/auth/tokens.js";
-import type { ServiceMethod } from "../../net/api/service.js";
+import { checked, type ServiceMethod } from "../../net/api/service.js";
 import { type TroubleKind, withTroubles } from "../../net/api/troubles.js";
 import type { Extension, ExtensionInstance, MemberExtensionContext } from "../../server/extension.js";
 import { StandbyCommands } from "./commands.js";
@@ -22,6 +22,7 @@ import { RoleMachine, type Tasks } from "./role-machine.js";
 import { readStandbySettings, standbyFlags } from "./settings.js";
 import { ClusterSource, type Remembered, type Source, type SourceSettings } from "./source.js";
 import { StandbyStatus, standbyMetrics } from "./status.js";
+import { checkUrlLists } from "./steps.js";
 import { Switchover } from "./switchover.js";
 import type { Flag } from "./transition.js";
 import { Verification } from "./verification.js";
@@ -88,7 +89,7 @@ export function standbyInstance(
         status.method,
         ...commands.methods,
         tokenUserMethod(context.member, () => ownTokens),
-      ];
+      ].map((method) => checked(method, checkUrlLists));
     },
     join: (context) => {
       const joined = partsOn(context);

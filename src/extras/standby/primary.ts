@@ -21,7 +21,7 @@ import { encodeEntries, LogReader, type SentEntries } from "./log-reader.js";
 import { continueAbove, type TimelineDeps } from "./new-timeline.js";
 import { survey } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
-import { checkUrlsLength, writeSite, writeStep } from "./steps.js";
+import { writeSite, writeStep } from "./steps.js";
 import { lackingIn } from "./store-sender.js";
 
 interface LeftStandby {
@@ -125,7 +125,6 @@ export class Primary {
       handle: async (request, _caller, call, sink) => {
         const { member, clock, conditions } = this.deps;
         const { endpoints, isPractice = false } = request;
-        checkUrlsLength(endpoints);
         await nameTimeline(this.deps, isPractice ? [] : endpoints);
         const awaited = (): Revision => (isPractice ? 0 : this.confirmations.awaitedFrom(endpoints));
         const reader = new LogReader(request, { member, clock, conditions, awaited });
@@ -155,7 +154,6 @@ export class Primary {
       ...generatedCodec(requestType, responseType),
       handle: async (request, _caller, _call, sink) => {
         const { member, clock } = this.deps;
-        checkUrlsLength(request.endpoints);
         await nameTimeline(this.deps);
         const diverged = await this.divergedRevision(request);
         if (diverged !== undefined) await continueAbove(this.deps, diverged, ownServer);
@@ -200,7 +198,6 @@ export class Primary {
       logged: "refusals",
       limited: false,
       handle: async ({ history, revision, left, standby, divergedRevision }, caller) => {
-        for (const urls of [left, standby?.endpoints ?? []]) checkUrlsLength(urls);
         if (left.length > 0) await this.forget(left, caller);
         if (divergedRevision !== undefined) await continueAbove(this.deps, Number(divergedRevision), caller);
         this.confirmations.confirm(

@@ -58,9 +58,12 @@ export function refused(status: keyof typeof GrpcCode, reason: string): StoreErr
   return new StoreError({ code: "Other", status, text: `etcdserver: ${reason}` });
 }
 
-/** For the URLs in a request. Errors: InvalidArgument. */
-export function checkUrlsLength(urls: readonly string[]): void {
+/** For each request of the Standby service, in which every list of strings is one of URLs. Errors: InvalidArgument. */
+export function checkUrlLists(request: unknown): void {
+  if (typeof request !== "object" || request === null || request instanceof Uint8Array) return;
   const { urlsCharactersMax } = standbyLimits;
-  if (urls.join().length > urlsCharactersMax)
+  if (!Array.isArray(request) || typeof request[0] !== "string")
+    Object.values(request).forEach(checkUrlLists);
+  else if (request.join().length > urlsCharactersMax)
     throw refused("InvalidArgument", `the URLs of a site have more than ${urlsCharactersMax} characters`);
 }

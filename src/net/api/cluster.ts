@@ -41,7 +41,6 @@ export function clusterMethods(member: Member): readonly ServiceMethod[] {
     unary(ClusterDefinition, "memberAdd", {
       json: ["cluster/member/add"],
       ...administration,
-      check: ({ peerURLs }) => void checkedUrls(peerURLs),
       handle: ({ peerURLs, isLearner }, caller) =>
         add(member, { kind: "add", peerUrls: checkedUrls(peerURLs), isLearner, plan: undefined }, caller),
     }),
@@ -78,8 +77,9 @@ function ownMethods(member: Member): readonly ServiceMethod[] {
       json: ["cluster/member/replace"],
       ...administration,
       handle: async ({ ID, peerURLs }, caller) => {
+        const learner = plannedLearner(peerURLs, ID);
         await known(member, ID, caller);
-        return add(member, plannedLearner(peerURLs, ID), caller);
+        return add(member, learner, caller);
       },
     }),
     unary(OwnDefinition, "memberRepair", {
@@ -130,9 +130,10 @@ function answer(member: Member, members: readonly MemberRecord[]): Answer {
 }
 
 function checkedUrls(texts: readonly string[]): readonly string[] {
-  const urls = readPeerUrls(texts);
-  if (urls === undefined || urls.join().length > limits.peerUrlsCharactersMax)
-    throw storeError("MemberBadURLs");
+  const fit = (urls: readonly string[]): boolean => urls.join().length <= limits.peerUrlsCharactersMax;
+  const urls = fit(texts) ? readPeerUrls(texts) : undefined;
+  // Escapes can make a parsed URL longer.
+  if (urls === undefined || !fit(urls)) throw storeError("MemberBadURLs");
   return urls;
 }
 

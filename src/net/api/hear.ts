@@ -31,10 +31,16 @@ export function heard(method: ServiceMethod, hear: Hear): ServiceMethod {
     case "serverStream":
       return {
         ...method,
-        handle: async (request: unknown, caller: Caller, call: CallContext, sink: ResponseSink<unknown>) => {
+        handle: async (
+          request: unknown,
+          caller: Caller,
+          call: CallContext,
+          sink: ResponseSink<unknown>,
+          renew: Renew<unknown>,
+        ) => {
           const by = hear(request, caller, call);
-          if (by === undefined) return method.handle(request, caller, call, sink);
-          return followed(() => method.handle(request, by, call, sink), by.ended.bind(by));
+          if (by === undefined) return method.handle(request, caller, call, sink, renew);
+          return followed(() => method.handle(request, by, call, sink, renew), by.ended.bind(by));
         },
       };
     case "bidi":
@@ -46,10 +52,15 @@ export function heard(method: ServiceMethod, hear: Hear): ServiceMethod {
           call: CallContext,
           sink: ResponseSink<unknown>,
         ) => {
-          const admitHeard: Admit<unknown> = (request) => {
-            const caller = admit(request);
+          const admitted = (request: unknown, caller: Caller): Caller => {
             hear(request, caller, call)?.ended(undefined);
             return caller;
+          };
+          const admitHeard: Admit<unknown> = (request) => {
+            const caller = admit(request);
+            return caller instanceof Promise
+              ? caller.then((late) => admitted(request, late))
+              : admitted(request, caller);
           };
           return method.handle(requests, admitHeard, call, sink);
         },

@@ -13,6 +13,7 @@ import { limits } from "../../base/limits.js";
 import { type MemoryAccount, MemoryUse } from "../../base/memory-budget.js";
 import { ProtoWriter } from "../../base/protowire.js";
 import { decodeLeaseId, encodeLeaseId } from "../../core/apply/lease-requests.js";
+import type { Caller } from "../../core/auth/caller.js";
 import type { KeptSeconds } from "../../core/lease/renewal.js";
 import { headerBytes } from "../../core/mvcc/encode.js";
 import type { RequestStream, ResponseSink } from "../../http2/rpc.js";
@@ -80,6 +81,8 @@ class KeepAlives implements MovableTaker<LeaseId> {
   private first: KeptAlive | undefined;
   private last: KeptAlive | undefined;
   private count = 0;
+  /** The request that waits for `admit`. */
+  private unadmitted: LeaseId | undefined;
   /** True while no answer may be sent: the client is behind, or an answer has failed. */
   private isHalted = false;
   private wake: (() => void) | undefined;
@@ -105,6 +108,16 @@ class KeepAlives implements MovableTaker<LeaseId> {
 
   take(id: LeaseId): Promise<void> | undefined {
     const caller = this.admit(id);
+    if (!(caller instanceof Promise)) return this.renew(id, caller);
+    this.unadmitted = id;
+    return caller.then((late) => {
+      if (this.unadmitted === undefined) return undefined;
+      this.unadmitted = undefined;
+      return this.renew(id, late);
+    });
+  }
+
+  private renew(id: LeaseId, caller: Caller): Promise<void> | undefined {
     // Create the header before the renewal, so that its revision is not later. Otherwise a client could believe
     // that a lease is alive at a revision at which it was already revoked.
     const answer = new KeptAlive(this, id, this.member.header());
@@ -127,6 +140,8 @@ class KeepAlives implements MovableTaker<LeaseId> {
   handOver(): Handover<LeaseId> {
     const requests: LeaseId[] = [];
     for (let answer = this.first; answer !== undefined; answer = answer.next) requests.push(answer.id);
+    if (this.unadmitted !== undefined) requests.push(this.unadmitted);
+    this.unadmitted = undefined;
     this.first = undefined;
     this.count = 0;
     this.wake?.();

@@ -18,7 +18,8 @@ import {
   checkDeleteRange,
   checkPut,
   checkRange,
-  checkTxn,
+  checkTxnShape,
+  checkTxnWrites,
   isTxnAdding,
   isTxnReadOnly,
   isTxnSerializable,
@@ -109,7 +110,7 @@ function rangeMethod(
     json: ["kv/range"],
     ...rangeRow,
     decode: keepBytes(decodeRangeRequest),
-    check: ({ message }) => checkRange(message),
+    checkShape: ({ message }) => checkRange(message),
     encode: passThrough,
     handle: (received, caller, call, renew) => {
       const { message } = received;
@@ -158,7 +159,7 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
     // The log keeps a copy of the bytes.
     keep: copier(decodePutRequest),
     decode: keepBytes(decodePutRequest),
-    check: ({ message }) => checkPut(message),
+    checkShape: ({ message }) => checkPut(message),
     encode: passThrough,
     handle: ({ message, body }, caller, call) => {
       if (isOverQuota(member, body)) return refuseForSpace(member, caller);
@@ -182,7 +183,7 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
     // The log keeps a copy of the bytes.
     keep: copier(decodeDeleteRangeRequest),
     decode: keepBytes(decodeDeleteRangeRequest),
-    check: ({ message }) => checkDeleteRange(message),
+    checkShape: ({ message }) => checkDeleteRange(message),
     encode: passThrough,
     handle: ({ body }, caller, call) =>
       member.requests.propose(RequestField.DeleteRange, body, caller).map(({ deleteRange }) => {
@@ -253,7 +254,8 @@ function txnMethod(
     // The log keeps a copy of the bytes.
     keep,
     decode: keepBytes(decode),
-    check: ({ message }) => checkTxn(decodedTxn(message), options.txnOpsMax),
+    checkShape: ({ message }) => checkTxnShape(decodedTxn(message), options.txnOpsMax),
+    check: ({ message }) => checkTxnWrites(decodedTxn(message)),
     encode: passThrough,
     handle: (received, caller, call, renew) => {
       const { body } = received;

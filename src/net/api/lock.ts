@@ -66,7 +66,7 @@ function unlockMethod(member: Member): ServiceMethod {
     keys: ({ key }) => changing(oneKey(key)),
     logged: "changes of keys",
     failsAsClient: true,
-    check: ({ key }) => {
+    checkShape: ({ key }) => {
       if (key.length === 0) throw storeError("EmptyKey");
     },
     handle: async ({ key }, caller) => {

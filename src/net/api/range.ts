@@ -230,7 +230,7 @@ export function rangeStreamMethod(
     ...rangeRow,
     decode: keepBytes(decodeRangeRequest),
     encode: (parts) => parts,
-    check: ({ message }) => {
+    checkShape: ({ message }) => {
       checkRange(message);
       if (!isDefaultOrdering(message)) {
         throw new RpcStatus(StatusCode.Unimplemented, "RangeStream does not support custom sort orders");
@@ -239,9 +239,11 @@ export function rangeStreamMethod(
         throw new RpcStatus(StatusCode.Unimplemented, "RangeStream does not support revision filters");
       }
     },
-    handle: async ({ message }, caller, call, sink) => {
+    handle: async (received, caller, call, sink, renew) => {
+      const { message } = received;
       if (!message.serializable) await member.requests.linearize(caller);
-      await streamRange(member, message, { caller, call, sink, times });
+      await sleepAt("beforeRangeStreamChunk");
+      await streamRange(member, message, { caller: renew(received, caller, call), call, sink, times });
     },
   };
 }
@@ -258,7 +260,6 @@ async function streamRange(
 ): Promise<void> {
   const encoder = new RangeEncoder(undefined, pairFields.range);
   let keysMax: number = limits.streamFirstChunkKeys;
-  await sleepAt("beforeRangeStreamChunk");
   const first = times.local("Range", () => {
     const cursor = member.keys.openRange(request, caller);
     return { cursor, done: cursor.nextInto(encoder, keysMax) };

@@ -3,6 +3,7 @@
  * and its handler gets the caller. `served` turns these declarations into methods that the transport can call.
  */
 
+import { assert } from "../../base/assert.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -43,7 +44,12 @@ type Declared<Method, Request> = Omit<Method, "handle" | "path"> &
   };
 
 interface SingleRequest<Request> {
-  /** Throws the error for a request that is invalid on its own. Runs before the caller's permissions are checked. */
+  /**
+   * Throws the errors that etcd's clients get before those of authentication, such as EmptyKey. Anybody can make it run, so it may
+   * only look at lengths and numbers, in less time than the decoding took.
+   */
+  readonly checkShape?: (request: Request) => void;
+  /** Throws the error for a request that is invalid on its own. Runs after the caller was checked. */
   readonly check?: (request: Request) => void;
 }
 
@@ -94,14 +100,21 @@ export interface ServerStreamService<Request, Response>
     SingleRequest<Request> {
   /** As in etcd, a caller without permission gets an empty stream and no error. */
   readonly emptyIfDenied?: true;
-  handle(request: Request, caller: Caller, call: CallContext, sink: ResponseSink<Response>): Promise<void>;
+  handle(
+    request: Request,
+    caller: Caller,
+    call: CallContext,
+    sink: ResponseSink<Response>,
+    renew: Renew<Request>,
+  ): Promise<void>;
 }
 
 /**
  * Returns the caller of a request, if it may make it now. A stream can outlive its token and its permissions, so they are
- * checked for each request. Errors: those of the row, InvalidAuthToken.
+ * checked for each request. Before a denial it returns a promise, and this member catches up: another one may just have acknowledged
+ * the permission. The handler takes no further request until the promise settles. Errors: those of the row, InvalidAuthToken.
  */
-export type Admit<Request> = (request: Request) => Caller;
+export type Admit<Request> = (request: Request) => Caller | Promise<Caller>;
 
 /** `needs` is checked when the stream opens, before its first request. */
 export interface BidiService<Request, Response> extends Declared<BidiMethod<Request, Response>, Request> {
@@ -120,6 +133,16 @@ export type ServiceMethod =
   // biome-ignore lint/suspicious/noExplicitAny: a list of methods has as many message types as methods.
   UnaryService<any, any> | ServerStreamService<any, any> | BidiService<any, any>;
 
+/** Returns the method with another `check` before its own. */
+export function checked(method: ServiceMethod, first: (request: unknown) => void): ServiceMethod {
+  assert(method.kind !== "bidi", "only a call with a single request has checks");
+  const check = (request: unknown): void => {
+    first(request);
+    method.check?.(request);
+  };
+  return { ...method, check };
+}
+
 export interface ServeDeps extends CallerCheckDeps {
   readonly member: Pick<Member, "cluster" | "access">;
   readonly leaderLoss: LeaderLoss;
@@ -134,7 +157,7 @@ interface Versions {
 /**
  * Adds the checks that run before each handler. Errors: NotSupportedForLearner if the request needs a vote and this
  * member is a learner; InvalidClientAPIVersion; NoLeader if the leader is lost and the client sent the metadata
- * "hasleader"; then those of the request itself, and of the caller's permissions. The streams of a client with "hasleader" also
+ * "hasleader"; then those of `checkShape`, of the caller's permissions, and of `check`. The streams of a client with "hasleader" also
  * end when the leader is lost. (etcd refuses such requests during a leadership transfer too, which ends the watches of Kubernetes.)
  */
 export function served(methods: readonly ServiceMethod[], deps: ServeDeps): readonly RpcMethod[] {
@@ -161,9 +184,9 @@ function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcM
     case "unary":
       return serveUnary(method, callerCheck, check, { cluster, needsVoter });
     case "serverStream":
-      return serveStream(method, callerCheck, check, deps.leaderLoss);
+      return serveStream(method, callerCheck, check, deps);
     case "bidi":
-      return serveBidi(method, callerCheck, check, deps.leaderLoss);
+      return serveBidi(method, callerCheck, check, deps);
   }
 }
 
@@ -186,11 +209,15 @@ function serveUnary(
     takesOld: (request) => !needsVoter(request) || cluster.isWithoutLeader,
     keep: method.keep,
   };
-  const handle = (request: unknown, call: CallContext) => {
+  const admitted = (request: unknown, caller: Caller, call: CallContext) => {
     method.check?.(request);
+    return method.handle(request, caller, call, renew);
+  };
+  const handle = (request: unknown, call: CallContext) => {
+    method.checkShape?.(request);
     const caller = callerCheck.callerOf(request, call, rules);
-    if (!(caller instanceof Promise)) return method.handle(request, caller, call, renew);
-    return caller.then((waited) => method.handle(waited.request, waited.caller, call, renew));
+    if (!(caller instanceof Promise)) return admitted(request, caller, call);
+    return caller.then((waited) => admitted(waited.request, waited.caller, call));
   };
   return {
     ...method,
@@ -206,20 +233,22 @@ function serveStream(
   method: ServerStreamService<unknown, unknown>,
   callerCheck: CallerCheck,
   check: Check,
-  leaderLoss: LeaderLoss,
+  { member, leaderLoss }: ServeDeps,
 ): RpcMethod {
+  const renew: Renew<unknown> = (request, caller, call) => callerCheck.renew(request, caller, call);
   const handle = async (request: unknown, call: CallContext, sink: ResponseSink<unknown>): Promise<void> => {
-    method.check?.(request);
+    method.checkShape?.(request);
     const untilMs = callerCheck.deadlineOf(call);
     await callerCheck.catchUp(call, untilMs);
     let caller: Caller;
     try {
-      caller = callerCheck.admit(request, call, untilMs);
+      caller = await callerCheck.streamCallerOf(request, call, untilMs, member.cluster);
     } catch (error) {
       if (method.emptyIfDenied && error instanceof StoreError) return;
       throw error;
     }
-    return method.handle(request, caller, call, sink);
+    method.check?.(request);
+    return method.handle(request, caller, call, sink, renew);
   };
   return {
     ...method,
@@ -235,7 +264,7 @@ function serveBidi(
   method: BidiService<unknown, unknown>,
   callerCheck: CallerCheck,
   check: Check,
-  leaderLoss: LeaderLoss,
+  { member, leaderLoss }: ServeDeps,
 ): RpcMethod {
   return {
     ...method,
@@ -243,7 +272,8 @@ function serveBidi(
       check(undefined, call);
       const untilMs = callerCheck.deadlineOf(call);
       await callerCheck.catchUp(call, untilMs);
-      const admit = (request: unknown): Caller => callerCheck.admit(request, call, untilMs);
+      const admit: Admit<unknown> = (request) =>
+        callerCheck.streamCallerOf(request, call, untilMs, member.cluster);
       return leaderLoss.watch(call, method.handle(requests, admit, call, sink));
     },
   };

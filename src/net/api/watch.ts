@@ -115,6 +115,8 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
   /** Ends the wait after the last request. */
   private leave: (() => void) | undefined;
   private hasMoved = false;
+  /** The request that waits for `admit`; undefined again when the stream has ended or moved. */
+  private unadmitted: WatchRequest | undefined;
   private readonly openedRevision: Revision;
   /** What the watches of this call are charged. */
   private watchBytes = 0;
@@ -143,6 +145,7 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
         call.onCancel(resolve);
       });
     } finally {
+      this.unadmitted = undefined;
       this.stopNotifying?.();
       this.clearBacklog();
       await inSteps(this.stream.close());
@@ -151,7 +154,12 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
   }
 
   take(request: WatchRequest): Promise<void> | undefined {
-    this.handle(request);
+    const handled = this.handle(request);
+    return handled === undefined ? this.beforeNext() : handled.then(() => this.beforeNext());
+  }
+
+  /** What the next request must wait for. */
+  private beforeNext(): Promise<void> | undefined {
     if (this.waiting !== undefined) return this.waiting;
     return ++this.handled % limits.watchRequestsPerTurn === 0 ? nextTurn() : undefined;
   }
@@ -160,7 +168,10 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
     this.hasMoved = true;
     this.stream.pause();
     this.leave?.();
-    return watchHandover(this.stream.continuations());
+    const { requests, isNews } = watchHandover(this.stream.continuations());
+    const { unadmitted } = this;
+    this.unadmitted = undefined;
+    return { requests: unadmitted === undefined ? requests : [...requests, unadmitted], isNews };
   }
 
   /**
@@ -214,34 +225,50 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
     return this.answer({ watchId }, revision);
   }
 
-  private handle(request: WatchRequest): void {
+  /** Returns a promise if the answer must wait. */
+  private handle(request: WatchRequest): Promise<void> | undefined {
     switch (request.kind) {
-      case "create": {
-        const denied = this.denialOf(request);
-        if (denied === undefined) this.create(request.create);
-        else this.refuse(denied);
-        return;
-      }
+      case "create":
+        return this.createIfAdmitted(request);
       case "cancel":
         this.cancel(request.watchId);
-        return;
+        return undefined;
       case "progress":
         this.stream.requestProgress();
-        return;
+        return undefined;
       case "none":
-        return;
+        return undefined;
     }
   }
 
-  /** As in etcd, a watch that the caller may not have is refused, and the stream continues. */
-  private denialOf(request: WatchRequest): string | undefined {
+  private createIfAdmitted(request: Extract<WatchRequest, { kind: "create" }>): Promise<void> | undefined {
+    let caller: ReturnType<Admit<WatchRequest>>;
     try {
-      this.deps.admit(request);
-      return undefined;
+      caller = this.deps.admit(request);
     } catch (error) {
-      if (!(error instanceof StoreError)) throw error;
-      return goErrorText(error);
+      this.deny(error);
+      return undefined;
     }
+    if (!(caller instanceof Promise)) {
+      this.create(request.create);
+      return undefined;
+    }
+    this.unadmitted = request;
+    const answer = (reply: () => void): void => {
+      if (this.unadmitted === undefined) return;
+      this.unadmitted = undefined;
+      reply();
+    };
+    return caller.then(
+      () => answer(() => this.create(request.create)),
+      (error: unknown) => answer(() => this.deny(error)),
+    );
+  }
+
+  /** As in etcd, a watch that the caller may not have is refused, and the stream continues. */
+  private deny(error: unknown): void {
+    if (!(error instanceof StoreError)) throw error;
+    this.refuse(goErrorText(error));
   }
 
   private create(request: WatchCreate): void {

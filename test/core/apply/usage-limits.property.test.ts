@@ -9,7 +9,7 @@ import { UsageLimits } from "../../../src/core/apply/usage-limits.js";
 import { AuthStore } from "../../../src/core/auth/auth-store.js";
 import type { Identity } from "../../../src/core/auth/caller.js";
 import { SessionTable } from "../../../src/core/auth/sessions.js";
-import { checkTxn } from "../../../src/core/mvcc/checks.js";
+import { checkTxnShape, checkTxnWrites } from "../../../src/core/mvcc/checks.js";
 import { decodeKeyValue } from "../../../src/core/mvcc/key-value.js";
 import type { TxnRequest } from "../../../src/core/mvcc/requests.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
@@ -56,7 +56,8 @@ function copyOf({ store, log, leases }: Bench): StoreAtOnce {
 
 function isValid(request: TxnRequest): boolean {
   try {
-    checkTxn(request, 100);
+    checkTxnShape(request, 100);
+    checkTxnWrites(request);
     return true;
   } catch {
     return false;

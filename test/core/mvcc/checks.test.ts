@@ -8,7 +8,8 @@ import {
   checkDeleteRange,
   checkPut,
   checkRange,
-  checkTxn,
+  checkTxnShape,
+  checkTxnWrites,
   isTxnReadOnly,
   isTxnSerializable,
 } from "../../../src/core/mvcc/checks.js";
@@ -30,6 +31,11 @@ function refusal(run: () => void): PlainErrorCode | "accepted" {
 const putOp = (key: string): RequestOp => ({ kind: "put", request: put(key, "v") });
 const delOp = (key: string, end = ""): RequestOp => ({ kind: "deleteRange", request: del(key, end) });
 const txnOp = (parts: Partial<TxnRequest>): RequestOp => ({ kind: "txn", request: txn(parts) });
+function checkTxn(request: Parameters<typeof checkTxnWrites>[0], opsMax: number): void {
+  checkTxnShape(request, opsMax);
+  checkTxnWrites(request);
+}
+
 const ofBranch = (...success: RequestOp[]) => refusal(() => checkTxn(txn({ success }), 128));
 
 test("single requests", () => {

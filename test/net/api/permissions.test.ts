@@ -211,7 +211,7 @@ function withoutWork(method: ServiceMethod): ServiceMethod {
     return {
       ...method,
       handle: async (requests: RequestStream<unknown>, admit: Admit<unknown>) => {
-        await requests.takeEach({ take: (request) => void admit(request) });
+        await requests.takeEach({ take: async (request) => void (await admit(request)) });
         passed = true;
       },
     };

@@ -25,7 +25,7 @@ import { ReadTimes } from "../../../src/net/api/read-times.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { rangeDurations } from "../../../src/server/show-metrics.js";
 import { del, freshStore, put, range, txn } from "../../core/mvcc/fakes.js";
-import { patientCall, patientClient } from "../../support/callers.js";
+import { patientCall, patientClient, sameCaller } from "../../support/callers.js";
 
 afterEach(() => {
   failpoints.beforeRangeStreamChunk = undefined;
@@ -268,7 +268,7 @@ async function streamAll(store: MvccStore, order: string[] = []) {
   const request = { message, body: new Uint8Array(0) };
   const registry = new MetricRegistry();
   const times = new ReadTimes({ clock: nodeClock, times: rangeDurations(registry) });
-  await rangeStreamMethod(member, times).handle(request, patientClient, patientCall, sink);
+  await rangeStreamMethod(member, times).handle(request, patientClient, patientCall, sink, sameCaller);
   return { order, metrics: registry.text() };
 }
 
@@ -308,7 +308,7 @@ test("streams that sort are refused beyond the memory budget too", async () => {
   const message = range("k", "l", { sortTarget: SortTarget.Mod, serializable: true });
   const sink = { write: () => true, drained: async () => {} };
   const streams = Array.from({ length: 10 }, () =>
-    method.handle({ message, body: new Uint8Array() }, patientClient, call, sink),
+    method.handle({ message, body: new Uint8Array() }, patientClient, call, sink, sameCaller),
   );
   const outcomes = await Promise.allSettled(streams);
   expect(outcomes.filter(({ status }) => status === "fulfilled").length).toBe(3);

@@ -82,6 +82,26 @@ export class CallerCheck {
     }));
   }
 
+  /**
+   * `callerOf` for a request of a stream. If this member cannot catch up, it decides by the users that it has: another error would end
+   * the stream with all its watches.
+   */
+  streamCallerOf(
+    request: unknown,
+    call: CallContext,
+    untilMs: number,
+    cluster: Pick<Member["cluster"], "isWithoutLeader">,
+  ): Caller | Promise<Caller> {
+    const caller = this.admitNow(request, call, untilMs);
+    if (caller !== undefined) return caller;
+    const admit = (): Caller => this.admit(request, call, untilMs);
+    if (cluster.isWithoutLeader) return admit();
+    return this.deps.identification.newestUsers(untilMs).then(admit, (error: unknown) => {
+      if (!(error instanceof StoreError)) throw error;
+      return admit();
+    });
+  }
+
   /** Errors: InvalidAuthToken, and those of the row. */
   admit(request: unknown, call: CallContext, untilMs: number): Caller {
     return this.callerAs(this.identify(request, call, this.row.refused), call, untilMs);
@@ -128,8 +148,8 @@ export class CallerCheck {
 
   private checkKeys(request: unknown, identity: Identity): void {
     const { auth, keys } = this.deps.member.access;
-    const { read, changed } = this.row.keys?.(request) ?? reading();
     checkIdentified(auth, identity);
+    const { read, changed } = this.row.keys?.(request) ?? reading();
     for (const span of read) keys.checkRange(identity, span);
     for (const span of changed) keys.checkDeleteRange(identity, { ...span, prevKv: false });
   }
