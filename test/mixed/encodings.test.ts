@@ -11,6 +11,8 @@ import { etcdOf } from "../tools/go-tools.js";
 import { MixedCluster, peerHash } from "./mixed-cluster.js";
 
 const etcd = await etcdOf("3.6");
+/** Replaces the lease and both `ignore_` flags of a put by their defaults. */
+const plainPut = Buffer.from("180028003000", "hex");
 const title = "etcd 3.6 applies a request as our member does, however its client has encoded it";
 
 if ("missing" in etcd) leaveOut([title], etcd.missing);
@@ -41,7 +43,7 @@ else {
         for (const name of ["Put", "DeleteRange", "Txn"]) {
           const { unusual } = encodings.message(messagesOf(`/etcdserverpb.KV/${name}`).input);
           // Many are invalid, such as those without a key.
-          await send(name, unusual).catch(() => {});
+          await send(name, name === "Put" ? Buffer.concat([unusual, plainPut]) : unusual).catch(() => {});
           cluster.expectAllRun();
         }
       }
@@ -49,7 +51,7 @@ else {
       channel.close();
     }
     const revision = Number((await kv.put("last", "1")).header!.revision);
-    expect(revision).toBeGreaterThan(8);
+    expect(revision).toBeGreaterThan(20);
     expect(await peerHash(ours, revision)).toEqual(await peerHash(theirs, revision));
   });
 }
