@@ -123,7 +123,7 @@ test("a write is not proposed again if a snapshot may contain it", () => {
   const proposed: CoreEvent[] = [];
   const requests = requestsOf(follower, (event) => proposed.push(event));
   for (const field of [RequestField.Put, RequestField.Put]) {
-    requests.propose(field, new Uint8Array(1), patientClient).settle({ resolve() {}, reject() {} });
+    requests.propose(field, putBody, patientClient).settle({ resolve() {}, reject() {} });
   }
   const [first, second] = proposed.map((event) => (event.type === "propose" ? event.id : 0n));
   requests.observe({ ...noEffects(), proposed: { ids: [first!], term: 2 } });
