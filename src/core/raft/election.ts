@@ -29,6 +29,8 @@ export function startElection(
     state.trace(() => "is unpromotable and can not campaign");
     return;
   }
+  // Only for a voter: the first entries of a log add all initial members at once, and a part of them is no configuration.
+  state.log.commitEarlierConfChanges();
   if (hasUnappliedConfChange(state)) {
     state.trace(
       () => `cannot campaign at term ${state.term}: a committed membership change is not applied yet`,

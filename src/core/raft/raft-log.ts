@@ -5,7 +5,7 @@
 import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import type { MemoryLog } from "./log-store.js";
-import type { Entry, Snapshot } from "./types.js";
+import { type Entry, EntryType, type Snapshot } from "./types.js";
 
 /** Identifies an entry: two different entries never have the same term and index. */
 export interface EntryId {
@@ -143,6 +143,19 @@ export class RaftLog {
   commitEarly(index: Index): void {
     assert(index <= this.memory.durableIndex, "a follower counts its own copy only when it is durable");
     this.commitTo(index);
+  }
+
+  /**
+   * Commits up to the last but one membership change. A leader appends a change only when the one before is committed, but a torn write can
+   * keep both and lose the commit index. docs/internals/raft.md explains why elections rely on this.
+   */
+  commitEarlierConfChanges(): void {
+    let earlier: Index = 0;
+    for (let index = this.committed + 1; index <= this.lastIndex(); index++) {
+      if (this.entry(index).type === EntryType.Normal) continue;
+      this.commitTo(earlier);
+      earlier = index;
+    }
   }
 
   /** Notes that a quorum has the entries up to `index`, as far as they are in this log. */
