@@ -6,6 +6,9 @@
  *
  * One turn does a few milliseconds of this work. A long entry takes several turns, one step in each. Until it is complete,
  * `appliedIndex` names the entry before it, and later entries wait.
+ *
+ * Invariant: nothing is applied or prepared while a snapshot is being installed. That begins when Raft accepts the snapshot and takes its
+ * configuration, which is before `drop`.
  */
 
 import { assert } from "../../base/assert.js";
@@ -72,7 +75,9 @@ export class ApplyQueue {
   get canPrepare(): boolean {
     const { committed, decided } = this.deps.raft.state.log;
     const next = this.appliedIndex + 1;
-    return this.isEmpty && committed < next && decided >= next && !this.isPrepared(next);
+    return (
+      this.isEmpty && committed < next && decided >= next && !this.isPrepared(next) && !this.isInstalling
+    );
   }
 
   isPrepared(index: Index): boolean {
@@ -111,6 +116,7 @@ export class ApplyQueue {
   /** Continues after an installed snapshot. */
   restart({ index, term }: AppliedPosition): void {
     assert(index > this.appliedIndex, "a snapshot that is installed is ahead of what was applied");
+    assert(this.isEmpty && !this.isInPage, "no entry from before a snapshot is left to apply");
     this.appliedIndex = index;
     this.appliedTerm = term;
   }
@@ -135,10 +141,14 @@ export class ApplyQueue {
     return this.done > 0 || this.long !== undefined;
   }
 
+  private get isInstalling(): boolean {
+    return this.deps.raft.state.log.memory.installing !== undefined;
+  }
+
   /** A page that has begun must end before the store can write it, so it needs no room. */
   private get hasRoom(): boolean {
     const isFull = this.deps.state().records.pendingBytes > limits.pendingRevisionBytesMax;
-    return !this.isEmpty && (this.isInPage || !isFull);
+    return !this.isEmpty && !this.isInstalling && (this.isInPage || !isFull);
   }
 
   private get keysTouched(): number {

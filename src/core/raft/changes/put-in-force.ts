@@ -1,3 +1,4 @@
+import { assert } from "../../../base/assert.js";
 import type { MemberId } from "../../../base/brand.js";
 import { noMember } from "../message.js";
 import { jointVoterIds } from "../quorum.js";
@@ -15,6 +16,7 @@ function changeContext(state: RaftState): ChangeContext {
 
 /** Puts a committed change in force. Errors: ConfChangeError when it does not fit the current configuration. */
 export function applyConfChange(state: RaftState, change: ConfChangeV2): ConfState {
+  assert(state.log.memory.installing === undefined, "no change is applied over a snapshot's configuration");
   const context = changeContext(state);
   if (leavesJoint(change)) return adoptConfig(state, leaveJoint(state.tracker, context));
   if (entersJoint(change)) {

@@ -1,0 +1,39 @@
+/** A snapshot replaces the entries that wait to be applied. If this fails, a member counts other voters than its cluster, or crashes. */
+import { expect, test } from "vitest";
+import { emptyBytes } from "../../src/base/bytes.js";
+import { limits } from "../../src/base/limits.js";
+import { encodeChangeContext } from "../../src/core/membership/member-record.js";
+import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
+import { CoreCluster } from "../core/lease/core-cluster.js";
+import { confState, snapshotAt } from "../core/raft/network.js";
+
+const described = { peerUrls: ["http://m4"], isLearner: false, name: "", isPromote: false, plan: undefined };
+const common = { version: 1, id: 0n } as const;
+const addition = { ...common, type: ConfChangeType.AddNode, nodeId: 4n };
+
+test.each<[string, ConfChange]>([
+  ["adds a voter", { ...addition, context: encodeChangeContext(4n, described) }],
+  ["removes a voter", { ...common, type: ConfChangeType.RemoveNode, nodeId: 3n, context: emptyBytes }],
+])("a waiting change that %s is not applied over the configuration of a snapshot", (_, change) => {
+  const cluster = new CoreCluster(3);
+  const [leader, follower] = [cluster.members[0]!, cluster.members[1]!];
+  const { core, id } = follower;
+  cluster.elect(leader);
+  const { applied } = core;
+  // Its store is full, so committed entries wait.
+  const setPendingBytes = (value: number): unknown =>
+    Object.defineProperty(core.state.records, "pendingBytes", { value, configurable: true });
+  setPendingBytes(limits.pendingRevisionBytesMax + 1);
+  leader.core.step({ type: "proposeConfChange", id: 0n, change });
+  cluster.put("key", 0n);
+  expect([core.applied, core.raft.state.log.committed]).toEqual([applied, applied + 2]);
+
+  const { term } = leader.core.raft.state;
+  const members = confState([1n, 2n, 3n, 5n]);
+  const snapshot = snapshotAt(applied + 100, term, members);
+  core.step({ type: "message", message: { type: "MsgSnap", to: id, from: leader.id, term, snapshot } });
+  setPendingBytes(0);
+  const effects = core.turn();
+  expect(core.raft.state.tracker.config).toEqual(members);
+  expect([core.applied, effects.applied, effects.more]).toEqual([applied, [], false]);
+});
