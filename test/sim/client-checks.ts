@@ -15,6 +15,7 @@ import { isStoreError, StoreError } from "../../src/base/etcd/errors.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";
 import type { RangeResult } from "../../src/core/mvcc/range-result.js";
 import type { RangeRequest } from "../../src/core/mvcc/requests.js";
+import type { RaftNode } from "../../src/core/raft/node.js";
 import type { Coverage } from "./coverage.js";
 import type { History } from "./history.js";
 import { outcomeText } from "./state-checks.js";
@@ -79,6 +80,17 @@ export class ClientChecks {
       throw new Violation("linearizability", text);
     }
     this.raise(0, revision);
+  }
+
+  /** Call this when `raft` has become leader. Throws Violation if it lacks the newest write that was answered before its term. */
+  elected({ state: { log, term, id } }: RaftNode): void {
+    const { history } = this.deps;
+    const { index } = this.floors.at(-1)!;
+    if (index < log.firstIndex()) return;
+    const { entry, committedIn } = history.committed(index)!;
+    if (committedIn >= term || log.matches(entry)) return;
+    const { text } = this.writes.find((write) => history.indexOf(write.id) === index)!;
+    throw new Violation("acknowledged writes", `"${text}" was answered, but leader ${id} does not have it`);
   }
 
   /** Call this at the end, when all committed entries are applied. Throws Violation. */

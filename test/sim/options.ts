@@ -26,6 +26,8 @@ export const faults = [
   "users",
   "suspend",
   "degraded",
+  "tornChange",
+  "applyBacklog",
 ] as const;
 
 export type Fault = (typeof faults)[number];
@@ -80,8 +82,11 @@ export interface SimOptions {
 
 export type Overrides = { readonly [Name in keyof SimOptions]?: SimOptions[Name] | undefined };
 
+/** Faults of a follower that lags by several membership changes (change-faults.ts). */
+export const changeFaults = ["tornChange", "applyBacklog"] as const;
+
 /** Chosen last, so that existing seeds keep their other options. */
-const addedLater: ReadonlySet<Fault> = new Set(["stop", "users", "suspend", "degraded"]);
+const addedLater: ReadonlySet<Fault> = new Set(["stop", "users", "suspend", "degraded", ...changeFaults]);
 
 /** The options that `seed` chooses, replaced by those in `overrides`. */
 export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
@@ -114,6 +119,7 @@ export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
   if (dice.chance(0.2)) chosen.add("users");
   if (dice.chance(0.3)) chosen.add("suspend");
   if (dice.chance(0.3)) chosen.add("degraded");
+  for (const fault of changeFaults) if (Dice.of(seed, `option ${fault}`).chance(0.1)) chosen.add(fault);
   const onlyDegraded = dice.chance(0.15) ? { faults: new Set<Fault>(["degraded"]) } : {};
   const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
   const all = { ...options, ...alone, ...onlyDegraded, ...Object.fromEntries(given) };

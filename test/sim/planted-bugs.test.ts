@@ -145,6 +145,18 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "promoted-too-early": { seeds: 10, foundBy: ["promoted in time"], overrides: manyChanges },
   "removed-member-votes": { seeds: 20, first: 7, foundBy: ["removed for ever"], overrides: manyChanges },
   "two-changes-at-once": { seeds: 10, foundBy: ["one change at a time"], overrides: manyChanges },
+  "election-in-old-configuration": {
+    seeds: 20,
+    first: 6,
+    // What the torn write lost decides which check sees it first.
+    foundBy: ["acknowledged writes", "leader completeness", "state machine safety"],
+    overrides: { ...manyChanges, thinkMs: 80, faults: new Set(["tornChange"]) },
+  },
+  "change-applied-over-snapshot": {
+    seeds: 5,
+    foundBy: ["configuration"],
+    overrides: { ...manyChanges, faults: new Set(["applyBacklog"]) },
+  },
   "value-changed-on-one-disk": { seeds: 3, foundBy: ["equal keys"], overrides: { members: 3 } },
   "memory-used-again-too-early": {
     seeds: 3,

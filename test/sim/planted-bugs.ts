@@ -21,6 +21,7 @@ import type { ValueMemory } from "../../src/storage/leveldb/revision-columns.js"
 import { availabilitySabotages, plantedAvailabilityBugs } from "./planted-availability-bugs.js";
 import { commitSabotages, plantedCommitBugs } from "./planted-commit-bugs.js";
 import { leaseSabotages, plantedLeaseBugs } from "./planted-lease-bugs.js";
+import { membershipSabotages, plantedMembershipBugs } from "./planted-membership-bugs.js";
 import type { Sabotage } from "./sabotage.js";
 
 export const plantedBugs = [
@@ -52,6 +53,7 @@ export const plantedBugs = [
   "memory-used-again-too-early",
   "permission-not-checked-when-applied",
   ...plantedLeaseBugs,
+  ...plantedMembershipBugs,
   ...plantedCommitBugs,
   ...plantedAvailabilityBugs,
 ] as const;
@@ -410,6 +412,7 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
   },
 
   ...leaseSabotages,
+  ...membershipSabotages,
   ...commitSabotages,
   ...availabilitySabotages,
 };

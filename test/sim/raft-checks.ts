@@ -145,8 +145,10 @@ export class RaftChecks implements EntryWatch {
     const from = Math.max(seen.commit + 1, log.firstIndex());
     const isNews = log.committed > history.lastIndex;
     for (let index = from; index <= log.committed; index++) history.commit(name, log.entry(index), term);
-    if (isNews)
-      this.checkDurable(log.committed, log.term(log.committed)!, [state.tracker.config, seen.config]);
+    // A follower commits what was announced in the leader's configuration, which it may not have applied yet.
+    const announcedIn = state.early.announced >= log.committed ? [history.configuration] : [];
+    const configs = [state.tracker.config, seen.config, ...announcedIn];
+    if (isNews) this.checkDurable(log.committed, log.term(log.committed)!, configs);
     const ledBefore = state.role === "leader" && seen.role === "leader" && seen.term === term;
     if (ledBefore && log.term(log.committed) !== term) {
       const text = `leader ${name} of term ${term} committed index ${log.committed}, an entry of an earlier term`;

@@ -2,6 +2,7 @@
  * Files behind a page cache, in sectors of 512 bytes, and a directory, whose changes need their own sync. After a power
  * failure, any subset of the unsynced sectors and directory changes remains.
  */
+import { usedEnd } from "../../src/storage/wal/record.js";
 import { sectorBytes } from "../../src/storage/wal/tail.js";
 import type { Dice } from "./dice.js";
 
@@ -47,6 +48,21 @@ export class SimulatedFile {
     for (let at = this.dirtyFrom; at < this.dirtyTo; at += sectorBytes) {
       if (dice.chance(probability)) this.stable.set(this.pages.subarray(at, at + sectorBytes), at);
     }
+  }
+
+  /**
+   * For a power failure that follows at once: all unsynced sectors reach the disk, except the last one or two with data. False if too few are
+   * unsynced.
+   */
+  tear(dice: Dice): boolean {
+    if (this.dirtyTo === 0) return false;
+    const sectors = Math.ceil(usedEnd(this.pages, this.dirtyFrom) / sectorBytes);
+    const end = (sectors - 1 - dice.below(2)) * sectorBytes;
+    if (end <= this.dirtyFrom) return false;
+    this.sync(end);
+    this.pages.set(this.stable);
+    this.clean();
+    return true;
   }
 
   /** The file as the next process finds it. After a power failure the page cache is lost. */

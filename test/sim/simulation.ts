@@ -6,6 +6,7 @@ import type { MemberId } from "../../src/base/brand.js";
 import { Admin } from "./admin.js";
 import { AvailabilityChecks } from "./availability-checks.js";
 import { BalancedClient } from "./balanced-client.js";
+import { ChangeFaults } from "./change-faults.js";
 import { ClientChecks } from "./client-checks.js";
 import { SimulatedClient } from "./clients.js";
 import { ConfigurationChecks } from "./configuration-checks.js";
@@ -187,6 +188,7 @@ class Simulation {
     this.checkCountdowns();
     nemesis.start();
     new Degrader({ ...world, availability: this.availability }).start();
+    new ChangeFaults(world).start();
     admin.start();
     this.userAdmin.start();
     const isOver = (): boolean => this.violation !== undefined;
@@ -231,7 +233,10 @@ class Simulation {
     }
     trace.note(scheduler.nowUs, Number(owner.machine.id));
     const { running } = owner;
-    if (running !== undefined) this.raftChecks.afterEvent(running.core.raft, running.seen);
+    if (running === undefined) return;
+    if (owner.role === "leader" && running.seen.role !== "leader")
+      this.clientChecks.elected(running.core.raft);
+    this.raftChecks.afterEvent(running.core.raft, running.seen);
   }
 
   private violated(error: unknown): void {
