@@ -22,6 +22,7 @@ interface JsonLoad {
   readonly busy_users?: readonly JsonBusyName[];
   readonly busy_addresses?: readonly JsonBusyName[];
   readonly clocks?: readonly { readonly member: string; readonly ahead_ms?: string }[];
+  readonly peer_exposure?: string;
   readonly broken_links?: readonly {
     readonly member: string;
     readonly reason?: string;
@@ -37,6 +38,7 @@ export interface MemberWork {
   /** As in `MemberView`. */
   readonly clocks: ReadonlyMap<string, number>;
   readonly brokenLinks: ReadonlyMap<string, BrokenLink>;
+  readonly peerExposure: string | undefined;
 }
 
 /** By id of the member. */
@@ -53,6 +55,7 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
   return {
     pace: work && paceOf(work),
     clocks: new Map(load.clocks?.map(({ member, ahead_ms = 0 }) => [member, Number(ahead_ms)])),
+    peerExposure: load.peer_exposure || undefined,
     brokenLinks: new Map(
       load.broken_links?.map(({ member, reason = "", is_refusal: isRefusal = false }) => [
         member,

@@ -209,6 +209,8 @@ export interface MemberLoadResponse {
   brokenLinks: BrokenLink[];
   /** All members, as this one knows them. A learner refuses etcd's call for this list. */
   members: Member[];
+  /** Why its peer port admits its clients; empty if it does not. Not among the errors of its status, which tools take for bad health. */
+  peerExposure: string;
 }
 
 export interface BrokenLink {
@@ -1848,6 +1850,7 @@ function createBaseMemberLoadResponse(): MemberLoadResponse {
     clocks: [],
     brokenLinks: [],
     members: [],
+    peerExposure: "",
   };
 }
 
@@ -1951,6 +1954,9 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
     }
     for (const v of message.members) {
       Member.encode(v!, writer.uint32(154).fork()).join();
+    }
+    if (message.peerExposure !== "") {
+      writer.uint32(162).string(message.peerExposure);
     }
     return writer;
   },
@@ -2148,6 +2154,14 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
             }
 
             message.members.push(Member.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.peerExposure = reader.string();
             continue;
           }
         }

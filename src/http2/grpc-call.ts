@@ -82,6 +82,10 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
     return this.session.peer;
   }
 
+  get certificate(): ConnectionIdentity["certificate"] {
+    return this.session.identity.certificate;
+  }
+
   get certificateCommonName(): string | undefined {
     const { certificate, commonName } = this.session.identity;
     return certificate && (commonName ?? "");

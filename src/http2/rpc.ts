@@ -2,6 +2,7 @@
  * The interface between services and the transport. A service is a list of methods, each with its codec and its
  * handler. `transport/http2` serves them. Neither this file nor the services import a gRPC library.
  */
+import type { X509Certificate } from "node:crypto";
 import { GrpcCode } from "../base/grpc-code.js";
 import type { Later } from "../base/later.js";
 import type { LongMessage } from "../base/long-message.js";
@@ -34,6 +35,8 @@ export interface CallContext {
   readonly peer: string;
   /** Common name of the client's verified certificate, "" if it has none; undefined without a certificate. */
   readonly certificateCommonName: string | undefined;
+  /** That certificate, the same object for all calls of a connection. Absent for a call that was forwarded, or made as JSON. */
+  readonly certificate?: X509Certificate | undefined;
   /** Milliseconds that were left when the call arrived; undefined if the client set no deadline. */
   readonly timeoutMs: number | undefined;
   /**

@@ -3,23 +3,29 @@ import type { MetricRegistry } from "../base/etcd/metrics.js";
 import type { Logger } from "../base/logger.js";
 import { isAdmin } from "../core/auth/access.js";
 import type { Clock } from "../core/ports/clock.js";
-import { RpcStatus, StatusCode } from "../http2/rpc.js";
+import { noMember } from "../core/raft/message.js";
+import type { CallContext } from "../http2/rpc.js";
 import type { Member } from "../member/contract.js";
 import type { RunningMember } from "../member/member.js";
+import { tokenOf } from "../net/api/auth/identification.js";
 import { reportDegradation } from "../net/api/degradation.js";
 import { DegradedDetour } from "../net/api/routing/degraded.js";
-import { ForwardedCall, namesClient } from "../net/api/routing/forwarded.js";
+import { ForwardedCall, namesClient, unvouched } from "../net/api/routing/forwarded.js";
 import { type AdmitForwarded, Router } from "../net/api/routing/router.js";
 import { StoppingDetour } from "../net/api/routing/stopping.js";
 import { ForwardTarget } from "../net/api/routing/target.js";
+import type { ServiceMethod } from "../net/api/service.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { type AdmissionDeps, admit } from "../net/peer/admission.js";
 import { connectToAny } from "../net/peer/ask.js";
 import type { ConnectPeer } from "../net/peer/lane.js";
+import { MemberProof } from "../net/peer/member-proof.js";
 import { introductionMetadata, readCaller } from "../net/peer/metadata.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import type { ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
+import type { PeerDialers } from "./network/peer-connector.js";
+import { requiresCertificates } from "./tls/tls.js";
 
 interface RoutingDeps {
   readonly clock: Clock;
@@ -43,7 +49,7 @@ export function openRouting(
 ): Routing {
   const { clock, logger, instances } = deps;
   const { clusterId, memberId, health } = member;
-  const urlsOf = (id: bigint) => member.cluster.members().find((known) => known.id === id)?.peerUrls ?? [];
+  const urlsOf = (id: bigint) => peerUrlsOf(member, id);
   // The peer port, because there a member is known as one, and may speak for its clients.
   const target = new ForwardTarget(
     { byCertificate: config.clientTls.clientCertAuth, patienceMs: 0 },
@@ -79,28 +85,57 @@ export function openRouting(
   };
 }
 
-/** At the peer port. A member of the cluster can write anything into the log, so its word about a client adds no privilege. */
-export function admitFromPeer(deps: AdmissionDeps): AdmitForwarded {
-  return async (call) => {
-    await admit(readCaller(call), "member", deps);
-    return new ForwardedCall(call, true);
+/**
+ * At the peer port. A member can write anything into the log, so its word about a client adds no privilege. Any other caller gets no more
+ * than at the client port: if that requires a certificate, nothing. It is told so at its greeting, before it forwards a client's call.
+ */
+export function admitFromPeer(
+  config: ServerConfig,
+  member: Pick<Member, "access" | "cluster">,
+  deps: AdmissionDeps & Pick<PeerDialers, "connect" | "certificateAt">,
+): AdmitForwarded {
+  const proof = new MemberProof({ ...deps, urlsOf: (id) => peerUrlsOf(member, id) });
+  const needsProof = requiresCertificates(config.clientTls);
+  return async (call, row) => {
+    const caller = readCaller(call);
+    await admit(caller, "member", deps);
+    if (needsProof && !(await proof.proves(call.certificate, caller.from ?? noMember)))
+      throw unvouched("member", "it calls over mutual TLS, with the key that it serves at its peer URL");
+    if (!config.clientTls.clientCertAuth && dependsOnName(call, row, member))
+      throw unvouched("member", "the called member has --client-cert-auth");
+    return new ForwardedCall(call, needsProof || !namesClient(call));
   };
 }
 
 /** At the client port, where a standby forwards. Only the certificate of an administrator may speak for other users. */
 export function admitFromClient(config: ServerConfig, member: Pick<Member, "access">): AdmitForwarded {
-  return (call, { needs }) => {
+  return (call, row) => {
     const { auth } = member.access;
     const name = config.clientTls.clientCertAuth ? call.certificateCommonName : undefined;
     const isTrusted =
       name !== undefined &&
       auth.enabled &&
       isAdmin(auth, { kind: "user", name, authRevision: auth.revision });
-    if (auth.enabled && !isTrusted && needs.caller !== "nothing" && namesClient(call))
-      throw new RpcStatus(
-        StatusCode.PermissionDenied,
-        "etcdserver: a standby cannot forward the call of a user who is known by a certificate, unless the primary has --client-cert-auth and --standby-cert-file names a user with the role root",
+    if (!isTrusted && dependsOnName(call, row, member))
+      throw unvouched(
+        "standby",
+        "the primary has --client-cert-auth and --standby-cert-file names a user with the role root",
       );
     return new ForwardedCall(call, isTrusted);
   };
+}
+
+/** True if the forwarded name would decide who the caller is. A token comes first. */
+function dependsOnName(
+  call: CallContext,
+  { needs }: ServiceMethod,
+  { access }: Pick<Member, "access">,
+): boolean {
+  return (
+    access.auth.enabled && needs.caller !== "nothing" && namesClient(call) && tokenOf(call) === undefined
+  );
+}
+
+function peerUrlsOf({ cluster }: Pick<Member, "cluster">, id: bigint): readonly string[] {
+  return cluster.members().find((known) => known.id === id)?.peerUrls ?? [];
 }

@@ -36,6 +36,7 @@ import type { Endpoints, ExtensionContext, ExtensionHooks, ExtensionInstance } f
 import type { ServerConfig } from "./flags/server-config.js";
 import type { ServerUrl } from "./flags/urls.js";
 import type { ListenOptions } from "./network/listeners.js";
+import type { PeerDialers } from "./network/peer-connector.js";
 import { passwordHasher } from "./password-hasher.js";
 import { rangeDurations } from "./show-metrics.js";
 
@@ -168,6 +169,7 @@ interface PeerServicesDeps extends SnapshotReceiverDeps {
   readonly logger: Logger;
   readonly tokens: Tokens;
   readonly router: Router;
+  readonly dialers: PeerDialers;
   readonly mapError: ExtensionContext["mapError"];
 }
 
@@ -222,6 +224,7 @@ export function peerServices(
       return (await member.changes.change({ kind: "promote", id }, caller)).members;
     },
   });
+  const admit = admitFromPeer(config, member, { ...common, ...deps.dialers });
   return {
     ...connectionOptions(config),
     endpoint: "peer",
@@ -233,8 +236,7 @@ export function peerServices(
     service: new GrpcService(
       {
         methods: peerMethods({ ...common, links: peers }),
-        otherMethod: (path) =>
-          deps.router.forwarded(path, admitFromPeer(common), clientRequestBytesMax(config)),
+        otherMethod: (path) => deps.router.forwarded(path, admit, clientRequestBytesMax(config)),
         mapError: withRefusals(deps.mapError),
         receiveBytesMax: limits.peerFrameBytesMax,
       },

@@ -48,6 +48,7 @@ import {
   storeObserver,
   walObserver,
 } from "./show-metrics.js";
+import { watchPeerExposure } from "./tls/peer-exposure.js";
 import { readTokenConfig } from "./token-config.js";
 
 export interface RunningServer {
@@ -132,6 +133,7 @@ async function openAll(
     registry,
     measured: requestTimes,
     disk: diskOf(config.dataDir),
+    peerExposure: watchPeerExposure(config, logger),
     mapError,
     fail,
   };
@@ -146,15 +148,15 @@ async function openAll(
   const { holdsProcess } = host;
   const listeners = new Listeners(config.tlsPolicy, { log: logger, holdsProcess, resolver: addresses });
   opened.add({ close: () => listeners.close({ graceMs: closeGraceMs }) });
-  const { member, bootstrap, storeDeps, connect } = opened.add(await openMember(config, common));
+  const { member, bootstrap, storeDeps, dialers } = opened.add(await openMember(config, common));
   await checkData(config, member, logger);
 
   const tokens = instances.reduce(
     (inner, instance) => instance.wrapTokens?.(inner, member) ?? inner,
     tokensOf(member),
   );
-  const { router, refuseNewCalls } = opened.add(openRouting(config, member, { ...common, connect }));
-  const peers = peerServices(config, member, { ...context, storeDeps, tokens, router });
+  const { router, refuseNewCalls } = opened.add(openRouting(config, member, { ...common, ...dialers }));
+  const peers = peerServices(config, member, { ...context, storeDeps, dialers, tokens, router });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);
   opened.add({ close: dropDataAside(config, { clock, logger, isVoter: () => isVoter(member) }) });
   const requests = instances.reduce(
@@ -279,7 +281,7 @@ type Common = Omit<MemberPortsDeps, "applyObserver" | "bootstrap" | "dialers"> &
 interface OpenedMember extends OpenedPart {
   readonly member: RunningMember<PeerLinks<EtcdLink>>;
   readonly bootstrap: Bootstrap;
-  readonly connect: PeerDialers["connect"];
+  readonly dialers: PeerDialers;
   /** To open another store after a snapshot was received. */
   readonly storeDeps: RevisionStoreDeps;
 }
@@ -315,7 +317,7 @@ async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMem
     stopChecks();
     await member.stop();
   };
-  return { member, bootstrap, storeDeps, connect: dialers.connect, close };
+  return { member, bootstrap, storeDeps, dialers, close };
 }
 
 /** Refuses data that do not fit the flags or this release, and damaged data. */

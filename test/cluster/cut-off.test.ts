@@ -30,8 +30,8 @@ test("a member with a certificate of another authority is named at each member, 
   const plan = await planCluster(3, { withTls: true });
   onTestFinished(() => plan.directory.remove());
   const [, , third] = [0, 1, 2].map((at) => start(plan, at));
-  // Each knows where the others are.
-  await expect.poll(() => why(plan)).toEqual(everywhere("Nothing is wrong"));
+  // Each knows where the others are. Clients and members have the same CA.
+  await expect.poll(() => why(plan)).toEqual(everywhere("The peer port of m1, m2, m3 admits clients"));
   await third!.stop();
   const { ca, server } = plan.tls!.stranger;
   start(plan, 2, [

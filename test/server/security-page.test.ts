@@ -45,6 +45,7 @@ test("each command of the page works, and the audit log then tells who did what"
   };
   try {
     await server.stderr.waitFor("a ready member", (line) => line.includes("ready to serve client requests"));
+    expect(server.stderr.text).not.toContain("the peer port admits clients");
     expect(commands.length).toBeGreaterThan(15);
     for (const [name, ...rest] of commands) {
       if (name === "export") for (const pair of rest) environment[pair.split("=")[0]!] = pair.split("=")[1]!;

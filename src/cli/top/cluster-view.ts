@@ -19,6 +19,8 @@ export interface MemberView {
   readonly clocks?: ReadonlyMap<string, number> | undefined;
   /** The members that it does not reach, by their ids. */
   readonly brokenLinks?: ReadonlyMap<string, BrokenLink> | undefined;
+  /** Why its peer port admits its clients. */
+  readonly peerExposure?: string | undefined;
 }
 
 export interface BrokenLink {

@@ -136,6 +136,7 @@ export class ClusterReader {
         work,
         pace: work && paceOf(work),
         brokenLinks: load && new Map(load.brokenLinks.map((link) => [String(link.member), link])),
+        peerExposure: load?.peerExposure || undefined,
         clocks: load && new Map(load.clocks.map(({ member: id, aheadMs }) => [String(id), Number(aheadMs)])),
       };
     });

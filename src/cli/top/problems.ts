@@ -85,8 +85,21 @@ export function problemsOf(view: ClusterView): readonly Problem[] {
     ...spaceProblems(members, alarms),
     ...clockProblems(members),
     ...said.filter(({ kind }) => kind !== "apart"),
+    ...exposureProblems(members),
   );
   return problems;
+}
+
+/** One problem for each reason: members mostly have the same flags. */
+function exposureProblems(members: readonly MemberView[]): readonly Problem[] {
+  return [...new Set(members.flatMap(({ peerExposure }) => peerExposure ?? []))].map((reason) => {
+    const names = members.filter(({ peerExposure }) => peerExposure === reason).map(shownName);
+    return {
+      text: `The peer port of ${names.join(", ")} admits clients: ${reason}`,
+      advice:
+        "They can read and write all data there. Use peer TLS with a --peer-trusted-ca-file that signs only the certificates of members, or with --peer-cert-allowed-cn",
+    };
+  });
 }
 
 /** Why a cluster is slow although nothing is broken. */

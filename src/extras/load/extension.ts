@@ -43,7 +43,7 @@ export const load: Extension = {
 function memberLoad(
   busyNames: BusyNames,
   cpuWait: CpuWait,
-  { member, clock, disk, measured }: MemberExtensionContext,
+  { member, clock, disk, measured, peerExposure }: MemberExtensionContext,
 ): ServiceMethod {
   return unary(LoadDefinition, "memberLoad", {
     json: ["member/load"],
@@ -73,6 +73,7 @@ function memberLoad(
         busyUsers: busy.users.map(wireName),
         busyAddresses: busy.addresses.map(wireName),
         members: member.cluster.members().map(wireMember),
+        peerExposure: peerExposure() ?? "",
         brokenLinks: member.cluster
           .members()
           .filter(({ id }) => !member.cluster.about(id).isActive)

@@ -113,14 +113,14 @@ export class StandbyDetour implements Detour {
     return method.path === "/etcdserverpb.Auth/Authenticate" && isGoClient(call) && this.primary().length > 0;
   }
 
-  async redirect(routed: RoutedCall): Promise<"serve" | "again"> {
+  async redirect(routed: RoutedCall, objection?: string): Promise<"serve" | "again"> {
     const { call, need } = routed;
     if (need === "preferPrimary") {
       if (this.refusals.insistsOnLogin(routed)) return "serve";
       throw noConnection;
     }
     if (isHealthCheck(routed)) return this.answerHealthCheck(call);
-    const error = this.errorFor(routed, "ofNewCall");
+    const error = this.errorFor(routed, "ofNewCall", objection);
     const holdMs = this.holdMs(routed);
     if (holdMs > 0) {
       await this.waits.atMost(holdMs);
@@ -199,7 +199,7 @@ export class StandbyDetour implements Detour {
   }
 
   /** The client also connects again: its name for the server may lead to the other site by now. */
-  private errorFor(routed: RoutedCall, kind: "ofNewCall" | "ofOpenCall"): Error {
+  private errorFor(routed: RoutedCall, kind: "ofNewCall" | "ofOpenCall", objection?: string): Error {
     if (this.hasLostLeader(routed)) return storeError("NoLeader");
     const { isPartial, others } = this.site!.member.access.standby;
     const { call, method, need } = routed;
@@ -212,8 +212,8 @@ export class StandbyDetour implements Detour {
       awayMs: isGoStream ? keepAwayMs : 0,
     });
     const refusal = this.refusal!;
-    const isDenied = this.target !== undefined && this.wouldGainRights(call);
-    return this.refusals[kind](isDenied ? withReason(refusal, notForwardedText) : refusal, routed);
+    const reason = this.target !== undefined && this.wouldGainRights(call) ? notForwardedText : objection;
+    return this.refusals[kind](reason === undefined ? refusal : withReason(refusal, reason), routed);
   }
 
   /** How long a call waits before it is refused. It is served if this cluster accepts writes again meanwhile. */

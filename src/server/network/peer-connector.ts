@@ -1,5 +1,6 @@
 /** Calls other members at their peer URLs, with TLS for https URLs. */
 
+import type { X509Certificate } from "node:crypto";
 import { Agent, type AgentOptions, type ClientRequestArgs, request as requestHttp } from "node:http";
 import { connect, type Socket } from "node:net";
 import { dial, whenConnected } from "../../base/dial.js";
@@ -7,14 +8,14 @@ import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../../base/tls-error.js";
 import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
-import { type ClientTls, secureSocket } from "../../http2/client-tls.js";
+import { secureSocket } from "../../http2/client-tls.js";
 import { fairTimeout } from "../../http2/fair-timer.js";
 import type { OpenRequest } from "../../net/etcd-peer/exchange.js";
 import type { ConnectPeer } from "../../net/peer/lane.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { certifiedName, parseServerUrl, type ServerUrl, socketAddress, usesTls } from "../flags/urls.js";
 import type { Host } from "../host.js";
-import { dialTls } from "../tls/tls.js";
+import { type DialTls, dialTls } from "../tls/tls.js";
 import type { KnownAddresses } from "./known-addresses.js";
 import { memberLocalAddress } from "./local-address.js";
 import { PeerHandshakes } from "./peer-handshakes.js";
@@ -23,6 +24,8 @@ import { PeerHandshakes } from "./peer-handshakes.js";
 export interface PeerDialers {
   readonly connect: ConnectPeer;
   readonly openRequest: OpenRequest;
+  /** The verified certificate of the server at `url`, as of the last `connect` that reached it. */
+  readonly certificateAt: (url: string) => X509Certificate | undefined;
 }
 
 export interface DialerDeps {
@@ -41,12 +44,17 @@ export function peerDialers(
     addresses: deps.addresses,
     connectMsMax: connectMs + config.electionMs,
   };
-  return { connect: peerConnector(route, host), openRequest: peerRequester(route, host) };
+  const certificates = new Map<string, X509Certificate>();
+  return {
+    connect: peerConnector(route, host, certificates),
+    openRequest: peerRequester(route, host),
+    certificateAt: (url) => certificates.get(url),
+  };
 }
 
 /** What connections of both protocols share. */
 interface Route {
-  readonly tlsTo: (host: string) => ClientTls;
+  readonly tlsTo: DialTls;
   readonly localAddress: string | undefined;
   readonly addresses: KnownAddresses;
   readonly connectMsMax: number;
@@ -57,17 +65,18 @@ const connectMs = 1_000;
 /** The longest wait in the accept queue of a starved member. Its callers are told of the delay much sooner. */
 const handshakeMsMax = 600_000;
 
-/** Connects to the gRPC service of a member. */
+/** Connects to the gRPC service of a member, and keeps its certificate in `certificates`, by URL. */
 function peerConnector(
   { tlsTo, localAddress, addresses, connectMsMax }: Route,
   { holdsProcess, reach }: Pick<Host, "holdsProcess" | "reach">,
+  certificates: Map<string, X509Certificate>,
 ): ConnectPeer {
   const greetedMsMax = connectMsMax + limits.peerSilentMsMax;
   const open = async (text: string, signal: AbortSignal): Promise<GrpcChannel> => {
     const url = parseServerUrl(text);
     const channel = await connectGrpc({
       ...socketAddress(url),
-      tls: usesTls(url) ? tlsTo(certifiedName(url)) : undefined,
+      tls: usesTls(url) ? tlsTo(certifiedName(url), (shown) => certificates.set(text, shown)) : undefined,
       receiveBytesMax: limits.peerFrameBytesMax,
       connectTimeoutMs: handshakeMsMax,
       reachTimeoutMs: connectMsMax,

@@ -37,7 +37,7 @@ export function listenTls(
   checkFlags(tls, address);
   const { certFile, keyFile, trustedCaFile } = tls;
   const common = policyOptions(policy);
-  const requestCert = tls.clientCertAuth || trustedCaFile !== "";
+  const requestCert = requiresCertificates(tls);
   const files = watchedContext([certFile, keyFile], { trustedCaFile, verifies: requestCert }, common);
   // Connections over a unix socket have no address.
   const checksAddress =
@@ -60,6 +60,11 @@ export function listenTls(
     admission.admit(certificate, socket.remoteAddress ?? "");
   const { alsoPlain } = address;
   return { ...first, requestCert, alsoPlain, refreshed, admit };
+}
+
+/** True if a TLS listener with these settings admits only callers with a certificate. */
+export function requiresCertificates({ clientCertAuth, trustedCaFile }: TlsConfig): boolean {
+  return clientCertAuth || trustedCaFile !== "";
 }
 
 /** OpenSSL may accept a chain that the second verifier refuses for another reason. */
@@ -182,22 +187,28 @@ function readForStart<Value>(read: () => Value): Value {
   }
 }
 
+/** `verified` gets the certificate of the server when it is accepted. With auto TLS, it is never called. */
+export type DialTls = (host: string, verified?: (certificate: X509Certificate) => void) => ClientTls;
+
 /**
  * Returns a function that gives the TLS options for a connection to the member at `host`. It reads the files again when
  * they have changed. If that fails, for example during a renewal, those read before stay in use. Errors: ConfigError if
  * a file cannot be used now.
  */
-export function dialTls(tls: TlsConfig, policy: TlsPolicy, log: Logger): (host: string) => ClientTls {
+export function dialTls(tls: TlsConfig, policy: TlsPolicy, log: Logger): DialTls {
   const { trustedCaFile, autoTls } = tls;
   const pair = clientPair(tls);
   const files = watchedContext(pair, { trustedCaFile, verifies: !autoTls }, policyOptions(policy));
   if (pair.length > 0 || trustedCaFile !== "") readForStart(() => files.read());
   const warn = oncePerText((text) => log.warn("server/tls", text));
-  // Like in etcd, the lists of allowed names apply to incoming and outgoing connections.
-  const admit = (certificate: X509Certificate): void => {
-    if (!isAllowed(certificate, tls)) throw new Error(notAllowedText);
+  return (host, verified) => {
+    // Like in etcd, the lists of allowed names apply to incoming and outgoing connections.
+    const admit = (certificate: X509Certificate): void => {
+      if (!isAllowed(certificate, tls)) throw new Error(notAllowedText);
+      verified?.(certificate);
+    };
+    return clientTls({ ...files.latest(warnOfOldFiles(log, pair)).value, warn, admit }, host);
   };
-  return (host) => clientTls({ ...files.latest(warnOfOldFiles(log, pair)).value, warn, admit }, host);
 }
 
 function policyOptions(policy: TlsPolicy) {

@@ -34,6 +34,7 @@ async function join(...flags: readonly string[]): Promise<unknown> {
   const deps = {
     connect: connectTo(),
     openRequest,
+    certificateAt: () => undefined,
     stopSignal: new AbortController().signal,
     logger: silentLogger,
   };

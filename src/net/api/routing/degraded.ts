@@ -1,6 +1,6 @@
 /**
  * The detour of a degraded member. While it reaches a healthy member, it forwards. While it is cut off, it redirects the clients that
- * repeat a call by themselves, and the calls of all others wait.
+ * repeat a call by themselves, and the calls of all others wait. If the healthy members do not let it speak for its clients, it serves them.
  *
  * A member that is cut off cannot know whether the others are any better off, or whether a client knows them. So a call that keeps coming
  * back waits here between its attempts, and ends as it would have ended without redirects.
@@ -67,7 +67,7 @@ export class DegradedDetour implements Detour {
   }
 
   obstacle(): Obstacle | undefined {
-    if (!this.isActive || this.deps.refusesCalls()) return undefined;
+    if (!this.isActive || this.deps.refusesCalls() || this.target.isDistrusted) return undefined;
     return degradedObstacle(this.target.isReachable());
   }
 
@@ -84,7 +84,7 @@ export class DegradedDetour implements Detour {
   }
 
   interruption(routed: RoutedCall): unknown {
-    return this.recall(routed);
+    return this.target.isDistrusted ? undefined : this.recall(routed);
   }
 
   /** Only streams end, and only those whose client resumes them where they were. */

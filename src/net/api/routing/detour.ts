@@ -29,9 +29,9 @@ export interface Detour {
   followsRedirects(routed: RoutedCall): boolean;
   /**
    * Rejects with the error that sends the client to its next endpoint. For a client that turns out to have none, it may instead resolve:
-   * "serve" to serve the call here, "again" for a new decision after a wait.
+   * "serve" to serve the call here, "again" for a new decision after a wait. `objection`: why the target has handed the call back.
    */
-  redirect(routed: RoutedCall): Promise<"serve" | "again">;
+  redirect(routed: RoutedCall, objection?: string): Promise<"serve" | "again">;
   /** Returns the error that ends a call which this member has begun and which lasts; undefined: it stays. */
   interruption(routed: RoutedCall): unknown;
   /** The same for a call that was forwarded to a member which is no target any more. */

@@ -3,12 +3,12 @@
  *
  * It is the client's call under another path: "/forwarded/etcdserverpb.KV/Put". So ordinary calls pay nothing for recognizing it, and a
  * release that does not know forwarding answers Unimplemented, instead of running it under the certificate of the forwarding member.
- * The client's token travels with it. What only the forwarding member knows of the client counts if the receiver trusts that member.
+ * The client's token travels with it. The name in the client's certificate counts only if the receiver has proof of who forwards it
+ * (server/compose-routing.ts). A call that depends on a name without that proof is handed back, and is treated as without forwarding.
  */
 import { clientMemory, type MemoryAccount, unlimitedAccount } from "../../../base/memory-budget.js";
 import type { CallMetadata } from "../../../http2/client.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
-import { tokenOf } from "../auth/identification.js";
 import { metadataOf } from "./relay.js";
 
 const prefix = "/forwarded";
@@ -43,9 +43,21 @@ export function forwardedMetadata(
   };
 }
 
-/** True if the forwarding member says that the client is known by its certificate: a token would come first. */
+/** True if the forwarding member says which name the client's certificate has. */
 export function namesClient(call: CallContext): boolean {
-  return call.metadata(nameKey) !== undefined && tokenOf(call) === undefined;
+  return call.metadata(nameKey) !== undefined;
+}
+
+/** The text is how the forwarding member tells this from a denial of its client. The one for a standby is that of 0.2.0. */
+export function unvouched(forwarder: "member" | "standby", condition: string): RpcStatus {
+  const text = `etcdserver: a ${forwarder} cannot forward the call of a user who is known by a certificate, unless ${condition}`;
+  return new RpcStatus(StatusCode.PermissionDenied, text);
+}
+
+/** True if the receiver does not let this member speak for the client. The call has had no effect. */
+export function isUnvouched(error: unknown): error is RpcStatus {
+  const isDenial = error instanceof RpcStatus && error.code === StatusCode.PermissionDenied;
+  return isDenial && /^etcdserver: a (?:member|standby) cannot forward /.test(error.message);
 }
 
 /** For all calls that other members forward. Their connections are not charged, and must stay open. */

@@ -9,6 +9,7 @@ import { pause } from "../../../member/pause.js";
 import { refused } from "./clients.js";
 import { decide, type Route } from "./decide.js";
 import type { Detour, RoutedCall } from "./detour.js";
+import { isUnvouched } from "./forwarded.js";
 import { isUnavailable } from "./relay.js";
 import type { Forwarding } from "./target.js";
 
@@ -45,6 +46,8 @@ export class Journey {
   /** Detours that have chosen to serve the call after all. */
   private passed: readonly Detour[] = [];
   private mayForward = true;
+  /** Why the target has handed the call back. */
+  private objection: string | undefined;
   private startedMs: number | undefined;
 
   constructor(
@@ -141,7 +144,8 @@ export class Journey {
     this.count(plan);
     // The forwarding member knows the client, and may know another target.
     if (this.routed.isForwarded) throw refused("etcdserver: this member cannot serve a forwarded call");
-    if ((await plan.detour.redirect(this.routed)) === "serve") this.passed = [...this.passed, plan.detour];
+    if ((await plan.detour.redirect(this.routed, this.objection)) === "serve")
+      this.passed = [...this.passed, plan.detour];
   }
 
   private async forward<Result>(plan: Plan, ways: Ways<Result>): Promise<Result> {
@@ -154,6 +158,12 @@ export class Journey {
 
   /** Throws `error` if the call may have had an effect. Otherwise prepares the next decision. */
   private async afterFailedForward(error: unknown, plan: Plan, ways: Ways<unknown>): Promise<void> {
+    if (isUnvouched(error)) {
+      this.objection = error.message.replace("etcdserver: ", "");
+      if (plan.isTolerated) this.passed = [...this.passed, plan.detour];
+      else this.mayForward = false;
+      return;
+    }
     const isRefused = error instanceof RefusedStatus;
     if (!isRefused && !(ways.isRepeatable && isUnavailable(error))) throw error;
     if (!plan.isTolerated && plan.detour.target!.isWorthWaiting())

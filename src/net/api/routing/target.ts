@@ -6,7 +6,7 @@ import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { refused } from "./clients.js";
 import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
-import { forwardedMetadata, forwardedPath, greetingPath } from "./forwarded.js";
+import { forwardedMetadata, forwardedPath, greetingPath, isUnvouched } from "./forwarded.js";
 import { isUnavailable, RelayedCall } from "./relay.js";
 
 export interface ForwardTargetOptions {
@@ -31,6 +31,8 @@ export interface Forwarding {
 export class ForwardTarget {
   /** Undefined while there is no target. */
   private link: ClusterLink | undefined;
+  /** True if a target has refused the greeting for lack of proof, and none has accepted one since. */
+  private lacksProof = false;
   private readonly endpoints = new WeakMap<GrpcChannel, string>();
   /** When the targets began to refuse calls, and when they last did; undefined after a success. */
   private refusals: { readonly firstMs: number; lastMs: number } | undefined;
@@ -45,6 +47,7 @@ export class ForwardTarget {
     if (endpoints.length === 0) {
       this.link?.drain();
       this.link = undefined;
+      this.lacksProof = false;
     } else if (this.link === undefined) {
       const options = { first: 0, reconnectPauseMs: limits.forwardConnectMs };
       const connect = (endpoint: string) => this.connect(endpoint);
@@ -55,6 +58,11 @@ export class ForwardTarget {
   /** False if there is no target, or none took the last connection. Another attempt then begins. */
   isReachable(): boolean {
     return this.link?.mayConnect() ?? false;
+  }
+
+  /** True if targets answer, but do not let this member speak for its clients. */
+  get isDistrusted(): boolean {
+    return this.lacksProof && this.link?.mayConnect() === false;
   }
 
   /** Rejects with RefusedStatus if no target is reached in time. */
@@ -110,8 +118,10 @@ export class ForwardTarget {
       await channel.unary(forwardedPath(greetingPath), emptyBytes, asking);
     } catch (error) {
       channel.close();
+      this.lacksProof ||= isUnvouched(error);
       throw error;
     }
+    this.lacksProof = false;
     this.endpoints.set(channel, endpoint);
     return channel;
   }

@@ -1,8 +1,10 @@
 /** Forwarded calls of users who are known by a certificate. If this fails, they lose their rights, or get those of a member or a standby. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test } from "vitest";
+import { utf8Bytes } from "../../../../src/base/bytes.js";
 import { silentLogger } from "../../../../src/base/logger.js";
+import { newMessage } from "../../../../src/base/new-message.js";
 import { type ConnectOptions, connect } from "../../../../src/client/index.js";
 import { flagTexts } from "../../../../src/embedded/flag-texts.js";
 import {
@@ -10,9 +12,14 @@ import {
   removeTemporaryDirectory,
 } from "../../../../src/embedded/temporary-directory.js";
 import { type ServerFlags, startServer, type TestServer } from "../../../../src/embedded/testing.js";
+import { RangeRequest } from "../../../../src/gen/etcdserver.js";
+import type { CallMetadata } from "../../../../src/http2/client.js";
+import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
+import { introductionMetadata } from "../../../../src/net/peer/metadata.js";
 import { embedMember, type RunningServer } from "../../../../src/server/embed.js";
 import { nodeClock } from "../../../../src/server/process/node-clock.js";
 import { makeAuthority } from "../../../support/certificates.js";
+import { openChannel } from "../../../support/open-channel.js";
 import { freePorts } from "../../../support/ports.js";
 import { takeOverHealth } from "./degrade.js";
 
@@ -28,12 +35,12 @@ function written(name: string, pem: Buffer): string {
   return join(directory, name);
 }
 
-function issue(name: string) {
+function issue(name: string, file = name) {
   const { cert, key } = authority.issue(name, "subjectAltName=IP:127.0.0.1");
   const options: Omit<ConnectOptions, "endpoints"> = {
     tls: { caPem: authority.ca, certPem: cert, keyPem: key },
   };
-  return { options, cert: written(`${name}.crt`, cert), key: written(`${name}.key`, key) };
+  return { options, cert: written(`${file}.crt`, cert), key: written(`${file}.key`, key) };
 }
 
 const ca = written("ca.crt", authority.ca);
@@ -107,6 +114,15 @@ test("a standby whose certificate is not that of an administrator cannot speak f
   await expect(standby.client(alice.options).kv.put("a", "1")).rejects.toThrow(
     "--standby-cert-file names a user with the role root",
   );
+  // It is no denial: a client that knows the primary continues there.
+  const both = connect({ ...alice.options, endpoints: [standby.endpoint, primary.endpoint] });
+  onTestFinished(() => both.close());
+  for (const value of ["1", "2"]) await both.kv.put("a", value);
+  const refusal = await standby
+    .client(alice.options)
+    .kv.put("a", "1")
+    .catch((error: Error) => error.message);
+  expect(refusal).toContain(primary.endpoint);
   await standby.client({ ...alice.options, auth: { user: "alice", password: "pw" } }).kv.put("a", "1");
 });
 
@@ -126,15 +142,21 @@ test("a client without a certificate does not get the rights of the standby's", 
     .toContain("user name is empty");
 });
 
-test("a degraded member keeps the user", async () => {
-  const peers = (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
+const peerTlsOf = ({ cert, key }: typeof root): ServerFlags => ({
+  ...{ peerCertFile: cert, peerKeyFile: key },
+  ...{ peerTrustedCaFile: ca, peerClientCertAuth: true },
+});
+
+/** Two members with users. The first is degraded. */
+async function startPair(scheme: "http" | "https", ...ownFlags: readonly [ServerFlags, ServerFlags]) {
+  const peers = (await freePorts(2)).map((port) => `${scheme}://127.0.0.1:${port}`);
   const startMember = async (at: number): Promise<RunningServer> => {
     const flags = flagTexts({
       ...checking,
-      ...{ name: `m${at}`, dataDir: join(directory, `m${at}`), bcryptCost: 4, unsafeNoFsync: true },
+      ...{ name: `m${at}`, dataDir: mkdtempSync(join(directory, "m")), bcryptCost: 4, unsafeNoFsync: true },
       ...{ listenPeerUrls: peers[at], initialAdvertisePeerUrls: peers[at] },
       initialCluster: peers.map((peer, index) => `m${index}=${peer}`).join(),
-      ...{ peerCertFile: root.cert, peerKeyFile: root.key, peerTrustedCaFile: ca, peerClientCertAuth: true },
+      ...ownFlags[at],
     });
     const deps: Parameters<typeof embedMember>[1] = {
       clock: nodeClock,
@@ -146,7 +168,7 @@ test("a degraded member keeps the user", async () => {
       turned: () => {},
     };
     const server = await embedMember(flags, deps);
-    onTestFinished(() => server.stop());
+    onTestFinished(() => server.abort());
     await server.ready;
     return server;
   };
@@ -157,8 +179,95 @@ test("a degraded member keeps the user", async () => {
     return connected;
   };
   await addUsers({ client });
-  takeOverHealth(sick)("lagging", [healthy]);
-  const { kv } = client(alice.options);
-  expect((await kv.put("a", "1")).header?.memberId).toBe(healthy.member.memberId);
-  await expect(kv.put("b", "1")).rejects.toThrow("permission denied");
+  const setHealth = takeOverHealth(sick);
+  setHealth("lagging", [healthy]);
+  /** Alice has her rights and no others. Resolves with the member that has served her. */
+  const servesAlice = async (): Promise<"sick" | "healthy"> => {
+    const { kv } = client(alice.options);
+    const { header } = await kv.put("a", "1");
+    await expect(kv.put("b", "1")).rejects.toThrow("permission denied");
+    return header?.memberId === sick.member.memberId ? "sick" : "healthy";
+  };
+  /** Sends a read to the peer port of the healthy member, in the name of the other one. */
+  const forwardAs = async (caller: typeof root | undefined, claim: CallMetadata, from = sick) => {
+    const tls = caller && {
+      ca: authority.ca,
+      cert: readFileSync(caller.cert),
+      key: readFileSync(caller.key),
+    };
+    const channel = await openChannel(new URL(peers[1]!).host, { tls });
+    onTestFinished(() => channel.close());
+    const { clusterId, memberId: to } = healthy.member;
+    const introduction = {
+      clusterId,
+      from: from.member.memberId,
+      to,
+      urls: [],
+      lineage: from.member.parts.peers.lineage,
+    };
+    const metadata = { ...introductionMetadata(introduction), ...claim };
+    const request = RangeRequest.encode(newMessage(RangeRequest, { key: utf8Bytes("b") })).finish();
+    return channel.unary(forwardedPath("/etcdserverpb.KV/Range"), request, {
+      timeoutMs: undefined,
+      metadata,
+    });
+  };
+  return { healthy, client, setHealth, servesAlice, forwardAs };
+}
+
+const asRoot = { "x-client-name": "root" };
+const noProof = "unless it calls over mutual TLS";
+
+test("a degraded member keeps the user, and a user with the same CA and address cannot pass for a member", async () => {
+  const { healthy, servesAlice, forwardAs } = await startPair("https", peerTlsOf(root), peerTlsOf(root));
+  expect(await servesAlice()).toBe("healthy");
+  await forwardAs(root, asRoot);
+  await expect(forwardAs(alice, asRoot)).rejects.toThrow(noProof);
+  await expect(forwardAs(alice, asRoot, healthy)).rejects.toThrow(noProof);
+});
+
+test("a member's proof is its key, also a new one, and not its name or the key of another member", async () => {
+  const [own, namesake] = [issue("m0"), issue("m0", "namesake")];
+  const { healthy, setHealth, servesAlice, forwardAs } = await startPair(
+    "https",
+    peerTlsOf(own),
+    peerTlsOf(link),
+  );
+  expect(await servesAlice()).toBe("healthy");
+  await expect(forwardAs(namesake, asRoot)).rejects.toThrow(noProof);
+  await expect(forwardAs(link, asRoot)).rejects.toThrow(noProof);
+
+  issue("m0");
+  // The member looks at its new key, while the connection with the old one is open.
+  await expect(forwardAs(namesake, asRoot)).rejects.toThrow(noProof);
+  expect(await servesAlice()).toBe("healthy");
+  issue("m0");
+  setHealth(undefined);
+  setHealth("lagging", [healthy]);
+  expect(await servesAlice()).toBe("healthy");
+});
+
+test("over plaintext no name counts and nothing is served without a certificate, and the member serves its user itself", async () => {
+  const { client, servesAlice, forwardAs } = await startPair("http", {}, {});
+  expect(await servesAlice()).toBe("sick");
+  await expect(forwardAs(undefined, asRoot)).rejects.toThrow(noProof);
+  await client(root.options).auth.disable();
+  await expect(forwardAs(undefined, {})).rejects.toThrow(noProof);
+});
+
+test.each<[string, ServerFlags, ServerFlags]>([
+  ["--peer-auto-tls verifies nobody", { peerAutoTls: true }, { peerAutoTls: true }],
+  [
+    "it calls with a certificate that users have too",
+    { ...peerTlsOf(root), peerClientCertFile: alice.cert, peerClientKeyFile: alice.key },
+    peerTlsOf(root),
+  ],
+  [
+    "the other member knows no user by a certificate",
+    peerTlsOf(root),
+    { ...peerTlsOf(root), clientCertAuth: false },
+  ],
+])("a degraded member serves its user itself if %s", async (_title, ...flags) => {
+  const { servesAlice } = await startPair("https", ...flags);
+  expect(await servesAlice()).toBe("sick");
 });
