@@ -158,7 +158,12 @@ export class StoreSwitch implements Stores {
       if (core.state !== state || this.isClosed) return;
       snapshot = await nextStores.copy(id, async (store) => {
         if (core.state !== state) return;
-        await this.adapt(store, replacement, await this.saveOwnWrites(replacement, store));
+        try {
+          await this.adapt(store, replacement, await this.saveOwnWrites(replacement, store));
+        } catch (error) {
+          // A snapshot of the leader closes the old store, also while it is read. This copy is then discarded.
+          if (!keeper.busy && core.state === state) throw error;
+        }
       });
       if (snapshot === undefined) await this.askFor(id);
     }
