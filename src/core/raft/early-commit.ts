@@ -8,7 +8,7 @@
  *                         leader ──announced 12──▶ follower  commits 12, and answers its client
  *
  * Caveat: a follower can now be ahead of the leader's commit index. At a leader, whatever must reflect every answered write has to use
- * `RaftState.commitBound`.
+ * `RaftState.commitBound`. Reads thus wait for each announcement that was sent, so only followers that keep up get one.
  */
 import { assert } from "../../base/assert.js";
 import type { Index } from "../../base/brand.js";
@@ -19,17 +19,16 @@ import type { RaftState } from "./state.js";
 export function announceDurable(state: RaftState, durable: Index): void {
   const { log, early, tracker } = state;
   assert(state.role === "leader", "only a leader announces");
-  if (durable <= state.commitBound || !mayAnnounce(state)) return;
+  const before = Math.max(log.committed, early.announceable);
+  if (durable <= before || !mayAnnounce(state)) return;
   assert(log.term(durable) === state.term, "a leader acknowledges to itself only entries of its term");
   // A long entry is prepared before it is committed, and takes the ordinary path.
-  let last = state.commitBound;
+  let last = before;
   while (last < durable && state.mayCommit(log.entry(last + 1))) last++;
-  if (last === state.commitBound) return;
-  early.announced = last;
-  for (const [id, progress] of tracker.progress) {
-    const isFollower = id !== state.id && !progress.isLearner;
-    if (isFollower && progress.state === "replicate") trySendAppend(state, id, { ifEmpty: "notify" });
-  }
+  if (last === before) return;
+  early.announceable = last;
+  for (const [id, progress] of tracker.progress)
+    if (id !== state.id && progress.getsAnnouncements) trySendAppend(state, id, { ifEmpty: "notify" });
 }
 
 /**

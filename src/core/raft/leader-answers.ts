@@ -8,7 +8,6 @@ import type { RaftState } from "./state.js";
 import type { Progress } from "./tracker/progress.js";
 
 export function handleAppendResponse(state: RaftState, progress: Progress, message: AppendResponse): void {
-  progress.recentActive = true;
   if (message.reject) handleRejection(state, progress, message);
   else handleAcknowledgement(state, progress, message);
 }
@@ -22,6 +21,7 @@ export function handleAppendResponse(state: RaftState, progress: Progress, messa
  */
 function handleRejection(state: RaftState, progress: Progress, message: AppendResponse): void {
   const { index, rejectHint, logTerm, from } = message;
+  progress.noteResponse();
   const hint =
     logTerm > 0 ? state.log.findConflictByTerm({ term: logTerm, index: rejectHint }).index : rejectHint;
   if (!progress.retreat(index, hint)) return;
@@ -33,6 +33,7 @@ function handleAcknowledgement(state: RaftState, progress: Progress, message: Ap
   const { index, from } = message;
   progress.commitsEarly = message.commitsEarly === true;
   const isNews = progress.acknowledge(index);
+  progress.noteResponse();
   // The response to a probe ends the probing, even if it acknowledges nothing new.
   if (!isNews && !(progress.match === index && progress.state === "probe")) return;
   adjustFlow(state, progress, index);
@@ -86,10 +87,11 @@ export function handleHeartbeatResponse(
   progress: Progress,
   message: HeartbeatResponse,
 ): void {
-  progress.recentActive = true;
+  progress.noteResponse();
   progress.appendPaused = false;
-  const { received = 0 } = message;
-  progress.noteReceived(state.log.term(received) === undefined ? 0 : received);
+  // A member names nothing while too much waits for its disk. It still has what it named before, and needs no snapshot for that.
+  const { received } = message;
+  if (received !== undefined) progress.noteReceived(state.log.term(received) === undefined ? 0 : received);
   // In state probe, this is the next probe. With a full window, the message is empty: its response reveals whether
   // all messages in the window were lost.
   if (progress.match < state.log.lastIndex() || progress.state === "probe") sendAppend(state, message.from);

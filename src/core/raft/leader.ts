@@ -55,5 +55,6 @@ export function tickLeader(state: RaftState): void {
     // A leadership transfer fails after one election timeout, and this member continues to lead.
     state.leadership.transferee = noMember;
   }
+  for (const progress of tracker.progress.values()) progress.noteTick(state.log.committed);
   broadcastHeartbeat(state);
 }

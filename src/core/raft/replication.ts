@@ -36,7 +36,7 @@ export function trySendAppend(
   if (isEmpty && ifEmpty === "skip") return false;
   const needsAnswer = !isEmpty || ifEmpty === "ask" || windowFull || progress.state === "probe";
   const commit = log.committed;
-  const announced = announcedTo(state, progress);
+  const announced = announcedTo(state, progress, index + entries.length);
   const hasNews = (announced ?? 0) > progress.sentAnnounced || !commitsByItself(state, progress);
   if (!needsAnswer && !hasNews) return false;
   const { id: from, term, config } = state;
@@ -54,15 +54,19 @@ export function trySendAppend(
     announced,
     isNotice,
   });
-  if (announced !== undefined) progress.sentAnnounced = Math.min(announced, index + entries.length);
+  if (announced !== undefined) {
+    progress.sentAnnounced = announced;
+    state.early.announced = Math.max(state.early.announced, announced);
+  }
   progress.sentEntries(entries.length, dataBytes(entries));
   progress.sentCommitIndex(commit);
   return true;
 }
 
-/** The index to announce to a member (early-commit.ts), unless the commit index says as much. A learner's copy counts for nothing. */
-function announcedTo({ early, log }: RaftState, progress: Progress): Index | undefined {
-  return early.announced > log.committed && !progress.isLearner ? early.announced : undefined;
+/** The index to announce (early-commit.ts) in a message whose entries end at `last`, unless the commit index says as much. */
+function announcedTo({ early, log }: RaftState, progress: Progress, last: Index): Index | undefined {
+  const index = Math.min(early.announceable, last);
+  return index > log.committed && progress.getsAnnouncements ? index : undefined;
 }
 
 /**

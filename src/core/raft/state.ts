@@ -81,10 +81,9 @@ export interface Leadership {
 
 /** The state of early-commit.ts; cleared at each change of role or term. */
 export interface EarlyCommit {
-  /**
-   * The leader has the entries up to here on disk, and lets followers commit them. At a follower: as far as its log is known to match the
-   * leader's.
-   */
+  /** The leader has the entries up to here on disk, and may let followers commit them. 0 at a follower. */
+  announceable: Index;
+  /** The highest such index that the leader has sent. At a follower: that it has received, as far as its log matches the leader's. */
   announced: Index;
   /**
    * True once a write of this term was confirmed. A durable entry of the term does not prove that the term is durable: a crash can tear a
@@ -109,7 +108,7 @@ export class RaftState {
     pendingConfIndex: 0,
     uncommittedBytes: 0,
   };
-  readonly early: EarlyCommit = { announced: 0, isTermDurable: false };
+  readonly early: EarlyCommit = { announceable: 0, announced: 0, isTermDurable: false };
 
   constructor(readonly config: RaftConfig) {
     this.log = new RaftLog(config.log, config.committedBytesMax, config.unsyncedBytesMax);
@@ -132,9 +131,9 @@ export class RaftState {
     return Math.max(this.log.committed, this.early.announced);
   }
 
-  /** As `RaftConfig.mayCommit`. An announced entry is never held back, because a follower may have committed it. */
+  /** As `RaftConfig.mayCommit`. An announceable entry is never held back, because a follower may commit it. */
   readonly mayCommit = (entry: Entry): boolean =>
-    entry.index <= this.early.announced || (this.config.mayCommit?.(entry) ?? true);
+    entry.index <= this.early.announceable || (this.config.mayCommit?.(entry) ?? true);
 
   get softState(): SoftState {
     return { leader: this.leader, role: this.role };

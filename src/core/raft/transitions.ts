@@ -23,6 +23,7 @@ function reset(state: RaftState, term: Term, role: Role): void {
   leadership.isReplaceable = false;
   leadership.pendingConfIndex = 0;
   leadership.uncommittedBytes = 0;
+  state.early.announceable = 0;
   state.early.announced = 0;
   state.early.isTermDurable = false;
   state.tracker.resetVotes();

@@ -43,6 +43,46 @@ test.each([1, 2, 3])("a read at member %i covers a write that only followers kno
   expect(net.peer(id).readStates.map(({ index }) => index)).toEqual([net.node(2).state.log.committed]);
 });
 
+/** The index that a read at the leader must wait for, above its commit index. */
+function readAhead(net: Network): number {
+  net.node(1).readIndex(utf8Bytes("read"));
+  net.run();
+  return net.peer(1).readStates.at(-1)!.index - net.node(1).state.log.committed;
+}
+
+test("a read does not wait for an entry that was sent to no follower", () => {
+  const net = withoutAcknowledgements(network(3, { ...early, inflightMessagesMax: 1 }));
+  net.propose(1, "fills the windows");
+  net.propose(1, "stays at the leader");
+  expect([ahead(net, 2), ahead(net, 3), readAhead(net)]).toEqual([0, 0, 0]);
+});
+
+test("a read does not wait for a follower that lags, nor for one that has stopped", () => {
+  const net = network(3, early);
+  net.elect(1);
+  const isLate = ({ type, from }: Message): boolean => type === "MsgAppResp" && from === 2n;
+  net.passes = (message) => !isLate(message);
+  net.propose(1, "a");
+  net.passes = (message) => !isLate(message) && message.to !== 3n;
+  net.beat(1);
+  net.beat(1);
+  net.propose(1, "b");
+  expect([readAhead(net), ahead(net, 2)]).toEqual([0, 0]);
+});
+
+test("a follower that has caught up gets announcements again", () => {
+  const net = network(3, early);
+  net.elect(1);
+  net.isolate(2);
+  net.propose(1, "a");
+  for (let ticks = 0; ticks < 3; ticks++) net.beat(1);
+  net.heal();
+  net.beat(1);
+  net.passes = ({ type }) => type !== "MsgAppResp";
+  net.propose(2, "b");
+  expect(net.peer(2).appliedTexts).toEqual(["a", "b"]);
+});
+
 test.each([2, 4, 5])("with %i voters, only the leader commits", (count) => {
   const net = withoutAcknowledgements(network(count, early));
   net.propose(2, "a");

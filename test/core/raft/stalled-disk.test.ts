@@ -72,3 +72,16 @@ test("it follows a new leader, although it cannot save the term", () => {
   write(cluster, 10, 2);
   expect(cluster.peer(3).appliedTexts).toHaveLength(12);
 });
+
+test("at the bound, it is not sent again what it has received, which could take a snapshot", () => {
+  const cluster = withStalledFollower();
+  write(cluster, entriesMax + 2);
+  const resumedAfter: number[] = [];
+  cluster.passes = (message) => {
+    if (message.type === "MsgApp" && message.to === stalled) resumedAfter.push(message.index);
+    return true;
+  };
+  cluster.node(1).reportUnreachable(stalled);
+  cluster.beat(1);
+  expect(resumedAfter).toEqual([1 + entriesMax]);
+});

@@ -91,6 +91,7 @@ CommitAtLeader(m, index) ==
 -------------------------------------------------------------------------------
 \* The rule
 
+\* The step in which an announcement is sent. The leader may take it late or never, and only then does the index bound reads.
 Announce(m, index) ==
     /\ role[m] = "leader" /\ index \in (sent[term[m]].announced + 1)..Len(log[m])
     /\ index > sent[term[m]].commit

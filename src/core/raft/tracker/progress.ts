@@ -20,7 +20,7 @@ export type ProgressState = "probe" | "replicate" | "snapshot";
 
 export class Progress {
   match: Index = 0;
-  /** As in the last `HeartbeatResponse`; 0 without it. A crash of the member can take it back. */
+  /** As in the last `HeartbeatResponse` that named it; 0 before. A crash of the member can take it back. */
   private received: Index = 0;
   state: ProgressState = "probe";
   /** Index of the snapshot that was sent; 0 in all states but snapshot. */
@@ -38,6 +38,8 @@ export class Progress {
   sentAnnounced: Index = 0;
   /** False if the member's last acknowledgement shows that it does not understand announcements. */
   commitsEarly = true;
+  /** The commit index at the last tick, and the ticks since the member last responded while it had that much on disk. */
+  private readonly pace = { dueIndex: 0, lateTicks: 0 };
 
   constructor(
     public next: Index,
@@ -55,6 +57,25 @@ export class Progress {
   /** True if the member responded since the quorum check before the last one. It is still true just after a check. */
   get isActive(): boolean {
     return this.recentActive || this.wasActive;
+  }
+
+  /**
+   * True for a voter that keeps up. One that lags or is silent gains nothing by an announcement, and reads would wait for it. After one
+   * tick, the response to that tick's heartbeat is still on its way.
+   */
+  get getsAnnouncements(): boolean {
+    return this.state === "replicate" && !this.isLearner && this.pace.lateTicks <= 1;
+  }
+
+  noteTick(committed: Index): void {
+    this.pace.dueIndex = committed;
+    this.pace.lateTicks++;
+  }
+
+  /** The member has responded. Call it after `acknowledge`. */
+  noteResponse(): void {
+    this.recentActive = true;
+    if (this.match >= this.pace.dueIndex) this.pace.lateTicks = 0;
   }
 
   /** The quorum was checked. The next check counts only later responses. */
