@@ -87,7 +87,7 @@ test("beforeCheckpointInLeaseRenew: a keep-alive of an existing lease waits, tha
   expect(pushed).toEqual([]);
   release();
   await over;
-  expect(pushed).toEqual([{ type: "renewLease", ticket: 1, lease: 5n }]);
+  expect(pushed).toMatchObject([{ type: "renewLease", ticket: 1, lease: 5n }]);
 });
 
 describe("requests for the time left of a lease", () => {

@@ -22,6 +22,19 @@ export function checkpointEveryMs(lease: Lease): number {
   return Math.max(limits.leaseCheckpointMsMin, Math.min(limits.leaseCheckpointMsMax, partMs));
 }
 
+/** True if the next leader would grant more time than is left. Never while a checkpoint is being taken back. */
+export function isWorthCheckpoint(countdown: Countdown, nowMs: number): boolean {
+  const { lease, freshMs, clearing, deadlineMs } = countdown;
+  if (freshMs > 0 || clearing !== undefined || deadlineMs <= nowMs) return false;
+  const known = lease.remainingSeconds > 0 ? lease.remainingSeconds : lease.ttlSeconds;
+  return leftSeconds(countdown, nowMs) < known;
+}
+
+/** Rounded up, so that the next leader does not end the lease early. */
+export function leftSeconds({ deadlineMs }: Countdown, nowMs: number): number {
+  return Math.ceil((deadlineMs - nowMs) / 1_000);
+}
+
 /** A fifth of the time to live. */
 const checkpointMsPerSecond = 200;
 /** Two fifths: above the third at which clients renew. */

@@ -14,9 +14,14 @@
  */
 import { assert } from "../../base/assert.js";
 import { limits } from "../../base/limits.js";
-import { checkpointEveryMs, firstCheckpointMs, type LeaseCheckpoint } from "./checkpoints.js";
-import type { Lease } from "./lease.js";
-import { Countdown, type RenewalTicket } from "./lease.js";
+import {
+  checkpointEveryMs,
+  firstCheckpointMs,
+  isWorthCheckpoint,
+  type LeaseCheckpoint,
+  leftSeconds,
+} from "./checkpoints.js";
+import { Countdown, type Lease, type RenewalTicket } from "./lease.js";
 import type { LeaseMetrics } from "./lease-metrics.js";
 import type { KeptSeconds, RenewalOutcome } from "./renewal.js";
 import { WakeQueue } from "./wake-queue.js";
@@ -120,10 +125,20 @@ export class LeaseCountdowns {
     if (lease === undefined) return "gone";
     const countdown = this.current(lease) ?? this.takeOver(lease);
     if (countdown.hasRunOut(this.nowMs)) return "undecided";
-    if (lease.remainingSeconds !== 0 || countdown.checkpointsOut !== 0) return "undecided";
+    if (countdown.hasCheckpoint) return "undecided";
     this.countAnew(countdown);
     this.metrics.renewed.add();
     return lease.ttlSeconds;
+  }
+
+  /** A keep-alive waits for its answer. Unless it came too late, the full time of `lease` counts anew. */
+  hold(lease: Lease | undefined): void {
+    const countdown = lease && this.current(lease);
+    if (countdown === undefined || countdown.hasRunOut(this.nowMs)) return;
+    this.countAnew(countdown);
+    if (!countdown.hasCheckpoint || countdown.clearing !== undefined) return;
+    this.toClear.push(countdown);
+    countdown.clearing = [];
   }
 
   /**
@@ -223,7 +238,8 @@ export class LeaseCountdowns {
     for (const lease of leases) {
       if (this.toCheckpoint.length >= limits.leaseHandOverCheckpointsMax) return;
       const countdown = this.current(lease);
-      if (countdown !== undefined && this.worthCheckpointing(countdown)) this.toCheckpoint.push(countdown);
+      if (countdown !== undefined && isWorthCheckpoint(countdown, this.nowMs))
+        this.toCheckpoint.push(countdown);
     }
   }
 
@@ -256,11 +272,8 @@ export class LeaseCountdowns {
       countdown.late = [...(countdown.late ?? []).slice(1 - limits.lateKeepAlivesMax), ticket];
       return;
     }
-    this.countAnew(countdown);
-    if (countdown.clearing === undefined) {
-      this.toClear.push(countdown);
-      countdown.clearing = [];
-    }
+    this.hold(lease);
+    assert(countdown.clearing !== undefined, "a keep-alive that came in time waits only for a checkpoint");
     countdown.clearing.push(ticket);
   }
 
@@ -334,27 +347,13 @@ export class LeaseCountdowns {
       return;
     }
     countdown.checkpointMs = this.nowMs + everyMs;
-    if (this.worthCheckpointing(countdown)) this.toCheckpoint.push(countdown);
-  }
-
-  /** True if the next leader would grant more time than is left. Never while a checkpoint is being taken back. */
-  private worthCheckpointing(countdown: Countdown): boolean {
-    const { lease } = countdown;
-    if (countdown.freshMs > 0 || countdown.clearing !== undefined || countdown.deadlineMs <= this.nowMs)
-      return false;
-    const known = lease.remainingSeconds > 0 ? lease.remainingSeconds : lease.ttlSeconds;
-    return this.leftSeconds(countdown) < known;
+    if (isWorthCheckpoint(countdown, this.nowMs)) this.toCheckpoint.push(countdown);
   }
 
   private addCheckpoint(countdown: Countdown, checkpoints: LeaseCheckpoint[]): void {
-    if (!countdown.isCurrent || !this.worthCheckpointing(countdown)) return;
+    if (!countdown.isCurrent || !isWorthCheckpoint(countdown, this.nowMs)) return;
     countdown.checkpointsOut++;
-    checkpoints.push({ id: countdown.lease.id, remainingSeconds: this.leftSeconds(countdown) });
-  }
-
-  /** Rounded up, so that the next leader does not end the lease early. */
-  private leftSeconds(countdown: Countdown): number {
-    return Math.ceil((countdown.deadlineMs - this.nowMs) / 1_000);
+    checkpoints.push({ id: countdown.lease.id, remainingSeconds: leftSeconds(countdown, this.nowMs) });
   }
 
   /**

@@ -131,6 +131,11 @@ export class Countdown implements Sleeper {
     return this.lease.countdown === this;
   }
 
+  /** True if the log has, or will have, less than the full time. */
+  get hasCheckpoint(): boolean {
+    return this.lease.remainingSeconds !== 0 || this.checkpointsOut !== 0;
+  }
+
   hasRunOut(nowMs: number): boolean {
     return this.freshMs === 0 && this.deadlineMs <= nowMs;
   }

@@ -1,4 +1,14 @@
-/** What became of a client's keep-alive. Plain values, as there may be hundreds of thousands in a second. */
+/** A client's keep-alive, and what became of it. Plain values, as there may be hundreds of thousands in a second. */
+import type { LeaseId } from "../../base/brand.js";
+import type { RenewalTicket } from "./lease.js";
+
+/** A keep-alive that cannot be answered at once. */
+export interface Renewal {
+  readonly ticket: RenewalTicket;
+  readonly lease: LeaseId;
+  /** Its caller waits until then, on the monotonic clock. */
+  readonly untilMs: number;
+}
 
 /** The lease was kept: it lives this many seconds from now. Never 0. */
 export type KeptSeconds = number;

@@ -3,11 +3,11 @@
  * before a message may be sent. Nothing awaits anything.
  */
 
-import type { Index, LeaseId, MemberId, RequestId, Term } from "../../base/brand.js";
+import type { Index, MemberId, RequestId, Term } from "../../base/brand.js";
 import type { AppliedRequest } from "../apply/applier.js";
 import type { Replacement } from "../apply/standby.js";
-import type { RenewalTicket } from "../lease/lease.js";
 import type { RenewalAnswer } from "../lease/lease-countdowns.js";
+import type { Renewal } from "../lease/renewal.js";
 import type { LogAppend, SnapshotRecord } from "../ports/durable-log.js";
 import type { ConfChange, ConfChangeV2 } from "../raft/changes/conf-change.js";
 import type { Message } from "../raft/message.js";
@@ -25,7 +25,7 @@ export type CoreEvent =
   | { readonly type: "abandon"; readonly ids: readonly RequestId[]; readonly reads: readonly ReadTicket[] }
   | { readonly type: "read"; readonly ticket: ReadTicket }
   /** A client keeps a lease alive; the answer is in `Effects.renewals`. */
-  | { readonly type: "renewLease"; readonly ticket: RenewalTicket; readonly lease: LeaseId }
+  | ({ readonly type: "renewLease" } & Renewal)
   | { readonly type: "message"; readonly message: Message }
   /** An append is durable. `responses` are its messages to this member. The others were sent. */
   | { readonly type: "persisted"; readonly responses: readonly Message[] }

@@ -14,6 +14,9 @@
  *    Even if somebody did, each lease would live as long as promised,
  *    because a new leader adds an election timeout to it.
  *
+ * A keep-alive that has arrived in time holds its lease while it waits: the countdown restarts at each tick. That needs no
+ * confirmation, because it promises nothing, and a later end is always safe.
+ *
  * An etcd member in front of a client sends the keep-alives of a stream one by one, so each wait would add up there.
  */
 
@@ -28,7 +31,7 @@ import type { LeaseCheckpoint } from "../lease/checkpoints.js";
 import type { Lease, RenewalTicket } from "../lease/lease.js";
 import type { RenewalAnswer } from "../lease/lease-countdowns.js";
 import type { LeaseTable } from "../lease/lease-table.js";
-import type { KeptSeconds } from "../lease/renewal.js";
+import type { KeptSeconds, Renewal } from "../lease/renewal.js";
 import type { RaftNode } from "../raft/node.js";
 import type { ReadTicket } from "./events.js";
 import type { ReadTable } from "./reads.js";
@@ -58,17 +61,14 @@ export interface LeaderLeasesDeps {
   readonly isStandby: () => boolean;
 }
 
-interface Renewal {
-  readonly ticket: RenewalTicket;
-  readonly lease: LeaseId;
-}
-
 export class LeaderLeases {
   /** Tickets of the leader's own reads count down from −1; those of clients count up from 1. */
   private nextTicket: ReadTicket = -1;
   /** Keep-alives that wait for a confirmation. */
   private readonly renewals = new Map<ReadTicket, Renewal>();
-  private answers: RenewalAnswer[] = [];
+  /** Keep-alives that have no answer yet, whatever they wait for. Each holds its lease until its deadline. */
+  private readonly holding = new Map<RenewalTicket, Renewal>();
+  private readonly answers: RenewalAnswer[] = [];
   /** The term that this member leads, once it has applied all entries of earlier terms; else 0. */
   private ledTerm: Term = 0;
   private nowMs = 0;
@@ -104,6 +104,10 @@ export class LeaderLeases {
 
   tick(nowMs: number): void {
     this.nowMs = Math.floor(nowMs);
+    for (const { ticket, lease, untilMs } of this.holding.values()) {
+      if (untilMs <= nowMs) this.holding.delete(ticket);
+      else this.table.countdowns.hold(this.table.find(lease));
+    }
     this.table.countdowns.tick(nowMs);
     this.askBeforeEnding();
   }
@@ -115,6 +119,7 @@ export class LeaderLeases {
       return;
     }
     this.renewals.set(this.ask(), renewal);
+    this.holding.set(renewal.ticket, renewal);
   }
 
   /** As `renew`, at a leader of which `isSure` is true, or that decides alone. "undecided": nothing happened; call `renew`. */
@@ -224,9 +229,8 @@ export class LeaderLeases {
 
   takeAnswers(): readonly RenewalAnswer[] {
     const decided = this.table.countdowns.takeAnswers();
-    if (this.answers.length === 0) return decided;
-    const answers = this.answers.concat(decided);
-    this.answers = [];
+    const answers = this.answers.length === 0 ? decided : this.answers.splice(0).concat(decided);
+    for (const { ticket } of answers) this.holding.delete(ticket);
     return answers;
   }
 

@@ -169,7 +169,7 @@ export class LeaseRouter implements Leases {
     const waiter = new Waiter<RenewalOutcome>(startedMs, untilMs);
     const ticket = this.renewals.nextTicket;
     this.renewals.add(waiter);
-    const ask = (): void => this.deps.driver.push({ type: "renewLease", ticket, lease: id });
+    const ask = (): void => this.deps.driver.push({ type: "renewLease", ticket, lease: id, untilMs });
     if (sleep === undefined) ask();
     else void sleep.then(ask);
     return waiter;

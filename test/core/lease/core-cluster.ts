@@ -34,6 +34,7 @@ import { StoreAtOnce } from "../mvcc/store-at-once.js";
 export const tickMs = 100;
 const electionTicks = 10;
 export const electionTimeoutMs = electionTicks * tickMs;
+export const renewalTimeoutMs = 4 * electionTimeoutMs;
 
 /** State records in a map. After a restart, the member reads them again. */
 export class MemoryRecords implements StateStore {
@@ -271,7 +272,7 @@ export class CoreCluster {
   /** Sends a keep-alive to member `at`. The returned function gives its outcome; undefined: none yet. */
   startRenewal(at: TestMember, lease: bigint): () => RenewalOutcome | undefined {
     const ticket = this.nextTicket++;
-    at.core.step({ type: "renewLease", ticket, lease });
+    at.core.step({ type: "renewLease", ticket, lease, untilMs: this.nowMs + renewalTimeoutMs });
     return () => at.renewals.get(ticket);
   }
 
