@@ -126,12 +126,12 @@ export async function assembleMember<Peers extends MemberPeers>(
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
-    ...{ warnings, hashes, checks, backups, answers },
+    ...{ election, warnings, hashes, checks, backups, answers },
   };
   observer.assembled(parts);
   driver.on("behind", (effects) => observer.turned(effects));
   followMembers(identity, context);
-  const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor, election });
+  const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor });
   return new RunningMember(identity, { parts, access, upkeep, publisher, stopTimers, log, fail });
 }
 
@@ -208,7 +208,6 @@ interface TimedParts extends MemberParts, PartContext<"clock" | "logger" | "fail
   readonly plans: LearnerPlans;
   readonly programs: MemberPrograms;
   readonly monitor: HealthMonitor;
-  readonly election: EarlyElection;
 }
 
 /** Starts the tasks that repeat by the clock. Call the result to stop them. */

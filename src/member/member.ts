@@ -13,6 +13,7 @@ import type { ArrivedSnapshots } from "./arrived-snapshots.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { ClusterControl } from "./cluster/cluster-control.js";
 import type { ClusterVersions } from "./cluster/cluster-versions.js";
+import type { EarlyElection } from "./cluster/early-election.js";
 import type { LeaderWatch } from "./cluster/leader-watch.js";
 import type { MemberChanges } from "./cluster/member-changes.js";
 import type { MemberPeers } from "./context.js";
@@ -64,6 +65,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly leases: LeaseRouter;
   readonly cluster: ClusterControl;
   readonly health: MemberHealth;
+  readonly election: EarlyElection;
   /** Decides changes of the members while this one leads. */
   readonly decisions: ChangeDecisions;
   readonly changes: MemberChanges;

@@ -155,3 +155,33 @@ test("a request that a member does not know enters the log only after all have b
   member.core.state.membership.raiseFeatureVersion(ownFeatureVersion);
   expect(propose).not.toThrow();
 });
+
+/** The member leads, and a follower has applied a put whose acknowledgements have not reached the leader yet. */
+function withAnnouncedPut() {
+  const all = setUp();
+  const { cluster, member, requests } = all;
+  cluster.elect(member);
+  member.observe = (effects) => requests.observe(effects);
+  cluster.submit(member, RequestField.Put, put("a"));
+  const sent = [...member.turn(), ...member.turn()];
+  const follower = cluster.members[1]!;
+  follower.inbox.push(...sent.filter(({ to }) => to === follower.id));
+  member.inbox.push(...follower.turn(), ...follower.turn());
+  expect([member.mvcc.keyCount, follower.mvcc.keyCount]).toEqual([0, 1]);
+  return all;
+}
+
+test("applyAnnounced resolves only when the leader has a write that a follower has answered", async () => {
+  const { cluster, member, requests } = withAnnouncedPut();
+  const keysSeen = requests.applyAnnounced().then(() => member.mvcc.keyCount);
+  await new Promise(setImmediate);
+  cluster.settle();
+  expect(await keysSeen).toBe(1);
+});
+
+test("applyAnnounced gives up after a second without a quorum, so that a backup still works", async () => {
+  const { clock, requests } = withAnnouncedPut();
+  const applied = requests.applyAnnounced();
+  requests.expire(clock.nowMs + 1_000);
+  await expect(applied).resolves.toBeUndefined();
+});

@@ -246,13 +246,14 @@ export class MemberProcess implements Process {
       hashed: () => {},
       promotionRefused: () => {},
       restored: (store, state) => checks.restored(this, store, state),
-      assembled: ({ core, hub, decisions, peers }) => {
+      assembled: ({ core, hub, decisions, peers, election, requests }) => {
         const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshotRecord.index;
         if (lastIndex > 0 && opened.durableApplied.index > lastIndex)
           coverage.hit("log/store ahead of log at start");
         checks.core(core);
         sabotage.core(core);
         sabotage.decisions(decisions);
+        sabotage.parts({ election, requests });
         countWatchPlaces(hub, coverage);
         sabotage.hub(hub);
         SpecRecorder.current?.watch({ process: this, core, peers });

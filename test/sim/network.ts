@@ -17,6 +17,7 @@ import type { Dice } from "./dice.js";
 import { receiveSnapshot } from "./image-receiver.js";
 import type { Process, Running } from "./process.js";
 import type { Scheduler } from "./scheduler.js";
+import { SlowLinks } from "./slow-links.js";
 import { SpecRecorder } from "./spec-trace.js";
 import type { Trace } from "./trace.js";
 
@@ -49,6 +50,7 @@ const brokenAfterUs = 100_000;
 
 export class Network {
   readonly conditions: NetworkConditions = { delayUs: 300, loss: 0, duplicated: 0, late: 0 };
+  readonly slowLinks = new SlowLinks();
   private readonly cut = new Set<string>();
   /** Incremented when all connections are reset. Packets of an earlier epoch are lost. */
   private epoch = 0;
@@ -90,7 +92,13 @@ export class Network {
       coverage.hit("network/lost");
       return;
     }
-    this.deliverAfter(this.delay(), from, to, batch);
+    const later = (bytes: Uint8Array, delayUs: number): void => this.deliverAfter(delayUs, from, to, [bytes]);
+    this.deliverAfter(
+      this.delay(),
+      from,
+      to,
+      this.slowLinks.pass(to, batch, this.deps.scheduler.nowUs, later),
+    );
     const duplicated =
       dice.chance(this.conditions.duplicated) && !batch.some((bytes) => bytes[1] === typeNumbers.MsgProp);
     if (!duplicated) return;

@@ -2,7 +2,11 @@
 import { Dice } from "./dice.js";
 import type { PlantedBug } from "./planted-bugs.js";
 
+/** Faults that follow a script. It needs three voters, and its checks apply only without other faults and other writers. */
+const scriptedFaults = ["catchUp", "firewall"] as const;
+
 export const faults = [
+  ...scriptedFaults,
   "loss",
   "duplication",
   "delay",
@@ -92,7 +96,9 @@ const addedLater: ReadonlySet<Fault> = new Set(["stop", "users", "suspend", "deg
 export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
   const dice = Dice.of(seed, "options");
   // Each seed has only some kinds of faults, because some bugs appear only if other faults do not interfere.
-  const chosen = new Set(faults.filter((fault) => !addedLater.has(fault) && dice.chance(0.45)));
+  const chosen = new Set(
+    faults.filter((fault) => !addedLater.has(fault) && !isScripted(fault) && dice.chance(0.45)),
+  );
   const options: SimOptions = {
     seed,
     members: dice.chance(0.75) ? 3 : 5,
@@ -122,9 +128,22 @@ export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
   for (const fault of changeFaults) if (Dice.of(seed, `option ${fault}`).chance(0.1)) chosen.add(fault);
   const onlyDegraded = dice.chance(0.15) ? { faults: new Set<Fault>(["degraded"]) } : {};
   const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
-  const all = { ...options, ...alone, ...onlyDegraded, ...Object.fromEntries(given) };
+  const scripted = scriptedOptions(seed, overrides.faults);
+  const all = { ...options, ...alone, ...onlyDegraded, ...scripted, ...Object.fromEntries(given) };
   // Without pre-vote, a member that was cut off deposes the leader when it comes back.
   return checksAvailability(all.faults) ? { ...all, preVote: true } : all;
+}
+
+function isScripted(fault: Fault): boolean {
+  return scriptedFaults.some((each) => each === fault);
+}
+
+/** The options of a run whose only fault is scripted, because it was `given` or the seed chooses it. Empty for other runs. */
+function scriptedOptions(seed: number, given: ReadonlySet<Fault> | undefined): Partial<SimOptions> {
+  const dice = Dice.of(seed, "plot");
+  const chosen = given ?? new Set(dice.chance(0.08) ? [dice.pick(scriptedFaults)] : []);
+  if (chosen.size !== 1 || ![...chosen].every(isScripted)) return {};
+  return { faults: chosen, members: 3, clients: 0, leaseClients: 0, preVote: true };
 }
 
 /** True if a majority of the members is always healthy and connected (availability-checks.ts). */

@@ -41,6 +41,9 @@ function degraded(members: number, ...degradedKinds: DegradedKind[]): Overrides 
   return { members, degradedKinds, clients: 1, watchers: 0, leaseClients: 0, faults: new Set(["degraded"]) };
 }
 
+const catchUp: Overrides = { faults: new Set(["catchUp"]) };
+const firewall: Overrides = { faults: new Set(["firewall"]) };
+
 interface Expectation {
   /** One of the seeds from 1 to this number must find the bug. */
   readonly seeds: number;
@@ -175,6 +178,11 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     overrides: { ...manyLeases, faults: new Set(["delay"]) },
   },
   "announced-before-sync": { seeds: 5, foundBy: ["committed is durable"], overrides: { members: 3 } },
+  "unsent-announcement-bounds-reads": { seeds: 10, first: 4, foundBy: ["availability"], overrides: catchUp },
+  "announced-to-lagging-follower": { seeds: 10, first: 4, foundBy: ["availability"], overrides: catchUp },
+  "list-ignores-announced": { seeds: 5, foundBy: ["lease listed"], overrides: firewall },
+  "waiting-keep-alive-holds-nothing": { seeds: 5, foundBy: ["lease held"], overrides: catchUp },
+  "election-within-lease-window": { seeds: 5, foundBy: ["lease kept alive"], overrides: firewall },
   "full-time-granted-again": { seeds: 10, foundBy: ["remaining time"] },
   "lease-ended-by-old-leader": { seeds: 5, foundBy: ["deposed leader"], overrides: manyLeases },
   "keep-alive-by-old-leader": {

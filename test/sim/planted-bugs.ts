@@ -67,6 +67,7 @@ const noBug: Sabotage = {
   log: (log) => log,
   hub: () => {},
   decisions: () => {},
+  parts: () => {},
   decide,
 };
 

@@ -7,6 +7,9 @@ export const plantedCommitBugs = [
   "read-ignores-announced",
   "keep-alive-ignores-announced",
   "announced-before-sync",
+  "unsent-announcement-bounds-reads",
+  "announced-to-lagging-follower",
+  "list-ignores-announced",
 ] as const;
 
 /** Runs `action` as if the leader's commit index were the newest state of the cluster. */
@@ -47,6 +50,32 @@ export const commitSabotages: Readonly<Record<(typeof plantedCommitBugs)[number]
         if (state.role === "leader") announceDurable(state, state.log.lastIndex());
         return ready();
       };
+    },
+  },
+
+  /** Reads wait for all that the leader could announce, even if it has told no follower. */
+  "unsent-announcement-bounds-reads": {
+    core: ({ raft: { state } }) => {
+      const get = (): number => Math.max(state.log.committed, state.early.announceable);
+      Object.defineProperty(state, "commitBound", { get });
+    },
+  },
+
+  /** A leader announces to followers that lag or are silent, so reads wait for them. */
+  "announced-to-lagging-follower": {
+    core: ({ raft }) => {
+      const tick = raft.tick.bind(raft);
+      raft.tick = () => {
+        for (const progress of raft.state.tracker.progress.values()) progress.noteTick = () => {};
+        tick();
+      };
+    },
+  },
+
+  /** `applyAnnounced` does nothing, so the leader's list of leases, hashes and snapshots lack writes that a follower has answered. */
+  "list-ignores-announced": {
+    parts: ({ requests }) => {
+      requests.applyAnnounced = async () => {};
     },
   },
 };

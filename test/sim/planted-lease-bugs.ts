@@ -17,12 +17,15 @@ export const plantedLeaseBugs = [
   "keep-alive-after-suspension",
   "keep-alive-before-checkpoint-is-back",
   "lease-kept-by-followers",
+  "waiting-keep-alive-holds-nothing",
+  "election-within-lease-window",
 ] as const;
 
 /** The members of LeaderLeases that planted bugs replace. Types catch a renamed public method, which would hide a bug. */
 interface LeaderLeasesInside extends Pick<LeaderLeases, "adopt" | "isSure" | "propose" | "renew"> {
   table: LeaseTable;
   sureMs: number;
+  holding: Map<unknown, unknown>;
   stepDown(): void;
 }
 
@@ -137,6 +140,24 @@ export const leaseSabotages: Readonly<Record<(typeof plantedLeaseBugs)[number], 
           inside.answers.push({ ticket, outcome: lease.ttlSeconds });
         };
       }),
+  },
+
+  /** A lease expires while its keep-alive waits at the leader. */
+  "waiting-keep-alive-holds-nothing": {
+    core: (core) => {
+      const { holding } = leaderLeasesOf(core);
+      holding.set = () => holding;
+    },
+  },
+
+  /** Voters forget a leader that seems dead at once, while it may still renew leases on the strength of their last response. */
+  "election-within-lease-window": {
+    parts: ({ election }) => {
+      Object.defineProperty(election, "heartbeatAtMs", {
+        get: () => Number.NEGATIVE_INFINITY,
+        set: () => {},
+      });
+    },
   },
 
   /** Followers never remove a lease that ended. */

@@ -5,6 +5,7 @@ import type { WatchHub } from "../../src/core/mvcc/watch/watch-hub.js";
 import type { DurableLog, RecoveredLog } from "../../src/core/ports/durable-log.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import type { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";
+import type { MemberParts } from "../../src/member/member.js";
 import type { decide } from "../../src/net/api/routing/decide.js";
 
 /** The parts of a process that a planted bug can change. */
@@ -15,5 +16,6 @@ export interface Sabotage {
   log(log: DurableLog): DurableLog;
   hub(hub: WatchHub): void;
   decisions(decisions: ChangeDecisions): void;
+  parts(parts: Pick<MemberParts, "election" | "requests">): void;
   readonly decide: typeof decide;
 }

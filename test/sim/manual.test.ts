@@ -1,0 +1,28 @@
+/** The examples of docs/internals/simulation.md do what the page says. If not, a newcomer's first run of the simulator misleads. */
+import { readFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import type { PlantedBug } from "./planted-bugs.js";
+import { runSeeds } from "./run-seeds.js";
+
+const page = readFileSync(new URL("../../docs/internals/simulation.md", import.meta.url), "utf8");
+const examples = [...page.matchAll(/^npm run sim -- --seed (\d+)(?: --bug (\S+))? +#/gm)];
+
+test("the page has an example that passes, and one with a planted bug", () => {
+  expect(new Set(examples.map(([, , bug]) => bug === undefined)).size).toBe(2);
+});
+
+for (const [command, seed, bug] of examples) {
+  test(`${command.replace(/ +#/, "")} ${bug === undefined ? "passes" : "fails"}`, async () => {
+    const { runs, failures } = await runSeeds({
+      from: Number(seed),
+      to: Number(seed),
+      overrides: { bug: bug as PlantedBug | undefined },
+      limitMs: Number.POSITIVE_INFINITY,
+      stopAtFailure: true,
+    });
+    expect(runs).toBe(1);
+    expect(failures.map(({ failure }) => failure?.text)).toEqual(
+      bug === undefined ? [] : [expect.any(String)],
+    );
+  });
+}
