@@ -41,11 +41,12 @@ export class TestWebSocket {
   ) {}
 
   /** Rejects with the HTTP status if the server does not open a WebSocket. */
-  static open(url: string, { headers, tls }: PostOptions = {}): Promise<TestWebSocket> {
+  static open(url: string, options: PostOptions = {}): Promise<TestWebSocket> {
+    const { headers, tls, pem = tls && readClient(tls) } = options;
     return new Promise((resolve, reject) => {
-      const request = (tls === undefined ? plain : secure)(url, {
+      const request = (pem === undefined ? plain : secure)(url, {
         agent: false,
-        ...(tls && readClient(tls)),
+        ...pem,
         headers: {
           Connection: "Upgrade",
           Upgrade: "websocket",

@@ -68,7 +68,7 @@ async function startProxy(config: ProxyConfig, log: Logger): Promise<{ stop(): P
     linkDeps,
   );
   const registry = new MetricRegistry();
-  const http = proxyPages({ link, connector, registry });
+  const http = servePages(proxyPages({ link, connector, registry }));
   const address = { name: hostname(), address: config.advertisedAddress };
   const register =
     config.register &&
@@ -121,7 +121,6 @@ function withOwnCertificate({ listenTls, listenUrl, policy, dataDir }: ProxyConf
   return { ...listenTls, ...selfSignedFiles(directory, { urls: [listenUrl], validityYears }, log) };
 }
 
-/** The HTTP pages of the proxy: /metrics and /health of the cluster, and /proxy/… for the proxy itself. */
 const metricsType = "text/plain; version=0.0.4; charset=utf-8";
 
 interface PagesDeps {
@@ -130,14 +129,17 @@ interface PagesDeps {
   readonly registry: MetricRegistry;
 }
 
-function proxyPages({ link, connector, registry }: PagesDeps): HttpHandler {
+type Pages = Readonly<Record<string, (response: HttpResponse) => Promise<void>>>;
+
+/** The HTTP pages of the proxy: /metrics and /health of the cluster, and /proxy/… for the proxy itself. */
+export function proxyPages({ link, connector, registry }: PagesDeps): Pages {
   const health = async (response: HttpResponse): Promise<void> => {
     const reason = await clusterProblem(link);
     const body = JSON.stringify({ health: String(reason === undefined), reason: reason ?? "" });
     if (reason === undefined) respond(response, 200, "text/plain; charset=utf-8", body);
     else respondError(response, 503, body);
   };
-  const pages: Readonly<Record<string, (response: HttpResponse) => Promise<void>>> = {
+  return {
     "/health": health,
     "/proxy/health": health,
     "/metrics": async (response) =>
@@ -147,6 +149,9 @@ function proxyPages({ link, connector, registry }: PagesDeps): HttpHandler {
       respond(response, 200, metricsType, registry.text());
     },
   };
+}
+
+function servePages(pages: Pages): HttpHandler {
   return (request, response) => {
     const { path } = targetOf(request);
     const page = Object.hasOwn(pages, path) ? pages[path] : undefined;

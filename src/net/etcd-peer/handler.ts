@@ -71,7 +71,7 @@ const takeMessage: Endpoint = async (request, response, deps) => {
 };
 
 /** The first that matches counts. */
-const routes: readonly Route[] = [
+export const peerRoutes: readonly Route[] = [
   [etcdPaths.raft, "POST", takeMessage],
   [etcdPaths.snapshot, "POST", takeEtcdSnapshot],
   [etcdPaths.stream, "GET", openStream],
@@ -99,7 +99,7 @@ async function answer(
   deps: EtcdPeerDeps,
 ): Promise<void> {
   const [, method, endpoint] =
-    routes.find(([known]) => (known.endsWith("/") ? path.startsWith(known) : path === known)) ?? [];
+    peerRoutes.find(([known]) => (known.endsWith("/") ? path.startsWith(known) : path === known)) ?? [];
   if (endpoint === undefined) throw new HttpRefusal(404, "404 page not found");
   if (request.method !== method) {
     response.setHeader("Allow", method!);

@@ -1,6 +1,6 @@
 /**
  * Each call of the API by each kind of caller. If this fails, somebody reads, writes or manages without permission, or a client
- * that has it is refused.
+ * that has it is refused. It needs no server, and has users with single permissions; test/access/matrix.test.ts tries each way in.
  */
 
 import { beforeEach, expect, test } from "vitest";
@@ -15,27 +15,7 @@ import { Audit, auditedMethod } from "../../../src/extras/audit/audit.js";
 import type { AuditLine } from "../../../src/extras/audit/line.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
 import { fileDescriptors } from "../../../src/gen/descriptors.js";
-import { CampaignRequest, LeaderRequest, ProclaimRequest } from "../../../src/gen/election.js";
-import {
-  AlarmRequest,
-  AlarmRequest_AlarmAction,
-  AuthRoleGetRequest,
-  AuthUserGetRequest,
-  Compare,
-  DeleteRangeRequest,
-  LeaseRevokeRequest,
-  LeaseTimeToLiveRequest,
-  MemberAddRequest,
-  type MessageFns,
-  PutRequest,
-  RangeRequest,
-  type RequestOp,
-  TxnRequest,
-  WatchCreateRequest,
-  WatchRequest,
-} from "../../../src/gen/etcdserver.js";
-import { LockRequest, UnlockRequest } from "../../../src/gen/lock.js";
-import { KeyListRequest } from "../../../src/gen/quorate.js";
+import { LeaseTimeToLiveRequest, type MessageFns, RangeRequest } from "../../../src/gen/etcdserver.js";
 import { type CallContext, type RequestStream, type RpcMethod, StatusCode } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
 import type { Refused } from "../../../src/net/api/auth/caller-check.js";
@@ -46,131 +26,29 @@ import { leaseMethods } from "../../../src/net/api/lease.js";
 import { type Admit, type ServiceMethod, served } from "../../../src/net/api/service.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { LoggedRequestTimes, rangeDurations } from "../../../src/server/show-metrics.js";
+import {
+  encodedRequest,
+  lease,
+  mayCall,
+  refusalOf,
+  sampleOf,
+  spareLease,
+  users,
+} from "../../access/calls.js";
 import { freshAccess, identificationOf, type TestAccess } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
 import { requestStream } from "../../support/request-stream.js";
 import { everyMethod } from "./every-method.js";
 
-const callers = ["nobody", "wrong token", "guest", "reader", "writer", "both", "root"] as const;
+const callers = ["nobody", "wrong token", ...users] as const;
 type CallerName = (typeof callers)[number];
 
-/** Who may make a call that needs this. */
-const allowed: Readonly<Record<string, readonly CallerName[]>> = {
-  nothing: callers,
-  "no bad token": ["nobody", "guest", "reader", "writer", "both", "root"],
-  name: ["guest", "reader", "writer", "both", "root"],
-  read: ["reader", "both", "root"],
-  write: ["writer", "both", "root"],
-  "read and write": ["both", "root"],
-  admin: ["root"],
-};
-
 const key = utf8Bytes("a");
-const lease = 7n;
-/** A candidate's key of the lock or election "a". */
-const ownKey = utf8Bytes("a/7");
-const leader = { name: key, key: ownKey, rev: 1n, lease };
 const empty = new Uint8Array();
 
 function bytesOf<Message extends object>(type: MessageFns<Message>, fields: Partial<Message>): Uint8Array {
   return type.encode(newMessage(type, fields)).finish();
 }
-
-const compare = newMessage(Compare, { key });
-const put: RequestOp = { request: { $case: "requestPut", value: newMessage(PutRequest, { key }) } };
-
-/** What each call needs, and a request. */
-const rows: Readonly<Record<string, readonly [needs: string, request?: Uint8Array]>> = {
-  "/etcdserverpb.KV/Range": ["read", bytesOf(RangeRequest, { key })],
-  "/etcdserverpb.KV/RangeStream": ["read", bytesOf(RangeRequest, { key })],
-  "/etcdserverpb.KV/Put": ["write", bytesOf(PutRequest, { key, lease })],
-  "/etcdserverpb.KV/DeleteRange": ["write", bytesOf(DeleteRangeRequest, { key })],
-  "/etcdserverpb.KV/Txn": ["read and write", bytesOf(TxnRequest, { compare: [compare], failure: [put] })],
-  "/etcdserverpb.KV/Compact": ["admin"],
-  "/etcdserverpb.Watch/Watch": [
-    "read",
-    bytesOf(WatchRequest, {
-      requestUnion: { $case: "createRequest", value: newMessage(WatchCreateRequest, { key }) },
-    }),
-  ],
-  "/etcdserverpb.Lease/LeaseGrant": ["name"],
-  "/etcdserverpb.Lease/LeaseRevoke": ["write", bytesOf(LeaseRevokeRequest, { ID: lease })],
-  "/etcdserverpb.Lease/LeaseKeepAlive": ["write", bytesOf(LeaseRevokeRequest, { ID: lease })],
-  "/etcdserverpb.Lease/LeaseTimeToLive": ["name"],
-  "/etcdserverpb.Lease/LeaseLeases": ["read"],
-  "/etcdserverpb.Cluster/MemberAdd": ["admin", bytesOf(MemberAddRequest, { peerURLs: ["http://m:2380"] })],
-  "/etcdserverpb.Cluster/MemberRemove": ["admin"],
-  "/etcdserverpb.Cluster/MemberUpdate": ["admin"],
-  "/etcdserverpb.Cluster/MemberList": ["name"],
-  "/etcdserverpb.Cluster/MemberPromote": ["admin"],
-  "/etcdserverpb.Maintenance/Alarm": [
-    "admin",
-    bytesOf(AlarmRequest, { action: AlarmRequest_AlarmAction.DEACTIVATE }),
-  ],
-  "/etcdserverpb.Maintenance/Status": ["name"],
-  "/etcdserverpb.Maintenance/Defragment": ["admin"],
-  "/etcdserverpb.Maintenance/Hash": ["admin"],
-  "/etcdserverpb.Maintenance/HashKV": ["admin"],
-  "/etcdserverpb.Maintenance/Snapshot": ["admin"],
-  "/etcdserverpb.Maintenance/MoveLeader": ["admin"],
-  "/etcdserverpb.Maintenance/Downgrade": ["admin"],
-  "/etcdserverpb.Auth/AuthEnable": ["admin"],
-  "/etcdserverpb.Auth/AuthDisable": ["admin"],
-  "/etcdserverpb.Auth/AuthStatus": ["no bad token"],
-  "/etcdserverpb.Auth/Authenticate": ["nothing"],
-  "/etcdserverpb.Auth/UserAdd": ["admin"],
-  "/etcdserverpb.Auth/UserGet": ["admin", bytesOf(AuthUserGetRequest, { name: "somebody" })],
-  "/etcdserverpb.Auth/UserList": ["admin"],
-  "/etcdserverpb.Auth/UserDelete": ["admin"],
-  "/etcdserverpb.Auth/UserChangePassword": ["admin"],
-  "/etcdserverpb.Auth/UserGrantRole": ["admin"],
-  "/etcdserverpb.Auth/UserRevokeRole": ["admin"],
-  "/etcdserverpb.Auth/RoleAdd": ["admin"],
-  "/etcdserverpb.Auth/RoleGet": ["admin", bytesOf(AuthRoleGetRequest, { role: "some role" })],
-  "/etcdserverpb.Auth/RoleList": ["admin"],
-  "/etcdserverpb.Auth/RoleDelete": ["admin"],
-  "/etcdserverpb.Auth/RoleGrantPermission": ["admin"],
-  "/etcdserverpb.Auth/RoleRevokePermission": ["admin"],
-  "/v3lockpb.Lock/Lock": ["read and write", bytesOf(LockRequest, { name: key, lease })],
-  "/v3lockpb.Lock/Unlock": ["write", bytesOf(UnlockRequest, { key: ownKey })],
-  "/v3electionpb.Election/Campaign": ["read and write", bytesOf(CampaignRequest, { name: key, lease })],
-  "/v3electionpb.Election/Proclaim": ["read and write", bytesOf(ProclaimRequest, { leader })],
-  "/v3electionpb.Election/Leader": ["read", bytesOf(LeaderRequest, { name: key })],
-  "/v3electionpb.Election/Observe": ["read", bytesOf(LeaderRequest, { name: key })],
-  "/v3electionpb.Election/Resign": ["read and write", bytesOf(ProclaimRequest, { leader })],
-  "/quorate.v1.Cluster/MemberAddPlanned": ["admin"],
-  "/quorate.v1.Cluster/MemberReplace": ["admin"],
-  "/quorate.v1.Cluster/MemberRepair": ["admin"],
-  "/quorate.v1.Keys/KeyList": ["read", bytesOf(KeyListRequest, { prefix: key })],
-  "/quorate.v1.Timelines/TimelineCheck": ["name"],
-  "/quorate.v1.Limits/LimitSet": ["admin"],
-  "/quorate.v1.Limits/LimitList": ["admin"],
-  "/quorate.v1.Records/AuditSearch": ["admin"],
-  "/quorate.v1.Records/SlowRequests": ["admin"],
-  "/quorate.v1.Load/MemberLoad": ["name"],
-  "/quorate.v1.Standby/StandbyFollow": ["admin"],
-  "/quorate.v1.Standby/StandbyTake": ["admin"],
-  "/quorate.v1.Standby/StandbyHandOver": ["admin"],
-  "/quorate.v1.Standby/StandbyStatus": ["no bad token"],
-  "/quorate.v1.Standby/StandbyPromote": ["admin"],
-  "/quorate.v1.Standby/StandbyBegin": ["admin"],
-  "/quorate.v1.Standby/StandbyConfirm": ["admin"],
-  "/quorate.v1.Standby/StandbyTokenUser": ["nothing"],
-  "/quorate.v1.Standby/StandbyWait": ["name"],
-  "/grpc.health.v1.Health/Check": ["nothing"],
-  "/grpc.health.v1.Health/List": ["nothing"],
-  "/grpc.health.v1.Health/Watch": ["nothing"],
-};
-
-const refusals: Readonly<Record<CallerName, string>> = {
-  nobody: "etcdserver: user name is empty",
-  "wrong token": "etcdserver: invalid auth token",
-  guest: "etcdserver: permission denied",
-  reader: "etcdserver: permission denied",
-  writer: "etcdserver: permission denied",
-  both: "etcdserver: permission denied",
-  root: "root is never refused",
-};
 
 /** All methods of the API. The handler is replaced: it says that the call has passed the checks. */
 function methodsOf(
@@ -237,14 +115,16 @@ beforeEach(() => {
     auth.addRole(name);
     auth.grantPermission(name, { permType, ...range });
   }
-  for (const name of ["guest", "reader", "writer", "both", "root"]) {
+  for (const name of users) {
     auth.addUser({ name, passwordHash: empty, noPassword: false });
     if (name !== "guest") auth.grantRole(name, name);
   }
   auth.enable();
-  for (const name of ["guest", "reader", "writer", "both", "root"]) auth.logIn(name, `token of ${name}`);
-  leases.grant(lease, 60);
-  leases.attach(lease, "a");
+  for (const name of users) auth.logIn(name, `token of ${name}`);
+  for (const id of [lease, spareLease]) {
+    leases.grant(id, 60);
+    leases.attach(id, `a${id}`);
+  }
 });
 
 /** Returns the error that the client gets; undefined if the call passes the checks or ends without an error. */
@@ -281,16 +161,6 @@ async function* only(request: unknown): AsyncGenerator<unknown> {
   yield request;
 }
 
-const cases = Object.entries(rows).map(([path, [needs, request]]) => [path, needs, request] as const);
-
-test("a call without a row here is not tested", () => {
-  expect(Object.keys(rows).sort()).toEqual(
-    methodsOf(access)
-      .map(({ path }) => path)
-      .sort(),
-  );
-});
-
 test("every call of the schema is served, also while flags switch its extra off", () => {
   const ofMembers = /^\/quorate\.peer\./;
   const listed = fileDescriptors.flatMap(({ methods }) => methods.map(({ path }) => path));
@@ -303,25 +173,29 @@ test("every call of the schema is served, also while flags switch its extra off"
 });
 
 // Known bug (access): MemberList, Alarm, Lease and Compact open to every client (CVE-2026-33413).
-test.each(cases)("%s needs: %s", async (path, needs, request = empty) => {
-  const method = methodsOf(access).find((served) => served.path === path)!;
-  for (const caller of callers) {
-    const error = await call(method, request, caller);
-    const mayCall = allowed[needs]!.includes(caller);
-    expect([caller, passed]).toEqual([caller, mayCall]);
-    // As in etcd, an observer without permission gets an empty stream.
-    const isSilent = mayCall || path.endsWith("/Observe");
-    expect(error).toBe(isSilent ? undefined : refusals[caller]);
-    const user = caller === "nobody" || caller === "wrong token" ? {} : { user: caller };
-    const refusal = { ...user, call: path, error: refusals[caller] };
-    expect(logged.splice(0)).toEqual(mayCall ? [] : [expect.objectContaining(refusal)]);
-  }
-});
+test.each(everyMethod({} as Member).map(({ path }) => path))(
+  "%s is for those who may call it",
+  async (path) => {
+    const request = encodedRequest(path);
+    const method = methodsOf(access).find((served) => served.path === path)!;
+    for (const caller of callers) {
+      const error = await call(method, request, caller);
+      const isAllowed = mayCall(caller, sampleOf(path));
+      expect([caller, passed]).toEqual([caller, isAllowed]);
+      // As in etcd, an observer without permission gets an empty stream.
+      const isSilent = isAllowed || path.endsWith("/Observe");
+      expect(error).toBe(isSilent ? undefined : refusalOf(caller));
+      const user = caller === "nobody" || caller === "wrong token" ? {} : { user: caller };
+      const refusal = { ...user, call: path, error: refusalOf(caller) };
+      expect(logged.splice(0)).toEqual(isAllowed ? [] : [expect.objectContaining(refusal)]);
+    }
+  },
+);
 
 test("the audit log can have every call, except the renewals of leases", async () => {
   const methods = methodsOf(access, (method) => auditedMethod(method, audit));
   for (const method of methods) {
-    const [, request = empty] = rows[method.path]!;
+    const request = encodedRequest(method.path);
     expect(await call(method, request, "root")).toBeUndefined();
   }
   const calls = logged.splice(0).map((line) => line.call);
@@ -331,7 +205,7 @@ test("the audit log can have every call, except the renewals of leases", async (
 test("everybody may do everything while authentication is off", async () => {
   access.auth.disable();
   for (const method of methodsOf(access)) {
-    const [, request = empty] = rows[method.path]!;
+    const request = encodedRequest(method.path);
     expect([method.path, await call(method, request, "wrong token"), passed]).toEqual([
       method.path,
       undefined,
@@ -345,9 +219,9 @@ test("a permission that another member has just given counts here too, unless th
   const putAsGuest = (isWithoutLeader: boolean): Promise<string | undefined> => {
     const catchUp = () => access.auth.grantRole("guest", "writer");
     const methods = methodsOf(access, undefined, { isWithoutLeader, catchUp });
-    return call(methods.find((served) => served.path === path)!, rows[path]![1]!, "guest");
+    return call(methods.find((served) => served.path === path)!, encodedRequest(path), "guest");
   };
-  expect(await putAsGuest(true)).toBe(refusals.guest);
+  expect(await putAsGuest(true)).toBe(refusalOf("guest"));
   expect(await putAsGuest(false)).toBeUndefined();
 });
 
@@ -390,7 +264,7 @@ test("a keep-alive stream is checked at each message, as its token is worth then
   };
   expect(await errorAfter("writer", () => auth.addRole("another"))).toBeUndefined();
   auth.disable();
-  expect(await errorAfter("nobody", () => auth.enable())).toBe(refusals.nobody);
+  expect(await errorAfter("nobody", () => auth.enable())).toBe(refusalOf("nobody"));
   auth.logIn("writer", "token of writer");
   auth.logIn("both", "token of both");
   const revoke = () => auth.revokeRole("writer", "writer");
@@ -423,7 +297,7 @@ test("the keys of a lease are named only to callers who may read them", async ()
 test("a refusal has its own status, and that of the Lock service the status Unknown", async () => {
   const codeOf = async (path: string): Promise<number> => {
     const method = methodsOf(access).find((served) => served.path === path)!;
-    await call(method, rows[path]![1]!, "guest");
+    await call(method, encodedRequest(path), "guest");
     return lastCode;
   };
   expect(await codeOf("/etcdserverpb.KV/Put")).toBe(StatusCode.PermissionDenied);

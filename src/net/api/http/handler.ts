@@ -32,13 +32,7 @@ export function createHttpHandler(
   options: HttpOptions,
 ): HttpHandler {
   const { log, gateway } = options;
-  const endpoints = new Map<string, Endpoint>([
-    ...options.endpoints,
-    ...monitoringEndpoints(member, registry, options),
-    ["/version", async (request, response) => versionEndpoint(member, request, response)],
-    ["/debug/vars", async (request, response) => debugVarsEndpoint(member, request, response)],
-  ]);
-  const serve = router(endpoints, log);
+  const serve = router(new Map([...options.endpoints, ...clientEndpoints(member, registry, options)]), log);
   const handler: HttpHandler = (request, response) => {
     const { url = "" } = request;
     // Old clients use this prefix for the same paths.
@@ -59,10 +53,25 @@ export function createMetricsHandler(
   return withPathTarget(withPlainPath(router(endpoints, options.log)));
 }
 
+type MonitoringOptions = Pick<HttpOptions, "log" | "refreshMetrics" | "refusal">;
+
+/** Those of a member without extensions, by path. */
+export function clientEndpoints(
+  member: Member,
+  registry: MetricRegistry,
+  options: MonitoringOptions,
+): ReadonlyMap<string, Endpoint> {
+  return new Map<string, Endpoint>([
+    ...monitoringEndpoints(member, registry, options),
+    ["/version", async (request, response) => versionEndpoint(member, request, response)],
+    ["/debug/vars", async (request, response) => debugVarsEndpoint(member, request, response)],
+  ]);
+}
+
 function monitoringEndpoints(
   member: Member,
   registry: MetricRegistry,
-  { log, refreshMetrics, refusal }: Pick<HttpOptions, "log" | "refreshMetrics" | "refusal">,
+  { log, refreshMetrics, refusal }: MonitoringOptions,
 ): ReadonlyMap<string, Endpoint> {
   return new Map([
     ...healthEndpoints({ member, registry, log, refusal }),

@@ -1,0 +1,174 @@
+/**
+ * Every RPC and route, by every way in, from every kind of caller, at running servers with authentication. If this fails, somebody gets
+ * rights by choosing a port or a protocol, or loses them on the way.
+ */
+import { readdirSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { MetricRegistry } from "../../src/base/etcd/metrics.js";
+import { silentLogger } from "../../src/base/logger.js";
+import { proxyPages } from "../../src/extras/proxy/run-proxy.js";
+import { fileDescriptors, type MethodPath } from "../../src/gen/descriptors.js";
+import type { Member } from "../../src/member/contract.js";
+import { clientEndpoints } from "../../src/net/api/http/handler.js";
+import { greetingPath } from "../../src/net/api/routing/forwarded.js";
+import { isRouted, needOf } from "../../src/net/api/routing/needs.js";
+import { peerRoutes } from "../../src/net/etcd-peer/handler.js";
+import { everyMethod } from "../net/api/every-method.js";
+import { Caller, emptyStream, everyCaller, noRoute, response } from "./callers.js";
+import { type Client, encodedRequest, mayCall, password, peerCalls, refusalOf, sampleOf } from "./calls.js";
+import { type Deployment, deploy } from "./deployment.js";
+import { stoppedText, type Visit } from "./probe.js";
+import { type Port, routes } from "./routes.js";
+import { type Call, isJson, noHandshake, send, unknownMethod, urlOf, type Way, ways } from "./ways.js";
+
+const everyPath = fileDescriptors.flatMap(({ methods }) => methods.map(({ path }) => path));
+/** Reflection and the members' own calls have no row. */
+const rows = new Map(everyMethod({} as Member).map((row) => [row.path, row]));
+
+let deployment: Deployment;
+let callers: readonly Caller[];
+const closers: (() => unknown)[] = [];
+
+beforeAll(async () => {
+  deployment = await deploy((close) => closers.unshift(close));
+  callers = Object.entries(everyCaller).map(([name, own]) => new Caller(name, own, deployment));
+  closers.unshift(...callers.map((caller) => () => caller.close()));
+  // The token is used at each server before it is revoked, because a standby remembers whose it is.
+  const former = callers.find(({ credentials }) => credentials.token === "former")!;
+  for (const way of Object.values(ways).filter((one) => one.protocol === "gRPC" && one.port === "client"))
+    expect(await send(grpcCall("/etcdserverpb.Maintenance/Hash"), way, former, deployment)).toBe(response);
+  await deployment.root.auth.userChangePassword("former", password);
+  await deployment.settledState();
+  deployment.probe.takeVisits();
+});
+
+afterAll(async () => {
+  for (const close of closers) await close();
+});
+
+function grpcCall(path: MethodPath): Call {
+  return { path, json: undefined };
+}
+
+interface Verdict {
+  readonly hears: string | RegExp;
+  /** Undefined: no handler is entered. */
+  readonly visit?: Visit;
+}
+
+function verdictOn(path: MethodPath, way: Way, { credentials }: Caller): Verdict {
+  const row = rows.get(path);
+  const client = way.takesFor(credentials);
+  if (client === noHandshake) return { hears: client };
+  const isForwardable = row !== undefined && (isRouted(row) || path === greetingPath);
+  if (way.protocol === "forwarded gRPC" && !isForwardable) return { hears: unknownMethod };
+  if (path in peerCalls) {
+    if (way.port !== "peer") return { hears: unknownMethod };
+    return {
+      hears: peerCalls[path as keyof typeof peerCalls] === "member" ? "cluster ID mismatch" : response,
+    };
+  }
+  // Such a call uses no name, so a standby's false one is no reason to refuse it.
+  const isNameIgnored =
+    way.protocol === "forwarded gRPC" && way.port === "client" && sampleOf(path).needs === "nothing";
+  if (isNameIgnored) return verdictFor("nobody", path, way);
+  return client instanceof RegExp ? { hears: client } : verdictFor(client, path, way);
+}
+
+function verdictFor(client: Client, path: MethodPath, way: Way): Verdict {
+  const [sample, row] = [sampleOf(path), rows.get(path)];
+  // As in etcd, an observer without permission gets no error.
+  if (!mayCall(client, sample))
+    return { hears: path.endsWith("/Observe") ? emptyStream : refusalOf(client, sample) };
+  const hears = sample.isStopped ? stoppedText : (sample.fails ?? response);
+  if (row === undefined) return { hears };
+  const need = needOf(row, row.kind === "bidi" ? undefined : row.decode(encodedRequest(path)));
+  const member = way.forwards?.includes(need) ? "healthy" : way.member;
+  return { hears, visit: { member, path, user: sample.needs === "nothing" ? "nobody" : client } };
+}
+
+function visitsText(visits: readonly Visit[]): string {
+  return visits.map(({ path, user, member }) => `${path} as ${user} at ${member}`).join() || "no handler";
+}
+
+/** Makes one call, and returns what is wrong with its outcome. */
+async function faultsOf(call: Call, way: Way, caller: Caller): Promise<readonly string[]> {
+  const { hears, visit } = verdictOn(call.path, way, caller);
+  const before = await deployment.settledState();
+  const heard = await send(call, way, caller, deployment);
+  const hasChanged = !isDeepStrictEqual(await deployment.settledState(), before);
+  const visits = deployment.probe.takeVisits();
+  const undo = call.path in peerCalls ? undefined : sampleOf(call.path).undo;
+  if (hasChanged) await undo?.(deployment.root);
+  const faults: string[] = [];
+  if (typeof hears === "string" ? heard !== hears : !hears.test(heard))
+    faults.push(`heard "${heard}", not ${hears}`);
+  const [seen, wanted] = [visitsText(visits), visitsText(visit === undefined ? [] : [visit])];
+  if (seen !== wanted) faults.push(`it entered ${seen}, not ${wanted}`);
+  if (hasChanged !== (visit !== undefined && undo !== undefined))
+    faults.push(hasChanged ? "it had an effect" : "it had no effect");
+  return faults;
+}
+
+test.each(everyPath)("%s", async (path) => {
+  const faults: string[] = [];
+  for (const [name, way] of Object.entries(ways)) {
+    const calls = isJson(way)
+      ? (rows.get(path)?.json ?? []).map((json) => ({ path, json }))
+      : [grpcCall(path)];
+    for (const call of calls)
+      for (const caller of callers)
+        for (const fault of await faultsOf(call, way, caller))
+          faults.push(`${name}, ${caller.name}: ${fault}`);
+  }
+  expect(faults).toEqual([]);
+});
+
+test("the same claims count from a member, so the others are not refused for their form", async () => {
+  const member = new Caller("a member", { client: "root", certificate: "peer" }, deployment);
+  closers.unshift(() => member.close());
+  const way: Way = { member: "healthy", port: "peer", protocol: "forwarded gRPC", takesFor: () => "root" };
+  expect(await faultsOf(grpcCall("/etcdserverpb.KV/Put"), way, member)).toEqual([]);
+});
+
+test("every route has a verdict", () => {
+  const options = { log: silentLogger, refreshMetrics: () => {}, refusal: () => undefined };
+  const registered = [
+    ...clientEndpoints(deployment.servers.healthy.member, new MetricRegistry(), options).keys(),
+    ...[...deployment.probe.routes.values()].flat(),
+    ...peerRoutes.map(([path]) => path),
+    ...Object.keys(proxyPages({} as Parameters<typeof proxyPages>[0])),
+  ];
+  expect(new Set(Object.keys(routes))).toEqual(new Set(registered));
+});
+
+test("every extension with routes is switched on", () => {
+  const extras = resolve(import.meta.dirname, "../../src/extras");
+  const withRoutes = readdirSync(extras, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".ts"))
+    .filter((file) =>
+      /import type \{[^}]*\bEndpoints?\b|\bownPort\b/.test(readFileSync(resolve(extras, file), "utf8")),
+    );
+  expect(deployment.probe.routes.size).toBe(new Set(withRoutes.map((file) => file.split("/")[0])).size);
+});
+
+const ports: readonly Port[] = ["client", "metrics", "fleetLock", "proxy", "peer"];
+
+test.each(Object.entries(routes))("%s", async (path, route) => {
+  const before = await deployment.settledState();
+  for (const port of ports) {
+    // The peer port of the healthy member admits none of the callers.
+    const member = port === "peer" ? "standby" : "healthy";
+    const usual = route.at[port];
+    for (const caller of callers) {
+      const url = urlOf({ member, port }, caller, deployment) + path + (route.rest ?? "");
+      const status = usual && caller.credentials.token === "root" ? (route.forRoot ?? usual) : usual;
+      expect(await caller.http(url, route), `${caller.name} at the ${port} port`).toBe(
+        String(status ?? noRoute),
+      );
+    }
+  }
+  expect(await deployment.settledState()).toEqual(before);
+});
