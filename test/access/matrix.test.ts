@@ -16,7 +16,7 @@ import { greetingPath } from "../../src/net/api/routing/forwarded.js";
 import { isRouted, needOf } from "../../src/net/api/routing/needs.js";
 import { peerRoutes } from "../../src/net/etcd-peer/handler.js";
 import { everyMethod } from "../net/api/every-method.js";
-import { Caller, emptyStream, everyCaller, noRoute, response } from "./callers.js";
+import { Caller, emptyStream, everyCaller, lostConnection, noRoute, response } from "./callers.js";
 import { type Client, encodedRequest, mayCall, password, peerCalls, refusalOf, sampleOf } from "./calls.js";
 import { type Deployment, deploy } from "./deployment.js";
 import { stoppedText, type Visit } from "./probe.js";
@@ -123,7 +123,8 @@ test.each(everyPath)("%s", async (path) => {
         for (const fault of await faultsOf(call, way, caller))
           faults.push(`${name}, ${caller.name}: ${fault}`);
   }
-  expect(faults).toEqual([]);
+  // Vitest shows only one of several failures that have the same message.
+  expect(faults, path).toEqual([]);
 });
 
 test("the same claims count from a member, so the others are not refused for their form", async () => {
@@ -159,7 +160,6 @@ const ports: readonly Port[] = ["client", "metrics", "fleetLock", "proxy", "peer
 test.each(Object.entries(routes))("%s", async (path, route) => {
   const before = await deployment.settledState();
   for (const port of ports) {
-    // The peer port of the healthy member admits none of the callers.
     const member = port === "peer" ? "standby" : "healthy";
     const usual = route.at[port];
     for (const caller of callers) {
@@ -169,6 +169,13 @@ test.each(Object.entries(routes))("%s", async (path, route) => {
         String(status ?? noRoute),
       );
     }
+  }
+  if (route.at.peer !== undefined) {
+    const url = deployment.urls.healthy.peer + path;
+    for (const caller of callers)
+      expect(await caller.http(url, route), `${caller.name} at a peer port with its own CA`).toBe(
+        lostConnection,
+      );
   }
   expect(await deployment.settledState()).toEqual(before);
 });
