@@ -1,6 +1,6 @@
 /**
  * The detour of a degraded member. While it reaches a healthy member, it forwards. While it is cut off, it redirects the clients that
- * repeat a call by themselves, and the calls of all others wait. If the healthy members do not let it speak for its clients, it serves them.
+ * repeat a call by themselves, and the calls of all others wait. One that only lags, and may not speak for its clients, serves them.
  *
  * A member that is cut off cannot know whether the others are any better off, or whether a client knows them. So a call that keeps coming
  * back waits here between its attempts, and ends as it would have ended without redirects.
@@ -67,7 +67,7 @@ export class DegradedDetour implements Detour {
   }
 
   obstacle(): Obstacle | undefined {
-    if (!this.isActive || this.deps.refusesCalls() || this.target.isDistrusted) return undefined;
+    if (!this.isActive || this.deps.refusesCalls() || this.servesItself) return undefined;
     return degradedObstacle(this.target.isReachable());
   }
 
@@ -84,7 +84,7 @@ export class DegradedDetour implements Detour {
   }
 
   interruption(routed: RoutedCall): unknown {
-    return this.target.isDistrusted ? undefined : this.recall(routed);
+    return this.servesItself ? undefined : this.recall(routed);
   }
 
   /** Only streams end, and only those whose client resumes them where they were. */
@@ -130,6 +130,11 @@ export class DegradedDetour implements Detour {
     await this.waits.atMost(streamHoldMs);
     if (this.isCutOff) throw reopen;
     return "again";
+  }
+
+  /** A member that lags still answers, late. One that is cut off does not, so its clients are better off with a redirect. */
+  private get servesItself(): boolean {
+    return this.target.isDistrusted && this.deps.health.degradation !== "cutOff";
   }
 
   private get isCutOff(): boolean {

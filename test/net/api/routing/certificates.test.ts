@@ -212,7 +212,7 @@ async function startPair(scheme: "http" | "https", ...ownFlags: readonly [Server
       metadata,
     });
   };
-  return { healthy, client, setHealth, servesAlice, forwardAs };
+  return { sick, healthy, client, setHealth, servesAlice, forwardAs };
 }
 
 const asRoot = { "x-client-name": "root" };
@@ -270,4 +270,13 @@ test.each<[string, ServerFlags, ServerFlags]>([
 ])("a degraded member serves its user itself if %s", async (_title, ...flags) => {
   const { servesAlice } = await startPair("https", ...flags);
   expect(await servesAlice()).toBe("sick");
+});
+
+test("a member that is cut off and has no proof redirects, because it could serve nothing", async () => {
+  const { sick, healthy, setHealth } = await startPair("http", {}, {});
+  setHealth("cutOff", [healthy]);
+  const both = connect({ ...alice.options, endpoints: [...sick.clientUrls, ...healthy.clientUrls] });
+  onTestFinished(() => both.close());
+  for (const value of ["1", "2"])
+    expect((await both.kv.put("a", value)).header?.memberId).toBe(healthy.member.memberId);
 });
