@@ -342,7 +342,7 @@ export const limits = {
   leaseCheckpointMsMin: 1_000,
   /** Keep-alives forwarded to the leader in one call: about 100 KiB. */
   renewalsPerCallMax: 4_096,
-  /** Such calls in flight. Further keep-alives wait for the next call. */
+  /** Such calls in flight. Further keep-alives wait for the next call, at most one heartbeat interval. */
   renewalCallsMax: 64,
   /** Keep-alives of one stream in flight. The next one is read when one was answered. */
   keepAlivesPerStreamMax: 1_024,

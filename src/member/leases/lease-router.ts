@@ -53,6 +53,7 @@ export class LeaseRouter implements Leases {
     this.batches = new RenewalBatches({ timeoutMs: options.renewalTimeoutMs }, { peers: deps.peers });
     deps.driver.on("answers", (effects) => this.observe(effects));
     deps.driver.onTick((nowMs) => this.expire(nowMs));
+    deps.driver.onTick(() => this.batches.tick());
   }
 
   renew(id: LeaseId, caller: Caller): Later<KeptSeconds | "gone"> {

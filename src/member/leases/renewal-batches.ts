@@ -1,6 +1,6 @@
 /**
  * Sends keep-alives to another member that leads. All that come in one turn of the event loop travel in one call.
- * At most limits.renewalCallsMax calls are under way; later keep-alives gather until one of them ends.
+ * While limits.renewalCallsMax calls are under way, later keep-alives gather until one of them ends, or until the next tick.
  */
 import type { LeaseId, MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
@@ -55,18 +55,23 @@ export class RenewalBatches {
     }
   }
 
+  /** Sends all that has gathered. Calls can wait at the leader for longer than a TTL, and only a keep-alive that is there holds its lease. */
+  tick(): void {
+    this.sendAll(Number.POSITIVE_INFINITY);
+  }
+
   private schedule(): void {
     if (this.scheduled || this.callsOut.size >= limits.renewalCallsMax) return;
     this.scheduled = true;
     setImmediate(() => {
       this.scheduled = false;
-      this.sendAll();
+      this.sendAll(limits.renewalCallsMax);
     });
   }
 
-  private sendAll(): void {
+  private sendAll(callsMax: number): void {
     for (const [leader, waiting] of this.gathering) {
-      while (waiting.length > 0 && this.callsOut.size < limits.renewalCallsMax) {
+      while (waiting.length > 0 && this.callsOut.size < callsMax) {
         this.send(leader, waiting.splice(0, limits.renewalsPerCallMax));
       }
       if (waiting.length === 0) this.gathering.delete(leader);

@@ -95,3 +95,15 @@ test("at most renewalCallsMax calls are under way, and later keep-alives are sen
   peers.calls.at(-1)!.answer([3, 4]);
   expect(await Promise.all(late)).toEqual([3, 4]);
 });
+
+test("keep-alives wait no longer than a tick behind calls that the leader does not answer", async () => {
+  const peers = new SlowPeers();
+  const batches = new RenewalBatches({ timeoutMs: 1_000 }, { peers });
+  for (let at = 0; at < limits.renewalCallsMax + 2; at++) {
+    void batches.renew(9n, BigInt(at));
+    await nextTurn();
+  }
+  batches.tick();
+  batches.tick();
+  expect(peers.calls.slice(limits.renewalCallsMax).map(({ leases }) => leases.length)).toEqual([2]);
+});

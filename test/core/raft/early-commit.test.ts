@@ -55,6 +55,9 @@ test("a read does not wait for an entry that was sent to no follower", () => {
   net.propose(1, "fills the windows");
   net.propose(1, "stays at the leader");
   expect([ahead(net, 2), ahead(net, 3), readAhead(net)]).toEqual([0, 0, 0]);
+  // The empty message after a heartbeat announces only the first entry.
+  net.beat(1);
+  expect(readAhead(net)).toBe(1);
 });
 
 test("a read does not wait for a follower that lags, nor for one that has stopped", () => {
