@@ -2,23 +2,26 @@
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { connect, type LiveCopy, type QuorateClient } from "../../src/client/index.js";
+import { compare, connect, type LiveCopy, put, type QuorateClient } from "../../src/client/index.js";
 import { startCluster, startServer, type TestCluster } from "../../src/embedded/testing.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { startProxy } from "./breaking-proxy.js";
 
 const patient = { timeoutMs: 30_000 };
 
-/** Writes 1, 2, … to the key until `isOver` says so, and then Infinity. A write whose outcome is unknown counts. */
+/** Writes 1, 2, … to the key until `isOver` says so, and then Infinity. A write that timed out must not take effect after a later one. */
 async function count(cluster: TestCluster, key: string, isOver: () => boolean): Promise<void> {
   const client = cluster.client({ timeouts: { callMs: 1_000 } });
-  const put = (number: number): Promise<boolean> =>
-    client.kv.put(key, String(number)).then(
-      () => true,
-      () => false,
-    );
-  for (let number = 1; !isOver(); number++) await put(number);
-  while (!(await put(Infinity)));
+  const write = (version: number, value: number): Promise<unknown> =>
+    client.kv
+      .txn()
+      .if(compare(key, "version", "=", BigInt(version)))
+      .then(put(key, String(value)))
+      .commit()
+      .catch(() => write(version, value));
+  let version = 0;
+  for (; !isOver(); version++) await write(version, version + 1);
+  await write(version, Infinity);
 }
 
 /** Follows the number until it is infinite, and fails if it ever goes back. */

@@ -104,7 +104,7 @@ export class Wal implements DurableLog {
 
   async release(): Promise<void> {
     // A running append may add a segment or a snapshot record, which changes what can be deleted.
-    await this.appending;
+    await this.appending?.catch(() => {});
     this.checkUsable();
     const segments = this.writer.release();
     for (const { name } of segments) await rm(join(this.parts.directory, name), { force: true });
