@@ -41,6 +41,7 @@ export class BidiCall<Request, Response>
   /** Index of the first that was not taken. */
   private next = 0;
   private hasEnded = false;
+  readonly counts = { taken: 0, arrived: 0 };
   /** Data that arrived while the queue was full. */
   private unread: UnreadData | undefined;
 
@@ -142,6 +143,7 @@ export class BidiCall<Request, Response>
   }
 
   private handOver(request: Request, bytes: number): void {
+    this.counts.arrived++;
     if (this.isReady) this.give(request, bytes);
     else this.queue.push({ request, bytes });
   }
@@ -171,6 +173,7 @@ export class BidiCall<Request, Response>
   private give(request: Request, bytes: number): void {
     // Back-pressure: the client may send more only when the handler has taken requests.
     this.session.connection.receiving.consume(this.stream, bytes);
+    this.counts.taken++;
     try {
       const done = this.taker!.take(request);
       if (done === undefined) return;

@@ -122,6 +122,8 @@ export interface RequestTaker<Request> {
 export interface RequestStream<Request> {
   /** To be called once. Resolves after the last request; rejects when the call is over or `take` fails. */
   takeEach(taker: RequestTaker<Request>): Promise<void>;
+  /** How many requests the taker was given, and how many have arrived at least. Absent if the transport does not count them. */
+  readonly counts?: { readonly taken: number; readonly arrived: number } | undefined;
 }
 
 /** Also for client-streaming methods: they write one response and return. */

@@ -28,6 +28,11 @@ export class LeaderLoss {
     private readonly deps: LeaderLossDeps,
   ) {}
 
+  /** After this long, a member that does not hear its leader knows of the loss. */
+  get detectionMs(): number {
+    return 2 * this.options.electionMs;
+  }
+
   /** Ends `call` with NoLeader if its client wants that, and the leader is lost before `handled` settles. */
   async watch(call: CallContext, handled: Promise<void>): Promise<void> {
     if (!wantsLeader(call)) return handled;

@@ -236,13 +236,14 @@ function serveStream(
   { member, leaderLoss }: ServeDeps,
 ): RpcMethod {
   const renew: Renew<unknown> = (request, caller, call) => callerCheck.renew(request, caller, call);
+  const rules = { cluster: member.cluster, catchUpMsMax: leaderLoss.detectionMs };
   const handle = async (request: unknown, call: CallContext, sink: ResponseSink<unknown>): Promise<void> => {
     method.checkShape?.(request);
     const untilMs = callerCheck.deadlineOf(call);
     await callerCheck.catchUp(call, untilMs);
     let caller: Caller;
     try {
-      caller = await callerCheck.streamCallerOf(request, call, untilMs, member.cluster);
+      caller = await callerCheck.streamCallers(call, untilMs, rules)(request);
     } catch (error) {
       if (method.emptyIfDenied && error instanceof StoreError) return;
       throw error;
@@ -272,8 +273,12 @@ function serveBidi(
       check(undefined, call);
       const untilMs = callerCheck.deadlineOf(call);
       await callerCheck.catchUp(call, untilMs);
-      const admit: Admit<unknown> = (request) =>
-        callerCheck.streamCallerOf(request, call, untilMs, member.cluster);
+      const rules = {
+        cluster: member.cluster,
+        catchUpMsMax: leaderLoss.detectionMs,
+        counts: requests.counts,
+      };
+      const admit = callerCheck.streamCallers(call, untilMs, rules);
       return leaderLoss.watch(call, method.handle(requests, admit, call, sink));
     },
   };

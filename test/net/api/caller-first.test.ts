@@ -31,7 +31,7 @@ const reached = new Error("reached the store");
 const nextTurn = () => new Promise(setImmediate);
 
 /** A member with the users root and app. It lags: a grant arrives when the test lets it catch up. */
-function setUp({ isWithoutLeader = false } = {}) {
+function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
   const access = freshAccess();
   const { auth, leases } = access;
   for (const name of ["root", "app"]) auth.addUser({ name, passwordHash: emptyBytes, noPassword: false });
@@ -43,6 +43,7 @@ function setUp({ isWithoutLeader = false } = {}) {
   leases.grant(lease, 60);
   leases.attach(lease, "a/");
   const reads: Later<void>[] = [];
+  const waitsMs: number[] = [];
   const watches: unknown[] = [];
   const read = (_request: unknown, caller?: Caller) => {
     if (caller !== undefined) checkCurrent(auth, caller.identity);
@@ -57,7 +58,12 @@ function setUp({ isWithoutLeader = false } = {}) {
   const member = {
     cluster: { isLearner: false, isWithoutLeader, leader: 1n },
     access,
-    requests: { linearize: () => reads[reads.push(new Later<void>()) - 1] },
+    requests: {
+      linearize: ({ untilMs }: Caller) => {
+        waitsMs.push(untilMs - nodeClock.monotonicMs());
+        return reads[reads.push(new Later<void>()) - 1];
+      },
+    },
     keys: { watch: () => stream, openRange: read },
     leases: { renew: () => Later.of(60) },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
@@ -83,17 +89,21 @@ function setUp({ isWithoutLeader = false } = {}) {
       responses.push(Buffer.from(concatBytes([method.encode(response)].flat() as Uint8Array[]))) > 0;
     const sink = { write, drained: async () => {} };
     const client = { responses, taker: undefined as MovableTaker<unknown> | undefined, cancel: () => {} };
+    const counts = { taken: 0, arrived };
     const takeEach = (taker: RequestTaker<unknown>) =>
       new Promise<void>((resolve, reject) => {
         client.taker = taker as MovableTaker<unknown>;
         client.cancel = () => reject(new Error("cancelled"));
         (async () => {
-          for (const request of requests) await taker.take(request);
+          for (const request of requests) {
+            counts.arrived = Math.max(arrived, ++counts.taken);
+            await taker.take(request);
+          }
         })().then(resolve, reject);
       });
     const run = async () =>
       method.kind === "bidi"
-        ? method.handle({ takeEach }, call, sink)
+        ? method.handle({ takeEach, counts }, call, sink)
         : method.handle(requests[0], call, sink);
     return Object.assign(client, { ended: run().catch((error: Error) => error) });
   }
@@ -105,7 +115,7 @@ function setUp({ isWithoutLeader = false } = {}) {
     for (const one of reads.splice(0)) failure === undefined ? one.resolve(undefined) : one.reject(failure);
     await nextTurn();
   }
-  return { auth, admitted, watches, open, catchUp, grant: () => auth.grantRole("app", "root") };
+  return { auth, admitted, waitsMs, watches, open, catchUp, grant: () => auth.grantRole("app", "root") };
 }
 
 /** For each list of strings in a message, at any depth: its name, and the message with a long URL in it. */
@@ -180,6 +190,16 @@ describe("a stream catches up before a denial", () => {
     const renewing = open("/LeaseKeepAlive", "app", { ID: lease }, { ID: 8n });
     await catchUp(grant);
     expect(renewing.responses.map((bytes) => LeaseKeepAliveResponse.decode(bytes).ID)).toEqual([lease, 8n]);
+  });
+
+  test("once for all requests that have arrived, and for two election timeouts at most", async () => {
+    const { open, catchUp, grant, waitsMs } = setUp({ arrived: 3 });
+    const watching = open("Watch/Watch", "app", watch(key), watch(key), watch(key), watch(key));
+    await catchUp();
+    expect(watching.responses.map(isDenial)).toEqual([true, true, true]);
+    await catchUp(grant);
+    expect(watching.responses.map(isDenial)).toEqual([true, true, true, false]);
+    expect(waitsMs.map((ms) => ms <= 2_000)).toEqual([true, true]);
   });
 
   test("unless no leader is known, or none confirms", async () => {

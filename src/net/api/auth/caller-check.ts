@@ -4,7 +4,7 @@ import { StoreError } from "../../../base/etcd/errors.js";
 import { checkAdmin, checkIdentified, isCurrent } from "../../../core/auth/access.js";
 import { anonymous, type Caller, type Identity } from "../../../core/auth/caller.js";
 import type { Clock } from "../../../core/ports/clock.js";
-import type { CallContext } from "../../../http2/rpc.js";
+import type { CallContext, RequestStream } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import { type CallRow, reading } from "../call-row.js";
 import type { Identification } from "./identification.js";
@@ -32,6 +32,12 @@ export interface WaitRules {
   readonly takesOld: (request: unknown) => boolean;
   /** Returns the request with memory that stays valid: the transport takes the old one back. */
   readonly keep: ((request: unknown) => unknown) | undefined;
+}
+
+export interface StreamRules extends Pick<RequestStream<unknown>, "counts"> {
+  readonly cluster: Pick<Member["cluster"], "isWithoutLeader">;
+  /** The later requests of the stream wait too. */
+  readonly catchUpMsMax: number;
 }
 
 /** A request that had to wait for its caller. */
@@ -83,23 +89,28 @@ export class CallerCheck {
   }
 
   /**
-   * `callerOf` for a request of a stream. If this member cannot catch up, it decides by the users that it has: another error would end
-   * the stream with all its watches.
+   * Returns `callerOf` for the requests of a stream. One catch-up serves all requests that arrived before it began. If this member cannot
+   * catch up, it decides by the users that it has: another error would end the stream with all its watches.
    */
-  streamCallerOf(
-    request: unknown,
+  streamCallers(
     call: CallContext,
     untilMs: number,
-    cluster: Pick<Member["cluster"], "isWithoutLeader">,
-  ): Caller | Promise<Caller> {
-    const caller = this.admitNow(request, call, untilMs);
-    if (caller !== undefined) return caller;
-    const admit = (): Caller => this.admit(request, call, untilMs);
-    if (cluster.isWithoutLeader) return admit();
-    return this.deps.identification.newestUsers(untilMs).then(admit, (error: unknown) => {
-      if (!(error instanceof StoreError)) throw error;
-      return admit();
-    });
+    { cluster, catchUpMsMax, counts }: StreamRules,
+  ): (request: unknown) => Caller | Promise<Caller> {
+    const { identification, clock } = this.deps;
+    let caughtUpCount = 0;
+    return (request) => {
+      const caller = this.admitNow(request, call, untilMs);
+      if (caller !== undefined) return caller;
+      const admit = (): Caller => this.admit(request, call, untilMs);
+      if (cluster.isWithoutLeader || (counts !== undefined && counts.taken <= caughtUpCount)) return admit();
+      caughtUpCount = counts?.arrived ?? 0;
+      const caughtUp = identification.newestUsers(Math.min(untilMs, clock.monotonicMs() + catchUpMsMax));
+      return caughtUp.then(admit, (error: unknown) => {
+        if (!(error instanceof StoreError)) throw error;
+        return admit();
+      });
+    };
   }
 
   /** Errors: InvalidAuthToken, and those of the row. */

@@ -37,6 +37,10 @@ export class SwitchedRequests<Request> implements RequestStream<Request>, Reques
 
   constructor(private readonly requests: RequestStream<Request>) {}
 
+  get counts(): RequestStream<Request>["counts"] {
+    return this.requests.counts;
+  }
+
   get isMovable(): boolean {
     return this.local?.handOver !== undefined;
   }
