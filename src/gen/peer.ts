@@ -65,6 +65,14 @@ export interface NextStoreResponse {
   isSent: boolean;
 }
 
+export interface CallerKeyRequest {
+}
+
+export interface CallerKeyResponse {
+  /** The public key with which the called member calls others, as a SubjectPublicKeyInfo in DER. Empty without one. */
+  key: Uint8Array;
+}
+
 export interface VitalsRequest {
 }
 
@@ -485,6 +493,87 @@ export const NextStoreResponse: MessageFns<NextStoreResponse> = {
             }
 
             message.isSent = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCallerKeyRequest(): CallerKeyRequest {
+  return {};
+}
+
+export const CallerKeyRequest: MessageFns<CallerKeyRequest> = {
+  encode(_: CallerKeyRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CallerKeyRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCallerKeyRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCallerKeyResponse(): CallerKeyResponse {
+  return { key: new Uint8Array(0) };
+}
+
+export const CallerKeyResponse: MessageFns<CallerKeyResponse> = {
+  encode(message: CallerKeyResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key.length !== 0) {
+      writer.uint32(10).bytes(message.key);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CallerKeyResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCallerKeyResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.bytes();
             continue;
           }
         }
@@ -1635,6 +1724,15 @@ export const PeersDefinition = {
       requestType: NextStoreRequest as typeof NextStoreRequest,
       requestStream: false,
       responseType: NextStoreResponse as typeof NextStoreResponse,
+      responseStream: false,
+      options: {},
+    },
+    /** Part of the proof that a caller is a member (src/net/peer/member-proof.ts). */
+    callerKey: {
+      name: "CallerKey",
+      requestType: CallerKeyRequest as typeof CallerKeyRequest,
+      requestStream: false,
+      responseType: CallerKeyResponse as typeof CallerKeyResponse,
       responseStream: false,
       options: {},
     },

@@ -100,7 +100,10 @@ export function admitFromPeer(
     const caller = readCaller(call);
     await admit(caller, "member", deps);
     if (needsProof && !(await proof.proves(call.certificate, caller.from ?? noMember)))
-      throw unvouched("member", "it calls over mutual TLS, with the key that it serves at its peer URL");
+      throw unvouched(
+        "member",
+        "it calls over mutual TLS, with a key that the server at its peer URL confirms",
+      );
     if (!config.clientTls.clientCertAuth && dependsOnName(call, row, member))
       throw unvouched("member", "the called member has --client-cert-auth");
     return new ForwardedCall(call, needsProof || !namesClient(call));

@@ -25,6 +25,7 @@ import type { Router } from "../net/api/routing/router.js";
 import { type ServiceMethod, served } from "../net/api/service.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { etcdPeerHandler } from "../net/etcd-peer/handler.js";
+import { callerKeyMethod } from "../net/peer/member-proof.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { PeerMetrics } from "../net/peer/peer-metrics.js";
 import { RefusalLog } from "../net/peer/refusal-log.js";
@@ -235,7 +236,7 @@ export function peerServices(
     // Without a registry: members do not count as clients in the metrics.
     service: new GrpcService(
       {
-        methods: peerMethods({ ...common, links: peers }),
+        methods: [...peerMethods({ ...common, links: peers }), callerKeyMethod(deps.dialers.ownCertificate)],
         otherMethod: (path) => deps.router.forwarded(path, admit, clientRequestBytesMax(config)),
         mapError: withRefusals(deps.mapError),
         receiveBytesMax: limits.peerFrameBytesMax,

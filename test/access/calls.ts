@@ -248,6 +248,7 @@ export const peerCalls: Readonly<Record<PeerPath, "member" | "whoever connects">
   "/quorate.peer.v1.Peers/Clock": "member",
   "/quorate.peer.v1.Peers/Vitals": "member",
   "/quorate.peer.v1.Peers/NextStore": "member",
+  "/quorate.peer.v1.Peers/CallerKey": "whoever connects",
 };
 
 export function sampleOf(path: string): Sample {

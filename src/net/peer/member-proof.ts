@@ -1,15 +1,19 @@
 /**
  * Proves that a caller at the peer port is the member that it names: it has the private key of the server at that member's peer URL,
- * which is the server that gets the Raft log.
+ * which is the server that gets the Raft log, or the key that this server names as its own for calls (--peer-client-cert-file).
  *
  * Nothing in the certificate itself can prove that. Users may have theirs from the same CA, with the same names and addresses.
  *
  * Members that share a key can pass for each other. Nobody has a proof over plaintext or with --peer-auto-tls, which verify no
- * certificate, nor a member that calls with another key than it serves with.
+ * certificate.
  */
 import type { X509Certificate } from "node:crypto";
 import type { MemberId } from "../../base/brand.js";
+import { emptyBytes, equalBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { CallerKeyResponse, PeersDefinition } from "../../gen/peer.js";
+import { pathOf } from "../../http2/generated-codec.js";
+import type { UnaryMethod } from "../../http2/rpc.js";
 import { connectToAny } from "./ask.js";
 import type { ConnectPeer } from "./lane.js";
 
@@ -35,14 +39,47 @@ export class MemberProof {
     return verdict.id === id && verdict.isProved;
   }
 
-  private async check({ publicKey }: X509Certificate, id: MemberId): Promise<boolean> {
-    const { urlsOf, connect, certificateAt } = this.deps;
+  private async check(caller: X509Certificate, id: MemberId): Promise<boolean> {
+    const { urlsOf, certificateAt } = this.deps;
     const urls = urlsOf(id);
-    const hasKey = (): boolean => urls.some((url) => certificateAt(url)?.publicKey.equals(publicKey));
+    const hasKey = (): boolean => urls.some((url) => certificateAt(url)?.publicKey.equals(caller.publicKey));
     if (hasKey()) return true;
-    // The member may have a new key since the last connection to it.
-    const channel = await connectToAny(urls, (url) => connect(url, limits.forwardConnectMs)).catch(() => {});
-    channel?.close();
-    return hasKey();
+    // The new connection also shows a key that the member has got since the last one.
+    const named = await connectToAny(urls, (url) => this.callerKeyAt(url)).catch(() => emptyBytes);
+    return hasKey() || equalBytes(named, keyOf(caller));
   }
+
+  /** Rejects if the server is not verified, or runs a release without the RPC. */
+  private async callerKeyAt(url: string): Promise<Uint8Array> {
+    const timeoutMs = limits.forwardConnectMs;
+    const channel = await this.deps.connect(url, timeoutMs);
+    try {
+      if (this.deps.certificateAt(url) === undefined) throw new Error(`the server at ${url} is not verified`);
+      const answer = await channel.unary(callerKeyPath, emptyBytes, { timeoutMs, metadata: {} });
+      return CallerKeyResponse.decode(answer).key;
+    } finally {
+      channel.close();
+    }
+  }
+}
+
+const callerKeyPath = pathOf(PeersDefinition, "callerKey");
+
+function keyOf({ publicKey }: X509Certificate): Buffer {
+  return publicKey.export({ type: "spki", format: "der" });
+}
+
+/** Anybody may call it: a public key is no secret. */
+export function callerKeyMethod(own: () => X509Certificate | undefined): UnaryMethod<Uint8Array, Uint8Array> {
+  return {
+    kind: "unary",
+    path: callerKeyPath,
+    decode: (bytes) => bytes,
+    encode: (bytes) => bytes,
+    requestBytesMax: limits.peerRpcBytesMax,
+    handle: () => {
+      const certificate = own();
+      return CallerKeyResponse.encode({ key: certificate ? keyOf(certificate) : emptyBytes }).finish();
+    },
+  };
 }

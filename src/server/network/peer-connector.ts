@@ -26,6 +26,7 @@ export interface PeerDialers {
   readonly openRequest: OpenRequest;
   /** The verified certificate of the server at `url`, as of the last `connect` that reached it. */
   readonly certificateAt: (url: string) => X509Certificate | undefined;
+  readonly ownCertificate: DialTls["certificate"];
 }
 
 export interface DialerDeps {
@@ -49,6 +50,7 @@ export function peerDialers(
     connect: peerConnector(route, host, certificates),
     openRequest: peerRequester(route, host),
     certificateAt: (url) => certificates.get(url),
+    ownCertificate: route.tlsTo.certificate,
   };
 }
 

@@ -1,6 +1,6 @@
 /** Converts the TLS flags to the TLS options of Node.js. */
 
-import type { X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import type { SecureContext, SecureContextOptions, TLSSocket } from "node:tls";
 import { type ChainFault, chainFault } from "../../base/certificate-chain.js";
 import type { Logger } from "../../base/logger.js";
@@ -187,8 +187,12 @@ function readForStart<Value>(read: () => Value): Value {
   }
 }
 
-/** `verified` gets the certificate of the server when it is accepted. With auto TLS, it is never called. */
-export type DialTls = (host: string, verified?: (certificate: X509Certificate) => void) => ClientTls;
+export interface DialTls {
+  /** `verified` gets the certificate of the server when it is accepted. With auto TLS, it is never called. */
+  (host: string, verified?: (certificate: X509Certificate) => void): ClientTls;
+  /** The certificate that this member shows to servers. */
+  readonly certificate: () => X509Certificate | undefined;
+}
 
 /**
  * Returns a function that gives the TLS options for a connection to the member at `host`. It reads the files again when
@@ -201,14 +205,18 @@ export function dialTls(tls: TlsConfig, policy: TlsPolicy, log: Logger): DialTls
   const files = watchedContext(pair, { trustedCaFile, verifies: !autoTls }, policyOptions(policy));
   if (pair.length > 0 || trustedCaFile !== "") readForStart(() => files.read());
   const warn = oncePerText((text) => log.warn("server/tls", text));
-  return (host, verified) => {
+  const latest = (): TlsContext => files.latest(warnOfOldFiles(log, pair)).value;
+  const certificate = () =>
+    pair.length > 0 ? new X509Certificate(String(latest().options.cert)) : undefined;
+  const tlsTo = (host: string, verified?: (certificate: X509Certificate) => void): ClientTls => {
     // Like in etcd, the lists of allowed names apply to incoming and outgoing connections.
     const admit = (certificate: X509Certificate): void => {
       if (!isAllowed(certificate, tls)) throw new Error(notAllowedText);
       verified?.(certificate);
     };
-    return clientTls({ ...files.latest(warnOfOldFiles(log, pair)).value, warn, admit }, host);
+    return clientTls({ ...latest(), warn, admit }, host);
   };
+  return Object.assign(tlsTo, { certificate });
 }
 
 function policyOptions(policy: TlsPolicy) {

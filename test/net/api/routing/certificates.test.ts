@@ -247,6 +247,14 @@ test("a member's proof is its key, also a new one, and not its name or the key o
   expect(await servesAlice()).toBe("healthy");
 });
 
+test("a member that calls with --peer-client-cert-file forwards too, and that key proves no other member", async () => {
+  const calling = { ...peerTlsOf(root), peerClientCertFile: link.cert, peerClientKeyFile: link.key };
+  const { healthy, servesAlice, forwardAs } = await startPair("https", calling, peerTlsOf(root));
+  expect(await servesAlice()).toBe("healthy");
+  await expect(forwardAs(alice, asRoot)).rejects.toThrow(noProof);
+  await expect(forwardAs(link, asRoot, healthy)).rejects.toThrow(noProof);
+});
+
 test("over plaintext no name counts and nothing is served without a certificate, and the member serves its user itself", async () => {
   const { client, servesAlice, forwardAs } = await startPair("http", {}, {});
   expect(await servesAlice()).toBe("sick");
@@ -257,11 +265,6 @@ test("over plaintext no name counts and nothing is served without a certificate,
 
 test.each<[string, ServerFlags, ServerFlags]>([
   ["--peer-auto-tls verifies nobody", { peerAutoTls: true }, { peerAutoTls: true }],
-  [
-    "it calls with a certificate that users have too",
-    { ...peerTlsOf(root), peerClientCertFile: alice.cert, peerClientKeyFile: alice.key },
-    peerTlsOf(root),
-  ],
   [
     "the other member knows no user by a certificate",
     peerTlsOf(root),
