@@ -105,6 +105,7 @@ export interface Message {
   received?: bigint | undefined;
   announced?: bigint | undefined;
   commitsEarly?: boolean | undefined;
+  durable?: bigint | undefined;
 }
 
 export interface HardState {
@@ -376,6 +377,7 @@ function createBaseMessage(): Message {
     received: 0n,
     announced: 0n,
     commitsEarly: false,
+    durable: 0n,
   };
 }
 
@@ -470,6 +472,12 @@ export const Message: MessageFns<Message> = {
     }
     if (message.commitsEarly !== undefined && message.commitsEarly !== false) {
       writer.uint32(888).bool(message.commitsEarly);
+    }
+    if (message.durable !== undefined && message.durable !== 0n) {
+      if (BigInt.asUintN(64, message.durable) !== message.durable) {
+        throw new globalThis.Error("value provided for field message.durable of type uint64 too large");
+      }
+      writer.uint32(896).uint64(message.durable);
     }
     return writer;
   },
@@ -637,6 +645,14 @@ export const Message: MessageFns<Message> = {
             }
 
             message.commitsEarly = reader.bool();
+            continue;
+          }
+          case 112: {
+            if (tag !== 896) {
+              break;
+            }
+
+            message.durable = reader.uint64() as bigint;
             continue;
           }
         }

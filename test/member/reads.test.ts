@@ -105,3 +105,19 @@ test("a read does not wait for an announced index that was lost with its leader"
   reads.release({ index: 13, term: 3 }, ready);
   expect(ready).toEqual([1]);
 });
+
+test("a second answer lowers the index of its own reads only", () => {
+  const reads = table();
+  const contexts = [1, 2].map((ticket) => {
+    reads.add(ticket);
+    const context = reads.begin();
+    reads.confirm(context, 15, 2);
+    return context;
+  });
+  reads.confirm(contexts[1]!.slice(), 12, 2);
+  // A duplicate of the first answer.
+  reads.confirm(contexts[1]!, 15, 2);
+  const ready: number[] = [];
+  reads.release({ index: 12, term: 2 }, ready);
+  expect(ready).toEqual([2]);
+});

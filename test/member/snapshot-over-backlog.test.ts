@@ -5,7 +5,7 @@ import { limits } from "../../src/base/limits.js";
 import { encodeChangeContext } from "../../src/core/membership/member-record.js";
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
-import { confState, snapshotAt } from "../core/raft/network.js";
+import { confState, entry, snapshotAt } from "../core/raft/network.js";
 
 const described = { peerUrls: ["http://m4"], isLearner: false, name: "", isPromote: false, plan: undefined };
 const common = { version: 1, id: 0n } as const;
@@ -36,4 +36,23 @@ test.each<[string, ConfChange]>([
   const effects = core.turn();
   expect(core.raft.state.tracker.config).toEqual(members);
   expect([core.applied, effects.applied, effects.more]).toEqual([applied, [], false]);
+});
+
+test("an entry that the leader holds back is not prepared while a snapshot is installed", () => {
+  const cluster = new CoreCluster(3);
+  const [leader, { core, id }] = [cluster.members[0]!, cluster.members[1]!];
+  cluster.elect(leader);
+  const { term } = leader.core.raft.state;
+  const { applied } = core;
+  const address = { to: id, from: leader.id, term };
+  const snapshot = snapshotAt(applied + 100, term, confState([1n, 2n, 3n]));
+  const held = { entries: [entry(term, applied + 1, "")], commit: applied, decided: applied + 1 };
+  core.step({
+    type: "message",
+    message: { type: "MsgApp", ...address, index: applied, logTerm: term, ...held },
+  });
+  const { log } = core.raft.state;
+  expect(log.decided).toBe(applied + 1);
+  core.step({ type: "message", message: { type: "MsgSnap", ...address, snapshot } });
+  expect([core.turn().more, core.applied]).toEqual([false, applied]);
 });

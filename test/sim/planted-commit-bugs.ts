@@ -7,7 +7,8 @@ export const plantedCommitBugs = [
   "read-ignores-announced",
   "keep-alive-ignores-announced",
   "announced-before-sync",
-  "unsent-announcement-bounds-reads",
+  "read-ignores-reports",
+  "old-report-bounds-read",
   "announced-to-lagging-follower",
   "list-ignores-announced",
 ] as const;
@@ -53,11 +54,19 @@ export const commitSabotages: Readonly<Record<(typeof plantedCommitBugs)[number]
     },
   },
 
-  /** Reads wait for all that the leader could announce, even if it has told no follower. */
-  "unsent-announcement-bounds-reads": {
-    core: ({ raft: { state } }) => {
-      const get = (): number => Math.max(state.log.committed, state.early.announceable);
-      Object.defineProperty(state, "commitBound", { get });
+  /** Reads wait for all that was announced to a follower, although it reports that it lacks the entries. */
+  "read-ignores-reports": {
+    core: ({ raft }) => {
+      raft.state.reads.durableAt = () => undefined;
+    },
+  },
+
+  /** What a follower has reported for an earlier read counts for a later one, which then misses the writes between them. */
+  "old-report-bounds-read": {
+    core: ({ raft }) => {
+      const { reads } = raft.state;
+      const durableAt = reads.durableAt.bind(reads);
+      reads.durableAt = (id, read) => durableAt(id, { ...read, position: 0 });
     },
   },
 

@@ -1,6 +1,7 @@
 /**
  * The fault "catchUp": two followers are in trouble at once, as in a hasty rolling restart. One catches up over a slow link, the other
  * stops, and a put arrives. The leader hears a quorum all the time, but commits nothing for longer than a lease lives.
+ * In other episodes the followers are up to date, and a burst of puts meets slow links: to both, or to the only one that runs.
  *
  * Where it is the only fault, a client at the leader checks that:
  * - it keeps its lease, although it sends each keep-alive only after the one before has ended;
@@ -39,8 +40,29 @@ export class SlowCatchUp {
     const { client } = this;
     while (this.deps.options.faults.has("catchUp") && client.hasTime(restUs + episodeUsMax)) {
       await client.sleep(restUs);
-      if (client.leader !== undefined) await this.episode(client.leader);
+      const { leader } = client;
+      if (leader !== undefined) await (this.dice.chance(0.3) ? this.burst(leader) : this.episode(leader));
     }
+  }
+
+  private async burst(leader: MemberProcess): Promise<void> {
+    const { scheduler, machines, network, trace } = this.deps;
+    const { client, dice } = this;
+    const followers = client.othersThan(leader);
+    if (followers.length !== 2) return;
+    const endUs = scheduler.nowUs + episodeUsMax / 2;
+    const lease = await client.grant(leader, dice.pick([2, 3, 5]));
+    if (lease === undefined || !client.hasTime(episodeUsMax / 2)) return;
+    const place = machines.places.get(dice.pick(followers).machine.id)!;
+    if (dice.chance(0.5) && client.othersThan(leader).length === 2) {
+      machines.crash(place, { power: false, why: "before a burst of puts" });
+      machines.startAfter(Math.max(0, endUs - scheduler.nowUs), place);
+      await client.sleep(noticedUs);
+    }
+    trace.event(`the links from ${leader.name} are slow`);
+    for (const { machine } of followers) network.slowLinks.limit(machine.id, slowBytesPerSecond, endUs);
+    void client.put(leader, backlog.puts * backlog.bytes);
+    await this.keepCalling(leader, lease, { untilUs: endUs + 1_000_000, isPrompt: true });
   }
 
   private async episode(leader: MemberProcess): Promise<void> {

@@ -82,21 +82,25 @@ export class StateChecks {
   core(core: MemberCore): void {
     const { history, coverage } = this.deps;
     const { reads } = core as unknown as { readonly reads: ReadTableInside };
-    let committed = 0;
+    const floors = new WeakMap<Uint8Array, number>();
     const begin = reads.begin.bind(reads);
     reads.begin = () => {
-      committed = history.lastIndex;
-      return begin();
+      const context = begin();
+      floors.set(context, history.lastIndex);
+      return context;
     };
     const confirm = reads.confirm.bind(reads);
-    reads.confirm = (context, index) => {
-      const { asking } = reads;
-      confirm(context, index);
-      if (asking === undefined || reads.asking === asking || index >= committed) return;
-      throw new Violation(
-        "read index",
-        `a read got index ${index}, but ${committed} was committed when it started`,
-      );
+    // A second answer can lower the index of a confirmed read, so all are checked.
+    reads.confirm = (context, answered, term) => {
+      confirm(context, answered, term);
+      for (const { context: asked, index } of reads.confirmed) {
+        const floor = floors.get(asked)!;
+        if (index < floor)
+          throw new Violation(
+            "read index",
+            `a read got index ${index}, but ${floor} was committed when it started`,
+          );
+      }
     };
     const claim = Object.getOwnPropertyDescriptor(MemberCore.prototype, "decidesAlone")!.get!;
     Object.defineProperty(core, "decidesAlone", {
@@ -219,8 +223,9 @@ function checkNoCorruption(process: Process, outcome: ApplyResult | StoreError):
 /** The private members of the read table that are observed here. */
 interface ReadTableInside {
   readonly asking: unknown;
+  readonly confirmed: readonly { readonly context: Uint8Array; readonly index: number }[];
   begin(): Uint8Array;
-  confirm(context: Uint8Array, index: number): void;
+  confirm(context: Uint8Array, index: number, term: number): void;
   forgetQuestion(): void;
 }
 

@@ -24,7 +24,8 @@ export class ReadTable {
   private waiting: ReadTicket[] = [];
   private asking: ReadIndexRequest | undefined;
   private confirmed: {
-    readonly index: Index;
+    readonly context: Uint8Array;
+    index: Index;
     readonly term: Term;
     readonly tickets: readonly ReadTicket[];
   }[] = [];
@@ -83,11 +84,15 @@ export class ReadTable {
     this.forgetQuestion();
   }
 
-  /** The leader of `term` has answered the ReadIndex request. */
+  /** The leader of `term` has answered a ReadIndex request. It may answer again with a lower index (raft/leader-reads.ts). */
   confirm(context: Uint8Array, index: Index, term: Term): void {
-    if (this.asking === undefined || !equalBytes(this.asking.context, context)) return;
-    this.confirmed.push({ index, term, tickets: this.asking.tickets });
-    this.asking = undefined;
+    if (this.asking !== undefined && equalBytes(this.asking.context, context)) {
+      this.confirmed.push({ context: this.asking.context, index, term, tickets: this.asking.tickets });
+      this.asking = undefined;
+      return;
+    }
+    const group = this.confirmed.find((each) => equalBytes(each.context, context));
+    if (group !== undefined) group.index = Math.min(group.index, index);
   }
 
   /**

@@ -8,7 +8,8 @@
  *                         leader ──announced 12──▶ follower  commits 12, and answers its client
  *
  * Caveat: a follower can now be ahead of the leader's commit index. At a leader, whatever must reflect every answered write has to use
- * `RaftState.commitBound`. Reads thus wait for each announcement that was sent, so only followers that keep up get one.
+ * `RaftState.commitBound`, or ask the followers what they have on disk (leader-reads.ts). A read waits for all that was announced to a
+ * follower that does not respond, so only followers that keep up get announcements.
  */
 import { assert } from "../../base/assert.js";
 import type { Index } from "../../base/brand.js";
@@ -47,6 +48,14 @@ function mayAnnounce({ config, tracker, leadership, log, id }: RaftState): boole
 export function noteAnnounced(state: RaftState, announced: Index, matched: Index): void {
   state.early.announced = Math.max(state.early.announced, Math.min(announced, matched));
   commitAnnounced(state);
+}
+
+/**
+ * What a follower tells the leader for a read: it has never committed an entry above this index by itself. The commit index alone would not
+ * do, because a crash can take it back. The entries stay on disk.
+ */
+export function reportedDurable({ config, log }: RaftState): Index | undefined {
+  return config.earlyCommit ? Math.max(log.committed, log.memory.durableIndex) : undefined;
 }
 
 /** A write that was handed out in this term is durable. */

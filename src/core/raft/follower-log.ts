@@ -1,7 +1,7 @@
 /** Handlers for the leader's entries, heartbeats and snapshots. Raft thesis, sections 3.5 and 5. */
 import { assert } from "../../base/assert.js";
 import { restoreConfiguration } from "./changes/put-in-force.js";
-import { noteAnnounced } from "./early-commit.js";
+import { noteAnnounced, reportedDurable } from "./early-commit.js";
 import type { AppendMessage, HeartbeatMessage, SnapshotMessage } from "./message.js";
 import { acknowledge } from "./replication.js";
 import type { RaftState } from "./state.js";
@@ -34,7 +34,9 @@ export function handleHeartbeat(state: RaftState, message: HeartbeatMessage): vo
   state.log.decideTo(message.decided ?? 0);
   const { from: to, context } = message;
   const { id: from, term } = state;
-  state.send({ type: "MsgHeartbeatResp", to, from, term, context, received: state.log.receivedIn(term) });
+  const received = state.log.receivedIn(term);
+  const durable = context.length > 0 ? reportedDurable(state) : undefined;
+  state.send({ type: "MsgHeartbeatResp", to, from, term, context, received, durable });
 }
 
 export function handleSnapshot(state: RaftState, message: SnapshotMessage): void {

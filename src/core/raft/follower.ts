@@ -1,5 +1,6 @@
 /** Message handler of a follower. */
 import type { MemberId } from "../../base/brand.js";
+import { reportedDurable } from "./early-commit.js";
 import { startElection } from "./election.js";
 import { handleAppend, handleHeartbeat, handleSnapshot } from "./follower-log.js";
 import { noMember, type ProposeMessage, type RoleMessage } from "./message.js";
@@ -32,8 +33,10 @@ export function stepFollower(state: RaftState, message: RoleMessage): ProposeOut
       return accepted;
     case "MsgReadIndex":
       if (state.leader !== noMember) {
-        const from = message.from === noMember ? state.id : message.from;
-        state.send({ type: "MsgReadIndex", to: state.leader, from, term: 0, context: message.context });
+        const { from, durable } =
+          message.from === noMember ? { from: state.id, durable: reportedDurable(state) } : message;
+        const { context } = message;
+        state.send({ type: "MsgReadIndex", to: state.leader, from, term: 0, context, durable });
       }
       return accepted;
     case "MsgReadIndexResp":

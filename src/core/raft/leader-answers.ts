@@ -96,7 +96,7 @@ export function handleHeartbeatResponse(
   // all messages in the window were lost.
   if (progress.match < state.log.lastIndex() || progress.state === "probe") sendAppend(state, message.from);
   if (state.config.readOnlyOption !== "safe" || message.context.length === 0) return;
-  state.reads.acknowledge(message.from, message.context);
+  state.reads.acknowledge(message.from, message.context, message.durable);
   answerConfirmedReads(state);
 }
 

@@ -1,8 +1,14 @@
-/** Leader's handling of linearizable reads. Raft thesis, section 6.4. */
+/**
+ * Leader's handling of linearizable reads. Raft thesis, section 6.4.
+ *
+ * A read is answered as soon as a quorum has confirmed it. Its index may then include entries that were only announced (early-commit.ts)
+ * to the other follower. If that follower reports later that it lacks them, the read is answered again, with a lower index.
+ */
 import { unreachable } from "../../base/assert.js";
 import type { Index, MemberId } from "../../base/brand.js";
 import { noMember, type ReadIndexMessage } from "./message.js";
 import { jointVoteResult } from "./quorum.js";
+import type { PendingRead } from "./read-queue.js";
 import { broadcastHeartbeat } from "./replication.js";
 import type { RaftState } from "./state.js";
 
@@ -48,7 +54,7 @@ function confirmRead(state: RaftState, message: ReadIndexMessage): void {
   switch (readOnlyOption) {
     case "safe":
       if (formsQuorumWithLeader(state, message.from)) {
-        answerRead(state, message, state.commitBound);
+        answerConfirmed(state, state.reads.number(message, state.commitBound));
         return;
       }
       if (!state.reads.add(message, state.commitBound)) return;
@@ -64,9 +70,30 @@ function confirmRead(state: RaftState, message: ReadIndexMessage): void {
 }
 
 export function answerConfirmedReads(state: RaftState): void {
-  for (const { request, index } of state.reads.takeConfirmed(state.tracker.config)) {
-    answerRead(state, request, index);
+  const { reads, log, tracker } = state;
+  for (const read of reads.answeredAbove(log.committed)) {
+    if (lowerIndex(state, read)) answerRead(state, read.request, read.index);
   }
+  for (const read of reads.takeConfirmed(tracker.config)) answerConfirmed(state, read);
+}
+
+function answerConfirmed(state: RaftState, read: PendingRead): void {
+  lowerIndex(state, read);
+  answerRead(state, read.request, read.index);
+  state.reads.noteAnswered(read, state.log.committed);
+}
+
+/**
+ * Lowers the index of a read to the highest one that a member can have committed before the read began. A follower commits by itself only
+ * what was announced to it and is on its disk. Returns false if the index stays.
+ */
+function lowerIndex({ early, log, reads }: RaftState, read: PendingRead): boolean {
+  let index = log.committed;
+  for (const [id, announced] of early.announcedTo)
+    index = Math.max(index, Math.min(announced, reads.durableAt(id, read) ?? announced));
+  if (index >= read.index) return false;
+  read.index = index;
+  return true;
 }
 
 function answerRead(state: RaftState, request: ReadIndexMessage, index: Index): void {

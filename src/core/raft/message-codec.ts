@@ -20,6 +20,7 @@ const noticeField = 101;
 const receivedField = 102;
 const announcedField = 110;
 const commitsEarlyField = 111;
+const durableField = 112;
 /** The context of a vote request that a leadership transfer caused. */
 const transferContext = latin1ToBytes("CampaignTransfer");
 
@@ -48,6 +49,7 @@ export function encodeParts(message: Message): MessageParts {
   small.int64Field(receivedField, fields.received ?? 0);
   small.int64Field(announcedField, fields.announced ?? 0);
   small.boolField(commitsEarlyField, fields.commitsEarly ?? false);
+  small.int64Field(durableField, fields.durable ?? 0);
   return parts.finish();
 }
 
@@ -62,7 +64,7 @@ function fieldsOf(message: Message): SentFields {
     case "MsgPreVote":
       return { ...message, context: message.forced ? transferContext : emptyBytes };
     case "MsgReadIndex":
-      return { entries: [{ type: EntryType.Normal, data: message.context }] };
+      return { durable: message.durable, entries: [{ type: EntryType.Normal, data: message.context }] };
     case "MsgReadIndexResp":
       return { index: message.index, entries: [{ type: EntryType.Normal, data: message.context }] };
     default:
@@ -101,6 +103,7 @@ interface Fields {
   readonly received: Index;
   readonly announced: Index;
   readonly commitsEarly: boolean;
+  readonly durable: Index;
   readonly snapshot: Snapshot | undefined;
   readonly reject: boolean;
   readonly rejectHint: Index;
@@ -131,6 +134,7 @@ const readFields = messageReader<Fields>({
   received: count(receivedField),
   announced: count(announcedField),
   commitsEarly: field.bool(commitsEarlyField),
+  durable: count(durableField),
 });
 
 /**
@@ -149,6 +153,7 @@ function toMessage(fields: Fields): Message {
   const isNotice = fields.isNotice || undefined;
   const announced = fields.announced || undefined;
   const commitsEarly = fields.commitsEarly || undefined;
+  const durable = fields.durable || undefined;
   switch (type) {
     case "MsgTransferLeader":
     case "MsgTimeoutNow":
@@ -173,9 +178,9 @@ function toMessage(fields: Fields): Message {
     case "MsgHeartbeat":
       return { type, to, from, term, commit, context, decided };
     case "MsgHeartbeatResp":
-      return { type, to, from, term, context, received: fields.received || undefined };
+      return { type, to, from, term, context, received: fields.received || undefined, durable };
     case "MsgReadIndex":
-      return { type, to, from, term, context: singleEntryData(fields) };
+      return { type, to, from, term, context: singleEntryData(fields), durable };
     case "MsgReadIndexResp":
       return { type, to, from, term, index, context: singleEntryData(fields) };
   }

@@ -108,11 +108,15 @@ export interface HeartbeatResponse extends Addressed {
    * the flow: it counts for no commit. Members of etcd pass over it.
    */
   readonly received?: Index | undefined;
+  /** For the reads that `context` confirms: `reportedDurable` (early-commit.ts). Members of etcd and of 0.2.0 neither send nor read it. */
+  readonly durable?: Index | undefined;
   readonly context: Uint8Array;
 }
 
 export interface ReadIndexMessage extends Addressed {
   readonly type: "MsgReadIndex";
+  /** As in `HeartbeatResponse`, of the member `from`. */
+  readonly durable?: Index | undefined;
   readonly context: Uint8Array;
 }
 

@@ -36,7 +36,7 @@ export function trySendAppend(
   if (isEmpty && ifEmpty === "skip") return false;
   const needsAnswer = !isEmpty || ifEmpty === "ask" || windowFull || progress.state === "probe";
   const commit = log.committed;
-  const announced = announcedTo(state, progress, index + entries.length);
+  const announced = indexToAnnounce(state, progress, index + entries.length);
   const hasNews = (announced ?? 0) > progress.sentAnnounced || !commitsByItself(state, progress);
   if (!needsAnswer && !hasNews) return false;
   const { id: from, term, config } = state;
@@ -56,7 +56,9 @@ export function trySendAppend(
   });
   if (announced !== undefined) {
     progress.sentAnnounced = announced;
-    state.early.announced = Math.max(state.early.announced, announced);
+    const { early } = state;
+    early.announced = Math.max(early.announced, announced);
+    early.announcedTo.set(to, Math.max(early.announcedTo.get(to) ?? 0, announced));
   }
   progress.sentEntries(entries.length, dataBytes(entries));
   progress.sentCommitIndex(commit);
@@ -64,7 +66,7 @@ export function trySendAppend(
 }
 
 /** The index to announce (early-commit.ts) in a message whose entries end at `last`, unless the commit index says as much. */
-function announcedTo({ early, log }: RaftState, progress: Progress, last: Index): Index | undefined {
+function indexToAnnounce({ early, log }: RaftState, progress: Progress, last: Index): Index | undefined {
   const index = Math.min(early.announceable, last);
   return index > log.committed && progress.getsAnnouncements ? index : undefined;
 }

@@ -18,7 +18,7 @@ import type { Entry, HardState } from "./types.js";
 
 export type Role = "follower" | "candidate" | "leader" | "preCandidate";
 
-/** Answer to `RaftNode.readIndex`: the read may be served once `index` is applied. */
+/** Answer to `RaftNode.readIndex`: the read may be served once `index` is applied. A lower index may follow for the same context. */
 export interface ReadState {
   readonly index: Index;
   readonly context: Uint8Array;
@@ -85,6 +85,8 @@ export interface EarlyCommit {
   announceable: Index;
   /** The highest such index that the leader has sent. At a follower: that it has received, as far as its log matches the leader's. */
   announced: Index;
+  /** The same for each follower, at the leader. Unlike `Progress.sentAnnounced`, it stays when a message may have been lost. */
+  readonly announcedTo: Map<MemberId, Index>;
   /**
    * True once a write of this term was confirmed. A durable entry of the term does not prove that the term is durable: a crash can tear a
    * write between the two.
@@ -108,7 +110,12 @@ export class RaftState {
     pendingConfIndex: 0,
     uncommittedBytes: 0,
   };
-  readonly early: EarlyCommit = { announceable: 0, announced: 0, isTermDurable: false };
+  readonly early: EarlyCommit = {
+    announceable: 0,
+    announced: 0,
+    announcedTo: new Map(),
+    isTermDurable: false,
+  };
 
   constructor(readonly config: RaftConfig) {
     this.log = new RaftLog(config.log, config.committedBytesMax, config.unsyncedBytesMax);

@@ -25,6 +25,7 @@ function reset(state: RaftState, term: Term, role: Role): void {
   leadership.uncommittedBytes = 0;
   state.early.announceable = 0;
   state.early.announced = 0;
+  state.early.announcedTo.clear();
   state.early.isTermDurable = false;
   state.tracker.resetVotes();
   const lastIndex = state.log.lastIndex();

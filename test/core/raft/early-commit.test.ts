@@ -60,6 +60,77 @@ test("a read does not wait for an entry that was sent to no follower", () => {
   expect(readAhead(net)).toBe(1);
 });
 
+/** Member 1 leads and has announced entry 2, which is still on its way to the members `slow`. No acknowledgement arrives. */
+function withSlowLinks(...slow: bigint[]): Network {
+  const net = network(3, early);
+  net.elect(1);
+  net.passes = ({ type, to }) => type !== "MsgAppResp" && !(type === "MsgApp" && slow.includes(to));
+  net.propose(1, "a");
+  return net;
+}
+
+function readIndexes(net: Network, id: number): number[] {
+  net.node(id).readIndex(utf8Bytes("read"));
+  net.run();
+  net.beat(1);
+  return net
+    .peer(id)
+    .readStates.splice(0)
+    .map(({ index }) => index);
+}
+
+test.each([1, 2])("a read at member %i does not wait for the slow link to the only follower", (id) => {
+  const net = network(3, early);
+  net.elect(1);
+  net.passes = ({ to }) => to !== 3n;
+  for (let ticks = 0; ticks < 2; ticks++) net.beat(1);
+  net.passes = ({ type, to }) => to !== 3n && type !== "MsgApp";
+  net.propose(1, "a");
+  expect([net.node(1).state.commitBound, readIndexes(net, id)]).toEqual([2, [1]]);
+});
+
+test.each([1, 2])("a read at member %i gets a lower index when both followers lack the entry", (id) => {
+  expect(readIndexes(withSlowLinks(2n, 3n), id)).toEqual([2, 1]);
+});
+
+test.each([1, 2])("a read at member %i covers what the other follower has committed", (id) => {
+  const net = withSlowLinks(2n);
+  expect([net.peer(3).appliedTexts, readIndexes(net, id)]).toEqual([["a"], [2]]);
+});
+
+test("a report from before the read does not count, even after the leader has begun to probe", () => {
+  const net = withSlowLinks(2n, 3n);
+  readIndexes(net, 1);
+  net.passes = ({ type, to }) => type !== "MsgAppResp" && !(type === "MsgApp" && to === 2n);
+  const append = { to: 3n, from: 1n, term: 1, index: 1, logTerm: 1, commit: 1, announced: 2 };
+  net.node(3).step({ type: "MsgApp", ...append, entries: [entry(1, 2, "a")] });
+  net.run();
+  net.passes = ({ type, to }) => type !== "MsgApp" && to !== 3n;
+  net.node(1).reportUnreachable(3n);
+  expect([net.peer(3).appliedTexts, readIndexes(net, 1)]).toEqual([["a"], [2]]);
+});
+
+test("a read covers all that was announced to a follower of release 0.2.0, which reports nothing", () => {
+  const net = withSlowLinks(2n, 3n);
+  const leader = net.node(1);
+  const step = leader.step.bind(leader);
+  leader.step = (message) =>
+    step(message.from === 3n ? ({ ...message, durable: undefined } as Message) : message);
+  expect(readIndexes(net, 1)).toEqual([2]);
+});
+
+test("a follower that has lost its commit index in a crash reports what it may have committed", () => {
+  const node = follower([1, 2], {});
+  node.step({ type: "MsgHeartbeat", from: 1n, to: 2n, term: 2, commit: 0, context: utf8Bytes("position") });
+  node.readIndex(utf8Bytes("read"));
+  const reports = node.ready().messages.filter((message) => "durable" in message);
+  expect(node.state.log.committed).toBe(0);
+  expect(reports.map((report) => decodeMessage(encodeMessage(report)))).toMatchObject([
+    { type: "MsgHeartbeatResp", durable: 2 },
+    { type: "MsgReadIndex", durable: 2 },
+  ]);
+});
+
 test("a read does not wait for a follower that lags, nor for one that has stopped", () => {
   const net = network(3, early);
   net.elect(1);
@@ -122,6 +193,20 @@ test("an announcement stops before an entry that the leader holds back", () => {
   );
   net.propose(1, "a", "long", "b");
   expect(net.peer(2).appliedTexts).toEqual(["a"]);
+});
+
+test("an entry that may be announced is not held back later, even if no follower was told yet", () => {
+  let isLong = false;
+  const net = network(3, { ...early, mayCommit: () => !isLong });
+  net.elect(1);
+  net.passes = ({ type }) => type !== "MsgApp";
+  for (const id of [2n, 3n]) net.node(1).reportUnreachable(id);
+  net.propose(1, "a");
+  expect(net.node(1).state.early).toMatchObject({ announceable: 2, announced: 0 });
+  isLong = true;
+  net.passes = () => true;
+  net.beat(1);
+  expect([1, 2, 3].map((id) => net.peer(id).appliedTexts)).toEqual([["a"], ["a"], ["a"]]);
 });
 
 test("the next leader keeps what only a follower has committed", () => {

@@ -165,6 +165,14 @@ AnsweredIsKept ==
     /\ \E a, b \in Member : a # b /\ IsPrefix(answered, disk[a].log) /\ IsPrefix(answered, disk[b].log)
     /\ \A m \in Member : (role[m] = "leader" /\ term[m] >= LastTerm(answered)) => IsPrefix(answered, log[m])
 
+\* A read leaves out what a follower reports not to have on disk (src/core/raft/leader-reads.ts). That is safe at any time after the read
+\* began: what was answered in a leader's term is below its commit index, or announced and on the disk of a follower.
+ReportsCoverAnswered ==
+    \A m \in Member :
+        (ServesReads(m) /\ answered # <<>> /\ LastTerm(answered) <= term[m] /\ Len(answered) > sent[term[m]].commit) =>
+            /\ sent[term[m]].announced >= Len(answered)
+            /\ \E other \in Member \ {m} : IsPrefix(answered, disk[other].log) /\ IsPrefix(answered, log[other])
+
 \* No member would confirm a stale read, and a forwarded one is never stale.
 ReadSeesAnswered ==
     \A m \in Member :
