@@ -51,6 +51,14 @@ export async function findDifference(
   }
 }
 
+/** Both refuse, but we check the caller before the costly checks of a request (docs/migrate/differences.md). */
+function isCallerCheckedFirst(ours: Answer, etcds: Answer): boolean {
+  return (
+    /(user name is empty|permission denied|invalid auth token)$/.test(String(ours)) &&
+    /(duplicate key given in txn request|given member URLs are invalid)$/.test(String(etcds))
+  );
+}
+
 class Comparison {
   private seen: Seen = { revision: 1n, hasAuth: false, alarms: new Set(), learners: [] };
   private readonly history: Drawn[] = [];
@@ -74,7 +82,8 @@ class Comparison {
   private async ask(request: Drawn, at: number): Promise<Difference | undefined> {
     const [ours, etcds] = await Promise.all(this.programs.map((program) => program.ask(request)));
     this.history.push(request);
-    if (!isDeepStrictEqual(ours, etcds) && !this.isOldAnswer(request, ours!, etcds!))
+    const isSame = isDeepStrictEqual(ours, etcds) || isCallerCheckedFirst(ours!, etcds!);
+    if (!isSame && !this.isOldAnswer(request, ours!, etcds!))
       return { at, request, ours: ours!, etcds: etcds!, history: this.history };
     if (typeof etcds !== "string") this.learn(request, etcds!);
     return undefined;
