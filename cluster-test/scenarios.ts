@@ -30,7 +30,7 @@ import type { Scenario } from "./scenario.js";
 import { runStandby } from "./standby.js";
 import { runStandbyCrashes } from "./standby-crashes.js";
 import { runStandbyFar } from "./standby-far.js";
-import { runStandbyLine } from "./standby-line.js";
+import { runStandbyLine } from "./standby-link.js";
 import { EtcdctlLoad, GoClientLoad, OwnClientLoad } from "./steady-load.js";
 import { runStayingTakeover, runTakeover, type TakeoverReport } from "./takeover.js";
 import { runUpgrade, type UpgradeReport } from "./upgrade.js";

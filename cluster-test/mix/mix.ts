@@ -18,7 +18,7 @@ import { HistoryFile } from "./history-file.js";
 import { type FaultSpan, Nemesis } from "./nemesis.js";
 import { describeCluster, describeFault, type MixPlan } from "./plan.js";
 import { renderReport } from "./report.js";
-import { argsToFollow, StandbyFailure, StandbyPlace } from "./standby-place.js";
+import { argsToFollow, StandbyFailure, StandbyPlace } from "./standby-site.js";
 import { Users } from "./users.js";
 import { requestBytesMax } from "./watches.js";
 import { callMs } from "./workload.js";

@@ -10,7 +10,6 @@ import type { AlarmRecord } from "../core/apply/alarms.js";
 import type { KeyAccess } from "../core/apply/key-access.js";
 import type { RequestField } from "../core/apply/raft-request.js";
 import type { ResultOf } from "../core/apply/result.js";
-import type { Standby } from "../core/apply/standby.js";
 import type { UsageLimits } from "../core/apply/usage-limits.js";
 import type { AuthStore } from "../core/auth/auth-store.js";
 import type { Caller } from "../core/auth/caller.js";
@@ -31,7 +30,8 @@ import type { BackupStatus } from "../core/ports/backups.js";
 import type { LeaseTimes } from "../core/ports/peer-rpcs.js";
 import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
-import type { History } from "../core/timeline/history.js";
+import type { Standby } from "../core/replication/state.js";
+import type { History } from "../core/replication/timelines.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
 export interface HeaderFields {
@@ -252,7 +252,7 @@ export interface Stores {
   offer(id: string): Promise<void>;
 }
 
-/** The timelines of the store (core/timeline/history.ts). */
+/** The timelines of the store (core/replication/timelines.ts). */
 export interface Timelines {
   /** As this member has applied it. */
   readonly history: History;

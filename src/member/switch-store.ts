@@ -1,5 +1,5 @@
 /**
- * Another store replaces the one in use: that of the cluster which a standby follows from now on (core/apply/standby.ts).
+ * Another store replaces the one in use: that of the cluster which a standby follows from now on (core/replication/state.ts).
  *
  * 1. The leader makes the new store beside the old one, and sends it to the others (`offer`). All serve the old one meanwhile.
  * 2. When a majority has it, one entry of the log switches all members. A member that lacks the store then asks the others for it.
@@ -10,9 +10,6 @@
 import type { MemberId } from "../base/brand.js";
 import { utf8Bytes } from "../base/bytes.js";
 import { StoreError } from "../base/etcd/errors.js";
-import type { Replacement } from "../core/apply/standby.js";
-import { standbyKey } from "../core/apply/standby-record.js";
-import { takenPrefixes } from "../core/apply/taken-store.js";
 import {
   finishedCompactionKey,
   revisionKey,
@@ -20,7 +17,10 @@ import {
 } from "../core/member/replicated-state.js";
 import type { RevisionStore, StoreSnapshot } from "../core/ports/revision-store.js";
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
-import { commonPosition, positionOf, writesAfter } from "../core/timeline/history.js";
+import { takenPrefixes } from "../core/replication/incremental-resync.js";
+import { standbyKey } from "../core/replication/record.js";
+import type { Replacement } from "../core/replication/state.js";
+import { commonPosition, positionOf, writesAfter } from "../core/replication/timelines.js";
 import type { GivenUpWrites } from "../gen/quorate.js";
 import { askOthers } from "./ask-others.js";
 import type { PartContext } from "./context.js";

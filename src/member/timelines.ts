@@ -8,7 +8,7 @@ import { StoreError } from "../base/etcd/errors.js";
 import type { Random } from "../base/prng.js";
 import { RequestField } from "../core/apply/raft-request.js";
 import { ownServer } from "../core/auth/caller.js";
-import { type History, isNamed } from "../core/timeline/history.js";
+import { type History, isNamed } from "../core/replication/timelines.js";
 import { StandbyEntry } from "../gen/quorate.js";
 import type { PartContext } from "./context.js";
 import type { Requests, Timelines } from "./contract.js";

@@ -1,5 +1,5 @@
 /**
- * Whatever etcd does not have is an extension, with a folder of its own in src/extras/. The rest of the code does not know its
+ * Whatever etcd does not have is an extension, with a folder of its own in src/extensions/. The rest of the code does not know its
  * name. extensions.ts lists them all, and a member works without any of them.
  *
  * A member goes through three steps with each extension: `configure` reads its flags, `open` comes before the member opens its data, and

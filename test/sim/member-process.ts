@@ -84,7 +84,7 @@ export class MemberProcess implements Process {
   running: Running | undefined;
   readonly dice: Dice;
   readonly clock: LocalClock;
-  /** What works beside the member in this process, as the extras of a server. */
+  /** What works beside the member in this process, as the extensions of a server. */
   beside: { close(): unknown } | undefined;
 
   constructor(

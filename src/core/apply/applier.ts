@@ -37,6 +37,7 @@ import {
 } from "../mvcc/codec.js";
 import { type DeleteRangeRequest, type TxnRequest, withoutPrevKv } from "../mvcc/requests.js";
 import type { MvccStore } from "../mvcc/store.js";
+import type { Standby } from "../replication/state.js";
 import type { AlarmKind, AlarmRecord, Alarms } from "./alarms.js";
 import type { AppliedFlags } from "./applied-flags.js";
 import { applyAuthRequest } from "./auth-requests.js";
@@ -46,7 +47,6 @@ import { mayTakeLong } from "./long-requests.js";
 import { ownRequest } from "./own-requests.js";
 import { decodeRaftRequest, type RaftRequest, RequestField } from "./raft-request.js";
 import type { ApplyResult } from "./result.js";
-import type { Standby } from "./standby.js";
 import { dropsRanges, withoutRanges } from "./txn-ranges.js";
 import type { UsageLimits } from "./usage-limits.js";
 

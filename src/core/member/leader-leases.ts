@@ -57,7 +57,7 @@ export interface LeaderLeasesDeps {
   readonly reads: ReadTable;
   /** False if checkpoints are switched off, and while an etcd member is there or comes in. */
   readonly mayCheckpoint: () => boolean;
-  /** True while another cluster decides about the leases (apply/standby.ts). */
+  /** True while another cluster decides about the leases (core/replication/state.ts). */
   readonly isStandby: () => boolean;
 }
 

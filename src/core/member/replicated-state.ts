@@ -10,7 +10,6 @@ import { Alarms } from "../apply/alarms.js";
 import type { AppliedFlags } from "../apply/applied-flags.js";
 import { Applier } from "../apply/applier.js";
 import { KeyAccess } from "../apply/key-access.js";
-import { Standby } from "../apply/standby.js";
 import { UsageLimits } from "../apply/usage-limits.js";
 import type { AuthStore } from "../auth/auth-store.js";
 import type { LeaseTable } from "../lease/lease-table.js";
@@ -19,7 +18,8 @@ import type { MvccStore } from "../mvcc/store.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import { decodeConfState, encodeConfState } from "../raft/codec.js";
 import { type ConfState, emptyConfState } from "../raft/types.js";
-import { commonPosition } from "../timeline/history.js";
+import { Standby } from "../replication/state.js";
+import { commonPosition } from "../replication/timelines.js";
 
 export const confStateKey = "raft/confState";
 export const revisionKey = "mvcc/revision";

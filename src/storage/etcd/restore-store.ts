@@ -4,7 +4,6 @@
  */
 
 import { newMessage } from "../../base/new-message.js";
-import { decodeStandbyRecord, standbyKey } from "../../core/apply/standby-record.js";
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";
 import {
   confStateKey,
@@ -19,7 +18,8 @@ import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";
 import { emptyConfState } from "../../core/raft/types.js";
-import { branch, newTimeline, reachedTimelines } from "../../core/timeline/history.js";
+import { decodeStandbyRecord, standbyKey } from "../../core/replication/record.js";
+import { branch, newTimeline, reachedTimelines } from "../../core/replication/timelines.js";
 import { StandbyState, UsageLimits } from "../../gen/quorate.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { fillStore, flushStore } from "./fill-store.js";

@@ -2,7 +2,7 @@
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { readRevisionKey } from "../../core/mvcc/revision-key.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
-import type { History } from "../../core/timeline/history.js";
+import type { History } from "../../core/replication/timelines.js";
 import { StandbyState } from "../../gen/quorate.js";
 import { DatabaseReader, type FileBytes } from "./bbolt/reader.js";
 import { decodeUint64, metaKeys } from "./etcd-schema.js";

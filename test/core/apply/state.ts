@@ -12,7 +12,6 @@ import { KeyAccess } from "../../../src/core/apply/key-access.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";
-import { Standby } from "../../../src/core/apply/standby.js";
 import { UsageLimits } from "../../../src/core/apply/usage-limits.js";
 import { AuthStore } from "../../../src/core/auth/auth-store.js";
 import { anonymous, type LoggedIdentity } from "../../../src/core/auth/caller.js";
@@ -20,6 +19,7 @@ import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { leaseMetrics } from "../../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../../src/core/lease/lease-table.js";
 import { Membership } from "../../../src/core/membership/membership.js";
+import { Standby } from "../../../src/core/replication/state.js";
 import {
   AlarmRequest,
   type AlarmRequest_AlarmAction,

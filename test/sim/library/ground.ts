@@ -2,8 +2,8 @@
 import { QuorateClient } from "../../../src/client/client.js";
 import { GrpcConnection } from "../../../src/client/grpc-connection.js";
 import { QuorateClientError } from "../../../src/client/index.js";
-import type { PlaceName } from "../places/line.js";
-import type { World } from "../places/world.js";
+import type { PlaceName } from "../sites/link.js";
+import type { World } from "../sites/world.js";
 import type { Promised } from "./findings.js";
 import type { Journal } from "./journal.js";
 import type { Meter } from "./meter.js";

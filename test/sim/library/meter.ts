@@ -1,6 +1,6 @@
 /** Counts what one program asks of the library, and what the library causes for it. */
 import type { QuorateClient } from "../../../src/client/index.js";
-import type { World } from "../places/world.js";
+import type { World } from "../sites/world.js";
 import type { Promised } from "./findings.js";
 
 /** Requests that one call of a program may cause: a lock joins its queue, reads it, watches two keys, and leaves. */

@@ -1,6 +1,6 @@
 /** The options of a run with the client library. The seed chooses all of them, unless the caller overrides some. */
 import { Dice } from "../dice.js";
-import { type PlacesOptions, placesOptionsOf } from "../places/options.js";
+import { type PlacesOptions, placesOptionsOf } from "../sites/options.js";
 import type { PlantedLibraryBug } from "./planted-bugs.js";
 
 /**

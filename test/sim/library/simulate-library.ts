@@ -1,13 +1,13 @@
 /** One run of the client library, from one seed: programs with copies, locks or writes, far from the members of their cluster. */
 import { clientLimits } from "../../../src/client/limits.js";
 import { Dice } from "../dice.js";
-import { Chronicle } from "../places/chronicle.js";
-import { startMs } from "../places/cluster.js";
-import { Findings } from "../places/findings.js";
-import { Operator } from "../places/operator.js";
-import { clusterOptionsOf, type PlacesOptions } from "../places/options.js";
-import { World } from "../places/world.js";
 import { outsidePromises } from "../scheduler.js";
+import { Chronicle } from "../sites/chronicle.js";
+import { startMs } from "../sites/cluster.js";
+import { Findings } from "../sites/findings.js";
+import { Operator } from "../sites/operator.js";
+import { clusterOptionsOf, type PlacesOptions } from "../sites/options.js";
+import { World } from "../sites/world.js";
 import { supervised } from "../supervised.js";
 import type { Violation } from "../violation.js";
 import { driftClocks } from "./clocks.js";

@@ -15,8 +15,8 @@ import { LostStatus } from "../../../src/http2/client-call.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import type { MemberProcess } from "../member-process.js";
-import type { PlaceName } from "../places/line.js";
-import { type Seat, urlOf, type Wires } from "../places/wires.js";
+import type { PlaceName } from "../sites/link.js";
+import { type Seat, urlOf, type Wires } from "../sites/wires.js";
 import { StreamCall, type StreamCallDeps } from "../stream-call.js";
 import type { Meter } from "./meter.js";
 

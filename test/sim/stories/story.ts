@@ -13,11 +13,11 @@ import type { QuorateClient } from "../../../src/client/client.js";
 import { GrpcCode, QuorateClientError } from "../../../src/client/errors.js";
 import { compare, put } from "../../../src/client/operation.js";
 import { optionsOf, type SimOptions } from "../options.js";
-import type { SimulatedCluster } from "../places/cluster.js";
-import { differenceBetween } from "../places/equal-stores.js";
-import { otherPlace, type PlaceName } from "../places/line.js";
-import { World } from "../places/world.js";
 import { outsidePromises } from "../scheduler.js";
+import type { SimulatedCluster } from "../sites/cluster.js";
+import { differenceBetween } from "../sites/equal-stores.js";
+import { otherPlace, type PlaceName } from "../sites/link.js";
+import { World } from "../sites/world.js";
 import { supervised } from "../supervised.js";
 import { watchFrom } from "./watch-from.js";
 

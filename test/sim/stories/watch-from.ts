@@ -4,8 +4,8 @@ import { utf8Text, zeroByte } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { clientMethod } from "../../../src/client/method.js";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
-import type { PlaceName } from "../places/line.js";
-import type { World } from "../places/world.js";
+import type { PlaceName } from "../sites/link.js";
+import type { World } from "../sites/world.js";
 
 export const watchMethod = clientMethod("/etcdserverpb.Watch/Watch", "read", WatchRequest, WatchResponse);
 
