@@ -357,7 +357,7 @@ export class MemberCore {
     const ready = this.deps.raft.ready();
     if (ready.softState !== undefined) {
       this.effects.leaderChanged = true;
-      this.reads.forgetQuestion();
+      this.reads.forgetRequests();
       this.askForReads();
     }
     for (const read of ready.readStates) this.reads.confirm(read.context, read.index, this.raft.state.term);
