@@ -76,11 +76,16 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
   for (const alarm of member.upkeep.alarms()) errors.push(`memberID:${alarm.memberId} alarm:${alarm.alarm} `);
   const { backup, apart } = status;
   const kinds: TroubleKind[] = [];
+  const troubles: { kind: TroubleKind }[] = [];
   if (apart !== undefined) kinds.push({ $case: "apart", value: apart });
   const reason = degradationText(member.health);
   // A member without a leader has said so above, and the links show why.
-  if (reason !== undefined && status.leader !== 0n)
-    kinds.push({ $case: "degraded", value: { reason, isMitigated: member.health.mitigates } });
+  if (reason !== undefined && status.leader !== 0n) {
+    const kind = { $case: "degraded", value: { reason, isMitigated: member.health.mitigates } } as const;
+    // Orchestrators replace a member that has errors.
+    if (member.health.canServe) troubles.push({ kind });
+    else kinds.push(kind);
+  }
   if (backup?.problem !== undefined) kinds.push({ $case: "backup", value: backup.problem });
   const response = {
     header: generatedHeader(member),
@@ -100,7 +105,7 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
       targetVersion: status.downgradeTarget ?? "",
     },
     backup: backup === undefined ? undefined : { ageSeconds: BigInt(backup.ageSeconds ?? -1) },
-    troubles: [],
+    troubles,
   };
   return withTroubles(response, kinds);
 }

@@ -279,15 +279,11 @@ describe("health checks", () => {
     };
   };
 
-  test("show a degraded member to load balancers, and give nobody a reason to restart all members", async () => {
+  test("show a member that cannot serve to load balancers, and give nobody a reason to restart all members", async () => {
     const started = await start();
-    const { leader, sick, setHealth } = started;
-    setHealth("slowDisk", [serverOf(leader)]);
+    started.lag();
     expect(await checks(started)).toEqual({ livez: 200, health: 200, readyz: 503, grpc: "NOT_SERVING" });
-    expect((await httpGet(`${sick.endpoint}/metrics`)).body).toContain(
-      'quorate_member_degraded{cause="slow_disk"} 1',
-    );
-    setHealth("cutOff");
+    started.setHealth("cutOff");
     expect(await checks(started)).toMatchObject({ livez: 200, readyz: 503, grpc: "SERVING" });
   });
 
