@@ -28,7 +28,6 @@ import { Driver } from "./driver.js";
 import { ApplyPause, withFailpoints } from "./failpoints.js";
 import { HealthMonitor } from "./health/health-monitor.js";
 import { MemberHealth } from "./health/member-health.js";
-import { PeerProbes } from "./health/peer-probes.js";
 import { LeaseRouter } from "./leases/lease-router.js";
 import { LocalAccess } from "./local-access.js";
 import { LocalKeys } from "./local-keys.js";
@@ -110,8 +109,7 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // Degraded and dead members.
   const health = new MemberHealth(own, { requests });
-  const probes = new PeerProbes({ timeoutMs: electionMs }, context);
-  const monitor = new HealthMonitor(own, { ...context, health, probes, backlog, output, requests, cluster });
+  const monitor = new HealthMonitor(own, { ...context, health, backlog, output, requests, cluster });
   const election = new EarlyElection(own, context);
 
   // Upkeep.

@@ -28,7 +28,7 @@ import type { Stores } from "./contract.js";
 import { DivergedWrites } from "./diverged-writes.js";
 import { pause } from "./pause.js";
 import { type RepeatedTask, repeat } from "./repeat.js";
-import type { Settings } from "./settings.js";
+import { type Settings, stretched, type Timers } from "./settings.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 const caller = "member/switch-store";
@@ -57,7 +57,7 @@ export class StoreSwitch implements Stores {
   private tidying: RepeatedTask | undefined;
 
   constructor(
-    private readonly options: Settings<"memberId">,
+    private readonly options: Settings<"memberId"> & Timers,
     private readonly deps: PartContext<
       "core" | "driver" | "peers" | "nextStores" | "saveWrites" | "clock" | "logger" | "fail"
     > & { readonly keeper: StoreKeeper },
@@ -123,7 +123,7 @@ export class StoreSwitch implements Stores {
     const { switchedTo, replacement } = core.state.standby;
     if (switchedTo === this.tidied || replacement !== undefined) return;
     const own = { memberId: this.options.memberId, members: core.state.membership.members(), peers };
-    const answers = await askOthers("describe", undefined, answerMsMax, own);
+    const answers = await askOthers("describe", undefined, stretched(answerMsMax, this.options), own);
     if (answers.some(({ answer }) => answer === "silent" || answer.switchedTo !== switchedTo)) return;
     await nextStores.removeUpTo(switchedTo);
     this.tidied = switchedTo;
@@ -222,7 +222,7 @@ export class StoreSwitch implements Stores {
     for (const member of core.state.membership.members()) {
       if (member.id === memberId) continue;
       const isSent = await peers
-        .ask(member.id, "nextStore", { id, member: memberId }, answerMsMax)
+        .ask(member.id, "nextStore", { id, member: memberId }, stretched(answerMsMax, this.options))
         .catch(() => false);
       if (isSent) break;
     }

@@ -14,7 +14,7 @@ import { assembleMember } from "../member/assemble.js";
 import type { Member } from "../member/contract.js";
 import { formatId } from "../member/ids.js";
 import type { RunningMember } from "../member/member.js";
-import type { MemberIdentity } from "../member/settings.js";
+import { type MemberIdentity, stretched } from "../member/settings.js";
 import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
@@ -205,8 +205,8 @@ async function openAll(
       // No write can reach the log from here any more. Other members take those that come now.
       refuseNewCalls();
       // The others have sent the last answers, and end their links.
-      clock.after(limits.peerFarewellMs, () => member.giveUpRequests());
-      return successorOf(member, { bootstrap, clock });
+      clock.after(stretched(limits.peerFarewellMs, config.member), () => member.giveUpRequests());
+      return successorOf(member, config.member, { bootstrap, clock });
     }),
     stop: async () => {
       await sendClientsAway(member, { listeners, clock, refuseNewCalls });

@@ -253,7 +253,7 @@ export class MemberProcess implements Process {
         checks.core(core);
         sabotage.core(core);
         sabotage.decisions(decisions);
-        sabotage.parts({ election, requests });
+        sabotage.parts({ election, requests, peers });
         countWatchPlaces(hub, coverage);
         sabotage.hub(hub);
         SpecRecorder.current?.watch({ process: this, core, peers });

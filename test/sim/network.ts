@@ -24,6 +24,8 @@ import type { Trace } from "./trace.js";
 export interface NetworkConditions {
   /** Typical delay of a packet. */
   delayUs: number;
+  /** If above 0, the delay of every packet that is not late. They keep their order as in TCP, since each repair takes round trips. */
+  distanceUs: number;
   /** Probability that a packet is lost. */
   loss: number;
   duplicated: number;
@@ -49,7 +51,7 @@ const imageUsPerKilobyte = 300;
 const brokenAfterUs = 100_000;
 
 export class Network {
-  readonly conditions: NetworkConditions = { delayUs: 300, loss: 0, duplicated: 0, late: 0 };
+  readonly conditions: NetworkConditions = { delayUs: 300, distanceUs: 0, loss: 0, duplicated: 0, late: 0 };
   readonly slowLinks = new SlowLinks();
   private readonly cut = new Set<string>();
   /** Incremented when all connections are reset. Packets of an earlier epoch are lost. */
@@ -287,9 +289,9 @@ export class Network {
 
   private delay(): number {
     const { dice } = this.deps;
-    const { delayUs, late } = this.conditions;
+    const { delayUs, distanceUs, late } = this.conditions;
     const usual = delayUs * (0.6 + dice.exponential(0.4));
-    return Math.round(dice.chance(late) ? usual * 100 : usual);
+    return distanceUs + Math.round(dice.chance(late) ? usual * 100 : distanceUs > 0 ? 0 : usual);
   }
 }
 

@@ -40,9 +40,9 @@ export class PeerLinks implements Links {
   }
 
   about(id: MemberId): PeerState {
-    if (id === this.process.machine.id || this.network.reaches(this.process.machine.id, id))
-      return thisMember;
-    return { ...thisMember, ...withoutLink };
+    if (id === this.process.machine.id) return thisMember;
+    const known = { ...thisMember, roundTripMs: (2 * this.network.conditions.distanceUs) / 1_000 };
+    return this.network.reaches(this.process.machine.id, id) ? known : { ...known, ...withoutLink };
   }
 
   send(messages: readonly Message[]): void {

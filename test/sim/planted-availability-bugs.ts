@@ -1,4 +1,5 @@
 /** Planted bugs about degraded members, used like those of planted-bugs.ts. */
+import type { ReadTable } from "../../src/core/member/reads.js";
 import { decide } from "../../src/net/api/routing/decide.js";
 import type { Sabotage } from "./sabotage.js";
 
@@ -6,6 +7,9 @@ export const plantedAvailabilityBugs = [
   "apply-waits-for-own-disk",
   "degradation-ignored",
   "dead-leader-awaited",
+  "writes-resume-during-campaign",
+  "overdue-read-answer-discarded",
+  "round-trip-ignored",
   "store-ahead-of-log",
   "proposed-write-redirected",
   "forwarding-loop",
@@ -29,6 +33,39 @@ export const availabilitySabotages: Readonly<
       core.step = (event) => {
         if (event.type !== "forgetLeader") step(event);
       };
+    },
+  },
+
+  /** A leader gives up a transfer at the first tick after it has asked its successor to campaign. */
+  "writes-resume-during-campaign": {
+    core: (core) => {
+      const step = core.step.bind(core);
+      core.step = (event) => {
+        const { role, leadership, id } = core.raft.state;
+        if (event.type === "tick" && role === "leader" && leadership.isTransfereeAsked)
+          step({ type: "transferLeadership", target: id });
+        step(event);
+      };
+    },
+  },
+
+  /** A repeated ReadIndex request replaces the one before. */
+  "overdue-read-answer-discarded": {
+    core: (core) => {
+      const { reads } = core as unknown as { readonly reads: ReadTable };
+      const begin = reads.begin.bind(reads);
+      reads.begin = () => {
+        reads.forgetRequests();
+        return begin();
+      };
+    },
+  },
+
+  /** A member expects answers as soon as on a fast network. */
+  "round-trip-ignored": {
+    parts: ({ peers }) => {
+      const about = peers.about.bind(peers);
+      peers.about = (id) => ({ ...about(id), roundTripMs: 0 });
     },
   },
 

@@ -16,6 +16,6 @@ export interface Sabotage {
   log(log: DurableLog): DurableLog;
   hub(hub: WatchHub): void;
   decisions(decisions: ChangeDecisions): void;
-  parts(parts: Pick<MemberParts, "election" | "requests">): void;
+  parts(parts: Pick<MemberParts, "election" | "requests" | "peers">): void;
   readonly decide: typeof decide;
 }

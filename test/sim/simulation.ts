@@ -13,6 +13,7 @@ import { ConfigurationChecks } from "./configuration-checks.js";
 import { Coverage } from "./coverage.js";
 import { Degrader } from "./degrader.js";
 import { Dice } from "./dice.js";
+import { Distance } from "./distance.js";
 import { Ending } from "./ending.js";
 import { Firewall } from "./firewall.js";
 import { History } from "./history.js";
@@ -193,6 +194,7 @@ class Simulation {
     new ChangeFaults(world).start();
     void new SlowCatchUp({ ...world, leases: this.leaseChecks }).run();
     void new Firewall({ ...world, leases: this.leaseChecks }).run();
+    void new Distance({ ...world, leases: this.leaseChecks }).run();
     admin.start();
     this.userAdmin.start();
     const isOver = (): boolean => this.violation !== undefined;

@@ -41,6 +41,8 @@ export interface PeerState {
   readonly activeMs: number;
   /** Why the link is down. Absent while it is up, or nothing has failed yet. */
   readonly problem?: LinkProblem | undefined;
+  /** How long the peer last took to answer an RPC that needs no disk, ms. Absent until it has answered one. */
+  readonly roundTripMs?: number | undefined;
   /** How far the peer's clock is ahead of the own one, at least; below 0 if it is behind. Absent if it was not compared. */
   readonly clockAheadMs?: number | undefined;
   /** Known from the protocol in which the peer answers. Absent while it does not. */

@@ -26,7 +26,7 @@ import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-chan
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";
-import type { Settings } from "../settings.js";
+import { type Settings, stretched, type Timers } from "../settings.js";
 import { RequestIds } from "./request-ids.js";
 import { Waiter, WaitTable } from "./waiters.js";
 
@@ -43,7 +43,7 @@ class Request<Value> extends Waiter<Value> {
   }
 }
 
-/** See `applyAnnounced`. Acknowledgements take a round trip and a sync; after so long, a default election timeout, the quorum is gone. */
+/** See `applyAnnounced`. Acknowledgements take a round trip and a sync; after so long, an election timeout, the quorum is gone. */
 const announcedWaitMsMax = 1_000;
 
 class Proposal extends Request<ApplyResult> implements Measured {
@@ -80,7 +80,7 @@ export class MemberRequests implements Requests {
   readonly failures = { proposals: 0, reads: 0 };
 
   constructor(
-    private readonly options: Settings<"memberId" | "requestBytesMax" | "requestTimeoutMs">,
+    private readonly options: Settings<"memberId" | "requestBytesMax" | "requestTimeoutMs"> & Timers,
     private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "random" | "requestTimes"> & {
       readonly leaders: LeaderWatch;
     },
@@ -183,7 +183,7 @@ export class MemberRequests implements Requests {
     const { core, clock } = this.deps;
     const { role, early } = core.raft.state;
     if (role !== "leader" || core.applied >= early.announced) return;
-    const untilMs = clock.monotonicMs() + announcedWaitMsMax;
+    const untilMs = clock.monotonicMs() + stretched(announcedWaitMsMax, this.options);
     try {
       await this.linearize({ ...ownServer, untilMs });
     } catch (error) {

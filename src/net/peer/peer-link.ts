@@ -52,6 +52,7 @@ export class PeerLink<Other extends Link> {
   private problem: LinkProblem | undefined;
   /** The same since it was last active. */
   private readonly reasons = new LoggedReasons();
+  private roundTripMs: number | undefined;
   private readonly roundTrips: Histogram;
   private readonly peerClock: PeerClock;
   private readonly linkDeps: LinkDeps;
@@ -94,6 +95,7 @@ export class PeerLink<Other extends Link> {
       isUncallable: this.grpc.isUncallable || undefined,
       activeMs: sinceMs === undefined ? 0 : this.deps.clock.monotonicMs() - sinceMs,
       problem,
+      roundTripMs: this.roundTripMs,
       clockAheadMs: active ? this.peerClock.aheadMs : undefined,
       // A member of etcd that joins gets messages before its link is up.
       program: active || program === "etcd" ? program : undefined,
@@ -129,7 +131,9 @@ export class PeerLink<Other extends Link> {
   }
 
   ask<Name extends PeerRpc>(rpc: Name, request: RequestOf<Name>, timeoutMs: number): Promise<AnswerOf<Name>> {
-    return this.link.ask(rpc, request, timeoutMs);
+    const answer = this.link.ask(rpc, request, timeoutMs);
+    if (rpc === "clock" || rpc === "vitals") this.measure(answer);
+    return answer;
   }
 
   /** Measures how long the peer takes to answer, and compares its clock. */
@@ -156,6 +160,17 @@ export class PeerLink<Other extends Link> {
 
   private get link(): Link {
     return this.other ?? this.grpc;
+  }
+
+  private measure(answer: Promise<unknown>): void {
+    const { clock } = this.deps;
+    const startedMs = clock.monotonicMs();
+    answer.then(
+      () => {
+        this.roundTripMs = clock.monotonicMs() - startedMs;
+      },
+      () => {}, // The link notices a peer that is gone.
+    );
   }
 
   private openOther(): Other {
@@ -200,6 +215,7 @@ export class PeerLink<Other extends Link> {
       this.life = "up";
       this.problem = undefined;
       this.reasons.forget();
+      if (this.roundTripMs === undefined) void this.ask("clock", undefined, limits.peerProbeMs);
       logger.info(caller, "peer became active", fields);
       // The start script of Bitnami's image waits for this line.
       logger.info(caller, "established TCP streaming connection with remote peer", this.endsInLog);
