@@ -35,7 +35,15 @@ export class Gaps {
 
   /** True if no write of this store has the revision, and one that is lost may have it. */
   has(revision: Revision): boolean {
-    return this.list.some(({ last, next }) => revision > last && revision < next);
+    return this.around(revision) !== undefined;
+  }
+
+  around(revision: Revision): Gap | undefined {
+    return this.list.find(({ last, next }) => revision > last && revision < next);
+  }
+
+  get isEmpty(): boolean {
+    return this.list.length === 0;
   }
 
   /** Where a watch can begin that has everything below `next`: there, or after the gap that it is in. */

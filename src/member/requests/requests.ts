@@ -22,6 +22,7 @@ import { type Caller, ownServer } from "../../core/auth/caller.js";
 import type { Effects, ProposedRequests } from "../../core/member/events.js";
 import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/own-program.js";
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
+import { withoutGapOperands } from "../../core/mvcc/gap-compares.js";
 import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
@@ -124,14 +125,19 @@ export class MemberRequests implements Requests {
         own.subject,
       );
     }
-    const isNested = field === RequestField.Txn && needsNesting(core.state.membership);
     const canonical = canonicalRequest(field, body);
-    const done = isNested ? this.proposeNested(canonical, caller) : this.proposeAs(field, canonical, caller);
+    const done =
+      field === RequestField.Txn
+        ? this.proposeTxn(canonical, caller)
+        : this.proposeAs(field, canonical, caller);
     // The applier answers each request with its kind of result.
     return done as Later<ResultOf<Field>>;
   }
 
-  private proposeNested(body: Uint8Array, caller: Caller): Later<ApplyResult> {
+  private proposeTxn(canonical: Uint8Array, caller: Caller): Later<ApplyResult> {
+    const { mvcc, membership } = this.deps.core.state;
+    const body = withoutGapOperands(canonical, mvcc.gaps);
+    if (!needsNesting(membership)) return this.proposeAs(RequestField.Txn, body, caller);
     const request = decodeTxnRequest(body);
     const done = new Later<ApplyResult>();
     this.proposeAs(RequestField.Txn, nestRanges(body), caller).settle({
