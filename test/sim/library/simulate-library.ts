@@ -43,7 +43,7 @@ const smallLimits = {
   clientPageBytes: 50,
   clientComparePageBytes: 50,
   clientCompareAgainMs: 2_000,
-  clientPlainSeatNamesMax: 4,
+  clientReleasedLockNamesMax: 4,
 };
 const endingUsMax = 180_000_000;
 /** A pause before an attempt to connect runs to its end. */
@@ -60,6 +60,8 @@ export function simulateLibrary(options: LibraryOptions): Promise<LibraryResult>
   return outsidePromises(() => {
     const usual = { ...clientLimits };
     Object.assign(clientLimits, smallLimits);
+    // A session releases a lock again only if it remembers the name.
+    if (options.faults.includes("failover")) Object.assign(clientLimits, { clientReleasedLockNamesMax: 24 });
     const takeBack = plant(options.bug);
     try {
       return run(options);

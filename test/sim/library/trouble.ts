@@ -1,5 +1,5 @@
 /** Cuts the line to the programs, compacts the history, and replaces the store by one from a backup or a journal. */
-import { QuorateClientError } from "../../../src/client/index.js";
+import { type QuorateClient, QuorateClientError, WatchCanceledError } from "../../../src/client/index.js";
 import { Dice } from "../dice.js";
 import { clientIn, copied, type Ground, untilAnswered } from "./ground.js";
 import { type TroubleKind, troubles } from "./options.js";
@@ -22,8 +22,8 @@ export class Trouble {
 
   /** Resolves after `stop`, when the last trouble is over. */
   async run(): Promise<void> {
-    const { world, options, journal } = this.ground;
-    void journal.follow(clientIn("a", this.ground));
+    const { world, options } = this.ground;
+    void this.keepJournal(clientIn("a", this.ground));
     const kinds = troubles.filter((kind) => options.faults.includes(kind));
     while (!this.stopped && kinds.length > 0) {
       await world.pause(this.dice.exponential(everyUs));
@@ -31,6 +31,17 @@ export class Trouble {
       const kind = this.dice.pick(kinds);
       world.trace.event(`trouble: ${kind}`);
       await this.make(kind);
+    }
+  }
+
+  /** After a failover that has lost writes, the journal continues on the new timeline. */
+  private async keepJournal(client: QuorateClient, startRevision?: number): Promise<void> {
+    const { options, journal } = this.ground;
+    try {
+      await journal.follow(client, startRevision);
+    } catch (error) {
+      if (!(error instanceof WatchCanceledError && options.faults.includes("failover"))) throw error;
+      await this.keepJournal(client, Number(error.compactRevision));
     }
   }
 
