@@ -167,6 +167,25 @@ describe("layers", () => {
     expect(knowing).toEqual(knowExtensions);
   });
 
+  test("the layers below replication know it by one interface, and few of their files name the standby", () => {
+    const below = sources.filter((file) =>
+      /^src\/(?:core\/(?!replication\/)|member\/|storage\/|net\/)/.test(file),
+    );
+    const knowRoles = below.filter((file) =>
+      importsOf(file).some((imported) =>
+        /^src\/core\/replication\/(?:state|role|role-changes)\.js$/.test(imported),
+      ),
+    );
+    // One builds the state, and one passes it on to src/replication. All others have core/replication/contract.ts.
+    expect(knowRoles).toEqual(["src/core/member/replicated-state.ts", "src/member/contract.ts"]);
+    expect(below.filter((file) => /\.standby\b/.test(code(file)))).toEqual([
+      "src/core/member/replicated-state.ts",
+      "src/member/local-access.ts",
+    ]);
+    // The others have it in a comment, or in the name of a log entry, a bucket or a status, which is stored or sent.
+    expect(below.filter((file) => /standby/i.test(read(file))).length).toBeLessThanOrEqual(21);
+  });
+
   test("what the last release needs stands in folders that only their neighbours know", () => {
     const strangers = sources.filter((file) =>
       importsOf(file).some((path) => {

@@ -168,7 +168,7 @@ export interface MembersResponse {
   backups?:
     | BackupReport
     | undefined;
-  /** See Standby.isSettled in src/core/replication/state.ts. */
+  /** See Replication.isSettled in src/core/replication/contract.ts. */
   isSettled: boolean;
   /** The last store that has replaced another one there. See Standby.switchedTo. */
   switchedTo: string;

@@ -30,7 +30,7 @@ import type { BackupStatus } from "../core/ports/backups.js";
 import type { LeaseTimes } from "../core/ports/peer-rpcs.js";
 import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
-import type { Standby } from "../core/replication/state.js";
+import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
@@ -107,7 +107,7 @@ export interface Access {
   readonly auth: AuthStore;
   readonly keys: KeyAccess;
   readonly usage: UsageLimits;
-  readonly standby: Standby;
+  readonly standby: ReplicationState;
   readonly sessions: Pick<SessionTable, "use">;
   /** Index of the last applied entry. */
   readonly applied: Index;
@@ -167,7 +167,7 @@ export interface Cluster {
   /** True while this member has no vote. */
   readonly isLearner: boolean;
   members(): readonly MemberRecord[];
-  /** True if this member or another one that answers is settled (`Standby.isSettled`). */
+  /** True if this member or another one that answers is settled (`Replication.isSettled`). */
   isSettled(): Promise<boolean>;
   /** What this member knows about a member and the link to it. */
   about(id: MemberId): PeerState;

@@ -17,11 +17,10 @@ import {
 } from "../core/member/replicated-state.js";
 import type { RevisionStore, StoreSnapshot } from "../core/ports/revision-store.js";
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
-import { takenPrefixes } from "../core/replication/incremental-resync.js";
-import { standbyKey } from "../core/replication/record.js";
-import type { Replacement } from "../core/replication/state.js";
+import type { Replacement } from "../core/replication/contract.js";
+import { replicatedPrefixes } from "../core/replication/incremental-resync.js";
+import { replicationKey, type SavedWrites } from "../core/replication/record.js";
 import { commonPosition, positionOf, writesAfter } from "../core/replication/timelines.js";
-import type { GivenUpWrites } from "../gen/quorate.js";
 import { askOthers } from "./ask-others.js";
 import type { PartContext } from "./context.js";
 import type { Stores } from "./contract.js";
@@ -45,7 +44,7 @@ const ofKeys: ReadonlySet<string> = new Set([
   revisionKey,
   scheduledCompactionKey,
   finishedCompactionKey,
-  standbyKey,
+  replicationKey,
 ]);
 
 export class StoreSwitch implements Stores {
@@ -64,7 +63,7 @@ export class StoreSwitch implements Stores {
   ) {
     deps.driver.on("behind", ({ replacement }) => {
       if (replacement !== undefined) this.switchTo(replacement);
-      if (deps.core.state.standby.switchedTo === this.tidied || this.isClosed) return;
+      if (deps.core.state.replication.switchedTo === this.tidied || this.isClosed) return;
       this.tidying ??= repeat(tidyIntervalMs, () => this.tidy(), deps);
     });
   }
@@ -120,7 +119,7 @@ export class StoreSwitch implements Stores {
   /** Removes next stores once all members have switched. One that is away may need them when it comes back. */
   private async tidy(): Promise<void> {
     const { core, peers, nextStores } = this.deps;
-    const { switchedTo, replacement } = core.state.standby;
+    const { switchedTo, replacement } = core.state.replication;
     if (switchedTo === this.tidied || replacement !== undefined) return;
     const own = { memberId: this.options.memberId, members: core.state.membership.members(), peers };
     const answers = await askOthers("describe", undefined, stretched(answerMsMax, this.options), own);
@@ -171,19 +170,19 @@ export class StoreSwitch implements Stores {
     if (core.state !== state) return snapshot.discard();
     logger.info(caller, "switching to the resynced store", { id });
     await keeper.install(snapshot, (replaced) => core.replace(replaced));
-    state.standby.replacement = undefined;
+    state.replication.replacement = undefined;
   }
 
   /** Gives the new store the records of this cluster, at its position in the log. */
   private async adapt(
     store: RevisionStore,
     replacement: Replacement,
-    givenUp: GivenUpWrites | undefined,
+    diverged: SavedWrites | undefined,
   ): Promise<void> {
     const { core, keeper } = this.deps;
     const old = keeper.store;
     for (const [key, value] of old.listState("")) if (!isOfKeys(key)) store.setState(key, value);
-    store.setState(standbyKey, core.state.standby.recordAfter(replacement, givenUp));
+    store.setState(replicationKey, core.state.replication.recordAfter(replacement, diverged));
     store.seal(old.durableApplied);
     await store.flush();
   }
@@ -192,10 +191,10 @@ export class StoreSwitch implements Stores {
   private async saveOwnWrites(
     replacement: Replacement,
     next: RevisionStore,
-  ): Promise<GivenUpWrites | undefined> {
+  ): Promise<SavedWrites | undefined> {
     const { core, keeper, saveWrites, clock, logger } = this.deps;
-    const { mvcc, standby } = core.state;
-    const history = { timelines: standby.histories, revision: mvcc.revision };
+    const { mvcc, replication } = core.state;
+    const history = { timelines: replication.timelines, revision: mvcc.revision };
     const { timeline, revision: last } = positionOf(history);
     const others = replacement === "empty" ? [] : replacement.head.histories;
     const shared = commonPosition(history, others);
@@ -236,5 +235,5 @@ async function sealEmpty(store: RevisionStore): Promise<void> {
 }
 
 function isOfKeys(key: string): boolean {
-  return ofKeys.has(key) || takenPrefixes.some((prefix) => key.startsWith(prefix));
+  return ofKeys.has(key) || replicatedPrefixes.some((prefix) => key.startsWith(prefix));
 }

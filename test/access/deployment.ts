@@ -150,7 +150,7 @@ function stateOf({ member }: RunningServer) {
     },
     members: member.cluster.members().map(({ id, peerUrls }) => [id, peerUrls]),
     alarms: member.upkeep.alarms(),
-    isStandby: standby.isClosed,
+    isStandby: standby.isReadOnly,
   };
 }
 

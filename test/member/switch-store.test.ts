@@ -8,7 +8,7 @@ import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 const stateOf = (): object => ({
   sealedIndex: 9,
   mvcc: { revision: 5 },
-  standby: { histories: [], switchedTo: "" },
+  replication: { timelines: [], switchedTo: "" },
 });
 
 /** Saving the diverged writes fails, after a snapshot has come as far as `snapshot` says. Resolves with how the switch ends. */

@@ -86,7 +86,7 @@ export class MemberCore {
         raft: deps.raft,
         reads: this.reads,
         mayCheckpoint: () => options.leaseCheckpoints && !this.forwarded.isGuarded,
-        isStandby: () => this.replicated.standby.isClosed,
+        isReadOnly: () => this.replicated.replication.isReadOnly,
       },
       deps.state.leases,
     );
@@ -315,7 +315,7 @@ export class MemberCore {
     this.effects.entriesSkipped = true;
   }
 
-  /** Continues with another store. For a standby, that happens in the middle of the entry that asks for it. */
+  /** Continues with another store. In a full resync, that happens in the middle of the entry that asks for it. */
   replace(state: ReplicatedState): void {
     state.agreeWith(this.replicated);
     this.replicated = state;

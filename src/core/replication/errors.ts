@@ -19,7 +19,7 @@ export function writesElsewhere({
   return new WritesElsewhereError({ code: "Other", status: "FailedPrecondition", text });
 }
 
-export function otherHandOver(isFinal: boolean): StoreError {
+export function otherSwitchover(isFinal: boolean): StoreError {
   const what = isFinal ? "this cluster has handed over already" : "this hand-over has ended by itself";
   return new StoreError({ code: "Other", status: "FailedPrecondition", text: `etcdserver: ${what}` });
 }

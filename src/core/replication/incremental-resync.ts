@@ -11,9 +11,12 @@ import type { AuthStore } from "../auth/auth-store.js";
 import { decodeLease } from "../lease/lease.js";
 import { type LeaseTable, leasePrefix } from "../lease/lease-table.js";
 import type { MvccStore } from "../mvcc/store.js";
+import { type KeptRecord, standbyAt } from "./record.js";
+import { newStandby } from "./role.js";
+import { gapsIn } from "./timelines.js";
 
 /** The parts of the state that a standby has as the primary has them. */
-export interface StandbyDeps {
+export interface ReplicationDeps {
   readonly records: StateRecords;
   readonly store: MvccStore;
   readonly leases: LeaseTable;
@@ -22,12 +25,12 @@ export interface StandbyDeps {
   readonly alarms: Alarms;
 }
 
-/** The records of a store that a standby takes over: all but the members and what belongs to the log. */
-export const takenPrefixes = [alarmPrefix, "auth/", leasePrefix, usageLimitsKey] as const;
+/** The records of a store that a standby copies: all but the members and what belongs to the log. */
+export const replicatedPrefixes = [alarmPrefix, "auth/", leasePrefix, usageLimitsKey] as const;
 
 export function copyRecords(
   { records, from, to, isExact }: TakenRecords,
-  { leases, records: own }: Pick<StandbyDeps, "leases" | "records">,
+  { leases, records: own }: Pick<ReplicationDeps, "leases" | "records">,
 ): void {
   const wanted = new Set(records.map(({ key }) => key));
   for (const { key, value } of records) {
@@ -35,7 +38,7 @@ export function copyRecords(
     else own.setState(key, copyBytes(value));
   }
   if (!isExact) return;
-  for (const prefix of takenPrefixes) {
+  for (const prefix of replicatedPrefixes) {
     for (const [key, value] of own.listState(prefix)) {
       if (key < from || key > to || wanted.has(key)) continue;
       const lease = prefix === leasePrefix ? leases.find(decodeLease(value).id) : undefined;
@@ -47,21 +50,52 @@ export function copyRecords(
 
 export function copyRevisions(
   { revisions, revision }: TakenRevisions,
-  { store }: Pick<StandbyDeps, "store">,
+  { store }: Pick<ReplicationDeps, "store">,
 ): void {
   for (const { main, sub, tombstone, keyValue } of revisions)
     store.copy({ main: Number(main), sub, tombstone, keyValue });
   store.raise(Number(revision));
 }
 
-/** Everything is there. */
-export function endTake(
-  { revision, compactRevision }: StandbyTakeHead,
-  { store, auth, usage, alarms }: StandbyDeps,
+export function beginResync(
+  kept: KeptRecord,
+  { histories: timelines, fromRevision, firstPart }: StandbyTakeHead,
+  { store }: ReplicationDeps,
 ): void {
+  const isFull = fromRevision === 0n;
+  // The store may have changed since the primary was asked. An empty one has revision 1.
+  if (store.revision !== (isFull ? 1 : Number(fromRevision))) return;
+  const { role } = kept.record;
+  const before = role.kind === "standby" ? role : undefined;
+  // An attempt that continues with the part of an earlier one still has no older state to show.
+  const standby = newStandby(isFull || before?.isPartial === true, before?.begunMs ?? 0);
+  kept.update({ timelines, role: { ...standby, nextPart: firstPart } });
+  // Before the revisions after a gap come: a watch that has seen a lost one must not get them.
+  store.leaveOut(gapsIn(timelines));
+}
+
+/** Counts a part. False for one of an abandoned attempt. */
+export function acceptPart(kept: KeptRecord, { part }: { readonly part: bigint }): boolean {
+  const { role } = kept.record;
+  if (role.kind !== "standby" || part !== role.nextPart || part === 0n) return false;
+  kept.update({ role: { ...role, nextPart: part + 1n } });
+  return true;
+}
+
+/** Has no effect unless all parts are there. */
+export function endResync(
+  kept: KeptRecord,
+  head: StandbyTakeHead,
+  { store, auth, usage, alarms }: ReplicationDeps,
+): void {
+  const { role } = kept.record;
+  if (role.kind !== "standby" || head.firstPart !== role.nextPart) return;
+  const { revision, compactRevision, histories: timelines } = head;
   store.raise(Number(revision));
   if (Number(compactRevision) > store.compactedRevision) store.compact(Number(compactRevision));
   auth.reload();
   usage.reload();
   alarms.reload();
+  kept.update({ timelines, role: standbyAt(head, role.begunMs) });
+  store.leaveOut(gapsIn(timelines));
 }

@@ -1,136 +1,122 @@
-/** A cluster's replication role and timelines, as its store keeps them. Members of earlier releases read the same record. */
-import type { EpochMs, Index, Term } from "../../base/brand.js";
+/**
+ * A cluster's replication role and timelines, as its store keeps them. Members of earlier releases read the same record. The protobuf
+ * names are public, so they stay; this file translates them.
+ */
+import type { EpochMs } from "../../base/brand.js";
 import { newMessage } from "../../base/new-message.js";
 import {
   type FollowedCluster,
   type GivenUpWrites,
-  type HandOver,
   StandbyState,
   type StandbyTakeHead,
 } from "../../gen/quorate.js";
-import { otherHandOver } from "./errors.js";
+import {
+  type LogPosition,
+  newStandby,
+  type Role,
+  roleDuring,
+  type StandbyRole,
+  type Switchover,
+  switchoverOf,
+} from "./role.js";
 import type { Timeline } from "./timelines.js";
 
-export const standbyKey = "standby/state";
-/** A cluster that has known more sites than this remembers only the newest ones. */
-const relativesMax = 8;
+export const replicationKey = "standby/state";
 
-/** Where a standby is in the log of the primary. */
-export interface LogPosition {
-  /** 0: nowhere, because the store is not of that cluster, or not whole. */
-  readonly index: Index;
-  readonly term: Term;
-  /** Everything is there that was written until then; 0: nothing is known. */
-  readonly timeMs: EpochMs;
-}
+/** Where the diverged writes of this cluster were saved. */
+export type SavedWrites = GivenUpWrites;
 
-/** A primary has stopped its writes. `handOverId`: of the switchover. Until that is final, writes resume by themselves. */
-export interface HandedOver {
-  readonly handOverId: string;
-  readonly isFinal: boolean;
-}
-
-interface Following {
-  readonly logPosition: LogPosition;
-  readonly begunMs: EpochMs;
-  /** The next part of what the store lacks (TakenRevisions.part); 0: none is on its way. */
-  readonly nextPart: bigint;
-  /** Set while the primary refuses the writes that come next in its log, because it has handed over. */
-  readonly primaryHandOver: HandedOver | undefined;
-}
-
-/** All members agree on it. replication/standby/transition.ts derives the role of a running member from it. */
-export type Role =
-  /** A primary, or a standalone cluster. */
-  | { readonly kind: "writable" }
-  /** A standby that has no complete store yet. */
-  | ({ readonly kind: "syncing" } & Following)
-  | ({ readonly kind: "standby" } & Following)
-  /** Another cluster has replaced it, or is about to. `sinceMs`: 0 if that is not known. */
-  | ({ readonly kind: "demoted"; readonly sinceMs: EpochMs } & HandedOver);
-
-export interface StandbyRecord {
+export interface ReplicationRecord {
   readonly role: Role;
-  /** The store's timelines, oldest first. */
-  readonly histories: readonly Timeline[];
+  /** The store's timelines, oldest first; none until the first one is named. */
+  readonly timelines: readonly Timeline[];
   /** Client URLs of the primary, if that is another cluster. */
   readonly others: readonly string[];
   /** The last store that replaced another one (StoreSwitched.id). */
   readonly switchedTo: string;
-  readonly givenUp: GivenUpWrites | undefined;
-  readonly relatives: readonly FollowedCluster[];
+  readonly divergedWrites: SavedWrites | undefined;
+  /** Standbys that this cluster has had, and primaries that it has followed; the newest last. */
+  readonly relatedSites: readonly FollowedCluster[];
 }
 
-export function decodeStandbyRecord(bytes: Uint8Array | undefined): StandbyRecord {
+/** The record of a store in use. */
+export interface KeptRecord {
+  readonly record: ReplicationRecord;
+  update(changes: Partial<ReplicationRecord>): void;
+}
+
+/** Throws errors of several kinds for malformed bytes. */
+export function decodeReplicationRecord(bytes: Uint8Array | undefined): ReplicationRecord {
   const state = StandbyState.decode(bytes ?? new Uint8Array());
-  const { histories, others, switchedTo, givenUp, relatives } = state;
-  return { role: roleOf(state), histories, others, switchedTo, givenUp, relatives };
+  const {
+    histories: timelines,
+    others,
+    switchedTo,
+    givenUp: divergedWrites,
+    relatives: relatedSites,
+  } = state;
+  return { role: roleOf(state), timelines, others, switchedTo, divergedWrites, relatedSites };
 }
 
 function roleOf(state: StandbyState): Role {
-  const { follows, isPartial, isHandedOver, handOverId, isProvisional, begunMs } = state;
-  if (follows) {
-    const { index, term, timeMs, nextPart, isFirstClosed } = state;
-    const primaryHandOver = handOverIn({ isClosed: isFirstClosed, handOverId, isProvisional });
-    const logPosition = { index: Number(index), term: Number(term), timeMs: Number(timeMs) };
-    const kind = isPartial ? "syncing" : "standby";
-    return { kind, logPosition, begunMs: Number(begunMs), nextPart, primaryHandOver };
-  }
-  if (isHandedOver) return { kind: "demoted", handOverId, isFinal: !isProvisional, sinceMs: Number(begunMs) };
-  return { kind: "writable" };
+  const { follows, isPartial, nextPart, handOverId, isProvisional } = state;
+  const begunMs = Number(state.begunMs);
+  const isClosed = follows ? state.isFirstClosed : state.isHandedOver;
+  const switchover = switchoverIn({ isClosed, handOverId, isProvisional });
+  if (!follows) return roleDuring(switchover, begunMs);
+  const logPosition = logPositionIn(state);
+  return { kind: "standby", isPartial, logPosition, begunMs, nextPart, primarySwitchover: switchover };
 }
 
-export function encodeStandbyRecord({ role, ...record }: StandbyRecord): Uint8Array {
-  const common = {
-    ...record,
-    histories: [...record.histories],
-    others: [...record.others],
-    relatives: [...record.relatives],
-  };
-  if (role.kind !== "syncing" && role.kind !== "standby") {
-    const handedOver =
-      role.kind === "demoted"
-        ? {
-            isHandedOver: true,
-            handOverId: role.handOverId,
-            isProvisional: !role.isFinal,
-            begunMs: BigInt(role.sinceMs),
-          }
-        : {};
-    return StandbyState.encode(newMessage(StandbyState, { ...common, ...handedOver })).finish();
-  }
-  const { logPosition, begunMs, nextPart, primaryHandOver } = role;
+export function encodeReplicationRecord(record: ReplicationRecord): Uint8Array {
   const state = newMessage(StandbyState, {
-    ...common,
+    histories: [...record.timelines],
+    others: [...record.others],
+    switchedTo: record.switchedTo,
+    givenUp: record.divergedWrites,
+    relatives: [...record.relatedSites],
+    ...fieldsOf(record.role),
+  });
+  return StandbyState.encode(state).finish();
+}
+
+function fieldsOf(role: Role): Partial<StandbyState> {
+  if (role.kind !== "standby") {
+    const switchover = switchoverOf(role);
+    if (switchover === undefined) return {};
+    const { id, isFinal, sinceMs } = switchover;
+    return { isHandedOver: true, handOverId: id, isProvisional: !isFinal, begunMs: BigInt(sinceMs) };
+  }
+  const { isPartial, logPosition, begunMs, nextPart, primarySwitchover } = role;
+  return {
     follows: true,
-    isPartial: role.kind === "syncing",
+    isPartial,
     index: BigInt(logPosition.index),
     term: BigInt(logPosition.term),
     timeMs: BigInt(logPosition.timeMs),
     begunMs: BigInt(begunMs),
     nextPart,
-    isFirstClosed: primaryHandOver !== undefined,
-    handOverId: primaryHandOver?.handOverId ?? "",
-    isProvisional: primaryHandOver?.isFinal === false,
-  });
-  return StandbyState.encode(state).finish();
+    isFirstClosed: primarySwitchover !== undefined,
+    handOverId: primarySwitchover?.id ?? "",
+    isProvisional: primarySwitchover?.isFinal === false,
+  };
 }
 
-/** Errors: FailedPrecondition for a switchover that has ended. Then nothing changes. Without an id, an operator decides. */
-export function afterHandOver(
-  before: HandedOver | undefined,
-  { successors, id, isFinal }: HandOver,
-): HandedOver | undefined {
-  const isOver = successors.length > 0;
-  if (id !== "") {
-    const isKnown = before?.handOverId === id;
-    const isTaken = before?.isFinal === true && !isKnown;
-    if (isTaken || (!isKnown && (isFinal || !isOver))) throw otherHandOver(isTaken);
-  }
-  return isOver ? { handOverId: id, isFinal: isFinal || id === "" } : undefined;
+/** True in the middle of an incremental resync: the record then lists timelines that the store has not reached yet. */
+export function isResyncing({ role }: ReplicationRecord): boolean {
+  return role.kind === "standby" && role.nextPart !== 0n;
 }
 
-export function logPositionIn({
+/** A standby whose resync has reached the position in `head`. */
+export function standbyAt(head: StandbyTakeHead, begunMs: EpochMs): StandbyRole {
+  return {
+    ...newStandby(false, begunMs),
+    logPosition: logPositionIn(head),
+    primarySwitchover: switchoverIn(head),
+  };
+}
+
+function logPositionIn({
   index,
   term,
   timeMs,
@@ -138,22 +124,8 @@ export function logPositionIn({
   return { index: Number(index), term: Number(term), timeMs: Number(timeMs) };
 }
 
-/** Whether the primary had stopped its writes at the position in this head. */
-export function handOverIn({
-  isClosed,
-  handOverId,
-  isProvisional,
-}: Pick<StandbyTakeHead, "isClosed" | "handOverId" | "isProvisional">): HandedOver | undefined {
-  return isClosed ? { handOverId, isFinal: !isProvisional } : undefined;
-}
-
-/** Remembers the site at `endpoints` as the newest one. */
-export function withSite(sites: readonly FollowedCluster[], endpoints: readonly string[]): FollowedCluster[] {
-  const others = sites.filter((site) => site.endpoints.join() !== endpoints.join());
-  return [...others, { endpoints: [...endpoints] }].slice(-relativesMax);
-}
-
-/** Forgets each site that has one of the URLs of `gone`. */
-export function withoutSite(sites: readonly FollowedCluster[], gone: FollowedCluster): FollowedCluster[] {
-  return sites.filter(({ endpoints }) => !endpoints.some((url) => gone.endpoints.includes(url)));
+function switchoverIn(
+  fields: Pick<StandbyTakeHead, "isClosed" | "handOverId" | "isProvisional">,
+): Switchover | undefined {
+  return fields.isClosed ? { id: fields.handOverId, isFinal: !fields.isProvisional } : undefined;
 }

@@ -14,67 +14,69 @@
  * **A revision has one meaning for ever.** A failover skips all revisions that the old primary may have given to lost writes (mvcc/gaps.ts).
  */
 import { assert } from "../../base/assert.js";
-import type { EpochMs, Index, Revision } from "../../base/brand.js";
+import type { Revision } from "../../base/brand.js";
 import type { StoreError } from "../../base/etcd/errors.js";
 import type { Steps } from "../../base/steps.js";
-import type {
-  FollowBegun,
-  FollowedCluster,
-  FollowedEntry,
-  GivenUpWrites,
-  HandOver,
+import {
+  type FollowedCluster,
+  type FollowedEntry,
   PlaceEntry,
-  Promotion,
   SiteEntry,
   StandbyEntry,
-  StandbyTakeHead,
 } from "../../gen/quorate.js";
+import { decodeRaftRequest, RequestField } from "../apply/raft-request.js";
 import { changesStore } from "../apply/request-table.js";
 import type { ApplyResult } from "../apply/result.js";
-import { notDecided, otherHandOver, writesElsewhere } from "./errors.js";
-import { copyRecords, copyRevisions, endTake, type StandbyDeps } from "./incremental-resync.js";
+import type { Replacement, ReplicatedRequest, Replication } from "./contract.js";
+import { notDecided, writesElsewhere } from "./errors.js";
 import {
-  afterHandOver,
-  decodeStandbyRecord,
-  encodeStandbyRecord,
-  handOverIn,
+  acceptPart,
+  beginResync,
+  copyRecords,
+  copyRevisions,
+  endResync,
+  type ReplicationDeps,
+} from "./incremental-resync.js";
+import {
+  decodeReplicationRecord,
+  encodeReplicationRecord,
+  type KeptRecord,
+  type ReplicationRecord,
+  replicationKey,
+  type SavedWrites,
+  standbyAt,
+} from "./record.js";
+import {
+  acceptsWrites,
   type LogPosition,
-  logPositionIn,
+  newStandby,
+  nowhere,
   type Role,
-  type StandbyRecord,
-  standbyKey,
+  type StandbyRole,
+  switchoverOf,
+} from "./role.js";
+import {
+  beginToFollow,
+  followSwitchover,
+  promote,
+  startTimeline,
+  switchOver,
   withoutSite,
   withSite,
-} from "./record.js";
-import { branch, gapsIn, isNamed, named, newTimeline, type Timeline } from "./timelines.js";
+} from "./role-changes.js";
+import { gapsIn, isNamed, named, type Timeline } from "./timelines.js";
 
-/** An entry of the primary that is to be applied now. */
-export interface EntryToApply {
-  readonly index: Index;
-  readonly data: Uint8Array;
-}
-
-/** The store that is to replace this one: one that the members have got, or an empty one. */
-export type Replacement = { readonly id: string; readonly head: StandbyTakeHead } | "empty";
-
-const nowhere: LogPosition = { index: 0, term: 0, timeMs: 0 };
-
-export class Standby {
+export class ReplicationState implements Replication, KeptRecord {
   /** Replaced at each change, never modified. */
-  record: StandbyRecord;
-  /** Set until another store has replaced this one (member/switch-store.ts). The next entries wait meanwhile. */
+  record: ReplicationRecord;
   replacement: Replacement | undefined;
-  /**
-   * True while this member knows that the stored role is current. After a start or a long time without a leader, the standby may have been
-   * promoted without its knowledge (replication/standby/verification.ts).
-   */
   isSettled = false;
   /** Since the start of this member. */
   private readonly arrivals = new Map<string, number>();
 
-  constructor(private readonly deps: StandbyDeps) {
-    this.record = decodeStandbyRecord(deps.records.getState(standbyKey));
-    deps.store.leaveOut(gapsIn(this.histories));
+  constructor(private readonly deps: ReplicationDeps) {
+    this.record = decodeReplicationRecord(deps.records.getState(replicationKey));
+    deps.store.leaveOut(gapsIn(this.timelines));
   }
 
   get role(): Role {
@@ -83,21 +85,21 @@ export class Standby {
 
   /** True if this cluster follows another one. */
   get follows(): boolean {
-    return this.following !== undefined;
+    return this.role.kind === "standby";
   }
 
-  /** True if the writes belong to another cluster. */
-  get isClosed(): boolean {
-    return this.follows || this.isHandedOver;
+  get isReadOnly(): boolean {
+    return !acceptsWrites(this.record.role);
   }
 
   /** True while the store is incomplete and cannot be read. */
   get isPartial(): boolean {
-    return this.role.kind === "syncing";
+    return this.following?.isPartial === true;
   }
 
-  get isHandedOver(): boolean {
-    return this.role.kind === "demoted";
+  /** True from the start of a switchover, although that may still be aborted. */
+  get isDemoted(): boolean {
+    return switchoverOf(this.role) !== undefined;
   }
 
   /** Client URLs of the primary, if that is another cluster. */
@@ -105,9 +107,8 @@ export class Standby {
     return this.record.others;
   }
 
-  /** The store's timelines, oldest first; none until the first one is named. */
-  get histories(): readonly Timeline[] {
-    return this.record.histories;
+  get timelines(): readonly Timeline[] {
+    return this.record.timelines;
   }
 
   /** Of the store: reads before it fail. A standby must have the same as the primary. */
@@ -119,17 +120,16 @@ export class Standby {
     return this.following?.logPosition ?? nowhere;
   }
 
-  get givenUp(): GivenUpWrites | undefined {
-    return this.record.givenUp;
+  get divergedWrites(): SavedWrites | undefined {
+    return this.record.divergedWrites;
   }
 
   get switchedTo(): string {
     return this.record.switchedTo;
   }
 
-  /** The other sites: standbys that this cluster has had, and primaries that it has followed. */
-  get relatives(): readonly FollowedCluster[] {
-    return this.record.relatives;
+  get relatedSites(): readonly FollowedCluster[] {
+    return this.record.relatedSites;
   }
 
   /**
@@ -137,13 +137,13 @@ export class Standby {
    * while another cluster is the primary, Unavailable while this one does not know it yet.
    */
   checkOpen(field: number, body: Uint8Array, awaited?: readonly string[]): void {
-    if ((!this.isClosed && awaited === undefined) || !changesStore(field, body)) return;
+    if ((!this.isReadOnly && awaited === undefined) || !changesStore(field, body)) return;
     throw this.elsewhere(awaited);
   }
 
   /** The error for a request that another cluster must answer, or may have to: `awaited`, as of `checkOpen`. */
   elsewhere(awaited?: readonly string[]): StoreError {
-    return awaited === undefined || this.isClosed ? writesElsewhere(this) : notDecided(awaited);
+    return awaited === undefined || this.isReadOnly ? writesElsewhere(this) : notDecided(awaited);
   }
 
   /** How often a standby has begun to read from any member. So each of them knows whether it continued at another one. */
@@ -159,70 +159,49 @@ export class Standby {
     return { kind: "done" };
   }
 
-  /** The record for the store that replaces this one. */
-  recordAfter(replacement: Replacement, givenUp: GivenUpWrites | undefined): Uint8Array {
-    const common = { begunMs: this.following?.begunMs ?? 0, nextPart: 0n };
-    if (replacement === "empty") {
-      const role = { kind: "syncing", logPosition: nowhere, primaryHandOver: undefined, ...common } as const;
-      return encodeStandbyRecord({ ...this.record, role });
-    }
+  recordAfter(replacement: Replacement, saved: SavedWrites | undefined): Uint8Array {
+    const begunMs = this.following?.begunMs ?? 0;
+    if (replacement === "empty")
+      return encodeReplicationRecord({ ...this.record, role: newStandby(true, begunMs) });
     const { id, head } = replacement;
-    const primaryHandOver = handOverIn(head);
-    const role = { kind: "standby", logPosition: logPositionIn(head), primaryHandOver, ...common } as const;
-    const { histories } = head;
-    return encodeStandbyRecord({
+    return encodeReplicationRecord({
       ...this.record,
-      ...{ role, histories, switchedTo: id, givenUp: givenUp ?? this.givenUp },
+      role: standbyAt(head, begunMs),
+      timelines: head.histories,
+      switchedTo: id,
+      divergedWrites: saved ?? this.divergedWrites,
     });
   }
 
-  /**
-   * Applies an entry about the standby. Returns the entry of the primary that it has, if that is to be applied now, or the steps of a
-   * long one. Errors: FailedPrecondition for a switchover that has ended.
-   */
-  apply({ step }: StandbyEntry): EntryToApply | Steps<ApplyResult> | undefined {
+  /** Only for the log entries of this folder: all members must make the same changes. */
+  update(changes: Partial<ReplicationRecord>): void {
+    this.record = { ...this.record, ...changes };
+    this.deps.records.setState(replicationKey, encodeReplicationRecord(this.record));
+  }
+
+  apply(field: number, body: Uint8Array): ApplyResult | Steps<ApplyResult> | ReplicatedRequest {
+    return this.applyStep(stepOf(field, body)) ?? { kind: "done" };
+  }
+
+  private applyStep(step: Step): Steps<ApplyResult> | ReplicatedRequest | undefined {
+    const { deps } = this;
     switch (step?.$case) {
       case "followed":
         return this.follow(step.value);
       case "takeBegun":
-        this.beginTake(step.value);
+        beginResync(this, step.value, deps);
         break;
       case "records":
-        if (this.isNextPart(step.value)) copyRecords(step.value, this.deps);
+        if (acceptPart(this, step.value)) copyRecords(step.value, deps);
         break;
       case "revisions":
-        if (this.isNextPart(step.value)) copyRevisions(step.value, this.deps);
+        if (acceptPart(this, step.value)) copyRevisions(step.value, deps);
         break;
       case "taken":
-        if (step.value.firstPart === this.following?.nextPart) this.endTake(step.value);
-        break;
-      case "came":
-        this.welcome(step.value);
-        break;
-      case "promotion":
-        this.promote(step.value);
-        break;
-      case "handOver":
-        this.handOver(step.value);
-        break;
-      case "followedCluster":
-        if (this.follows) this.keep({ others: step.value.endpoints });
+        endResync(this, step.value, deps);
         break;
       case "storeCleared":
         return this.replace("empty");
-    }
-    return undefined;
-  }
-
-  /** The same for the entries of feature version 3. */
-  applyPlace({ step }: PlaceEntry): Steps<ApplyResult> | undefined {
-    switch (step?.$case) {
-      case "followBegun":
-        this.beginToFollow(step.value);
-        break;
-      case "promotion":
-        this.promote(step.value);
-        break;
       case "storeSwitched": {
         const { id, head } = step.value;
         // It was promoted meanwhile, or a crash came after the switch.
@@ -230,169 +209,67 @@ export class Standby {
         assert(head !== undefined, "a new store says where it comes from");
         return this.replace({ id, head });
       }
+      case "came":
+        this.welcome(step.value);
+        break;
+      case "forgotten":
+        this.update({ relatedSites: withoutSite(this.relatedSites, step.value) });
+        break;
+      case "followBegun":
+        beginToFollow(this, step.value, deps);
+        break;
+      case "followedCluster":
+        if (this.follows) this.update({ others: step.value.endpoints });
+        break;
+      case "promotion":
+        promote(this, step.value, deps);
+        break;
+      case "handOver":
+        switchOver(this, step.value);
+        break;
+      case "timelineStarted":
+        if (!this.isReadOnly && deps.store.revision <= step.value.divergedRevision)
+          startTimeline(this, { ...step.value, isPractice: false }, 0, deps);
+        break;
     }
     return undefined;
   }
 
-  /** The same for the entries of feature version 4. */
-  applySite({ step }: SiteEntry): void {
-    if (step?.$case === "forgotten") this.keep({ relatives: withoutSite(this.relatives, step.value) });
-    else if (step !== undefined && !this.isClosed && this.deps.store.revision <= step.value.divergedRevision)
-      this.startTimeline({ ...step.value, isPractice: false }, 0);
-  }
-
-  /** True for a request in the log of the primary that was refused there. */
-  wasRefused(field: number, body: Uint8Array): boolean {
-    return this.following?.primaryHandOver !== undefined && changesStore(field, body);
-  }
-
-  /** The primary was demoted, or accepts writes again. Errors: as there. */
-  followHandOver({ step }: StandbyEntry): void {
-    if (step?.$case !== "handOver" || this.following === undefined) return;
-    this.checkTimeline(step.value);
-    const primaryHandOver = afterHandOver(this.following.primaryHandOver, step.value);
-    this.keep({ role: { ...this.following, primaryHandOver } });
-  }
-
-  private get following() {
+  private get following(): StandbyRole | undefined {
     const { role } = this.record;
-    return role.kind === "syncing" || role.kind === "standby" ? role : undefined;
+    return role.kind === "standby" ? role : undefined;
   }
 
   private welcome({ history, endpoints }: { readonly history: string; readonly endpoints: string[] }): void {
-    if (!isNamed(this.histories)) this.keep({ histories: named(this.histories, history) });
+    if (!isNamed(this.timelines)) this.update({ timelines: named(this.timelines, history) });
     if (endpoints.length === 0) return;
     this.arrivals.set(endpoints.join(), this.arrivalsOf(endpoints) + 1);
-    this.keep({ relatives: withSite(this.relatives, endpoints) });
+    this.update({ relatedSites: withSite(this.relatedSites, endpoints) });
   }
 
-  private beginToFollow({ endpoints, atMs, isNew }: FollowBegun): void {
-    const isEmpty = this.deps.store.revision === 1 && this.histories.length === 0;
-    if (this.follows) this.keep({ others: endpoints });
-    else if (isEmpty || !isNew) {
-      const kind = isEmpty ? "syncing" : "standby";
-      const { role: before } = this;
-      // It lacks everything since then.
-      const sinceMs = before.kind === "demoted" ? before.sinceMs : 0;
-      const role = {
-        kind,
-        logPosition: nowhere,
-        begunMs: Math.min(sinceMs || Number(atMs), Number(atMs)),
-        nextPart: 0n,
-        primaryHandOver: undefined,
-      } as const;
-      this.keep({ role, others: endpoints });
-    }
-  }
-
-  /** Errors: FailedPrecondition in a cluster that has begun to follow another one meanwhile, and for a switchover that has ended. */
-  private handOver(value: HandOver): void {
-    if (this.follows) throw writesElsewhere(this);
-    this.checkTimeline(value);
-    const { role } = this;
-    const before = role.kind === "demoted" ? role : undefined;
-    const after = afterHandOver(before, value);
-    const sinceMs = before?.sinceMs || Number(value.atMs);
-    if (after !== undefined)
-      this.keep({ others: value.successors, role: { kind: "demoted", sinceMs, ...after } });
-    else this.keep({ others: [], role: { kind: "writable" } });
-  }
-
-  /** Somebody may have promoted this cluster since a member has found that it was replaced. */
-  private checkTimeline({ ofHistory }: HandOver): void {
-    if (ofHistory !== "" && ofHistory !== this.histories.at(-1)?.id) throw otherHandOver(false);
-  }
-
-  private follow({ after, index, term, timeMs, data }: FollowedEntry): EntryToApply | undefined {
+  private follow({ after, index, term, timeMs, data }: FollowedEntry): ReplicatedRequest | undefined {
     const { following } = this;
     if (following === undefined || following.nextPart !== 0n || Number(after) !== following.logPosition.index)
       return undefined;
     const known = timeMs === 0n ? following.logPosition.timeMs : Number(timeMs);
     const logPosition = { index: Number(index), term: Number(term), timeMs: known };
-    this.keep({ role: { ...following, logPosition } });
-    return data.length === 0 ? undefined : { index: Number(index), data };
+    this.update({ role: { ...following, logPosition } });
+    if (data.length === 0) return undefined;
+    const request = decodeRaftRequest(data);
+    // The primary has rejected it.
+    if (following.primarySwitchover !== undefined && changesStore(request.field, request.body))
+      return undefined;
+    if (request.field !== RequestField.Standby) return { request, index: Number(index) };
+    const { step } = StandbyEntry.decode(request.body);
+    if (step?.$case === "handOver") followSwitchover(this, step.value);
+    return undefined;
   }
+}
 
-  private beginTake({ histories, fromRevision, firstPart }: StandbyTakeHead): void {
-    const isWhole = fromRevision === 0n;
-    // The store may have changed since the primary was asked. An empty one has revision 1.
-    if (this.deps.store.revision !== (isWhole ? 1 : Number(fromRevision))) return;
-    // An attempt that continues with the part of an earlier one still has no older state to show.
-    const kind = isWhole || this.isPartial ? "syncing" : "standby";
-    const { begunMs = 0 } = this.following ?? {};
-    const role = {
-      kind,
-      logPosition: nowhere,
-      begunMs,
-      nextPart: firstPart,
-      primaryHandOver: undefined,
-    } as const;
-    this.keep({ histories, role });
-    // Before the revisions after a gap come: a watch that has seen a lost one must not get them.
-    this.deps.store.leaveOut(gapsIn(histories));
-  }
+type Step = (StandbyEntry | PlaceEntry | SiteEntry)["step"];
 
-  /** False for a part of an attempt that was given up. */
-  private isNextPart({ part }: { readonly part: bigint }): boolean {
-    const { following } = this;
-    if (following === undefined || part !== following.nextPart || part === 0n) return false;
-    this.keep({ role: { ...following, nextPart: part + 1n } });
-    return true;
-  }
-
-  private endTake(head: StandbyTakeHead): void {
-    endTake(head, this.deps);
-    const { histories } = head;
-    const { begunMs } = this.following!;
-    this.keep({
-      histories,
-      role: {
-        kind: "standby",
-        logPosition: logPositionIn(head),
-        begunMs,
-        nextPart: 0n,
-        primaryHandOver: handOverIn(head),
-      },
-    });
-    this.deps.store.leaveOut(gapsIn(histories));
-  }
-
-  /** The old primary's timeline ends here. Leases get their full time, and alarms of its members go. */
-  private promote(promotion: Promotion): void {
-    const { leases, alarms, auth, usage } = this.deps;
-    const { following, role } = this;
-    // It resumes, and its successor may have accepted writes too.
-    if (role.kind === "demoted") this.startTimeline(promotion, 0);
-    if (following === undefined || this.isPartial) return;
-    leases.forgetCheckpoints();
-    // A part of newer records may have come already.
-    if (following.nextPart !== 0n) {
-      auth.reload();
-      usage.reload();
-      alarms.reload();
-    }
-    for (const alarm of alarms.list()) alarms.deactivate(alarm);
-    this.startTimeline(promotion, following.logPosition.timeMs);
-  }
-
-  /** `endedMs`: of the last timeline; 0 if it is not known. */
-  private startTimeline({ history, firstRevision, isPractice }: Promotion, endedMs: EpochMs): void {
-    const { store } = this.deps;
-    const lastRevision = store.revision;
-    const first = Number(firstRevision) > lastRevision + 1 ? Number(firstRevision) : 0;
-    const before = { timelines: this.histories, revision: lastRevision };
-    const histories = branch(before, newTimeline(history, first), endedMs);
-    if (isPractice) this.keep({ histories: [], role: { kind: "writable" }, others: [], relatives: [] });
-    else {
-      if (this.isClosed) this.keep({ relatives: withSite(this.relatives, this.others) });
-      this.keep({ histories, role: { kind: "writable" }, others: [] });
-    }
-    store.leaveOut(gapsIn(histories));
-    if (first !== 0) store.raise(first);
-  }
-
-  private keep(changes: Partial<StandbyRecord>): void {
-    this.record = { ...this.record, ...changes };
-    this.deps.records.setState(standbyKey, encodeStandbyRecord(this.record));
-  }
+/** Feature versions 2, 3 and 4 each have an entry type of their own. */
+function stepOf(field: number, body: Uint8Array): Step {
+  if (field === RequestField.Standby) return StandbyEntry.decode(body).step;
+  return field === RequestField.Place ? PlaceEntry.decode(body).step : SiteEntry.decode(body).step;
 }

@@ -47,3 +47,14 @@ export function leavesTimeline(entry: Pick<Entry, "type" | "data">): boolean {
   const step = StandbyEntry.decode(body).step?.$case;
   return step !== "came" && step !== "handOver";
 }
+
+/** The request that gives the current timeline its id, unless it has one. */
+export function namingRequest(id: string): {
+  readonly field: typeof RequestField.Standby;
+  readonly body: Uint8Array;
+} {
+  const body = StandbyEntry.encode({
+    step: { $case: "came", value: { history: id, endpoints: [] } },
+  }).finish();
+  return { field: RequestField.Standby, body };
+}

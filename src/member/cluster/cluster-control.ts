@@ -50,7 +50,7 @@ export class ClusterControl implements Cluster {
 
   async isSettled(): Promise<boolean> {
     const { core, peers } = this.deps;
-    if (core.state.standby.isSettled) return true;
+    if (core.state.replication.isSettled) return true;
     const own = { memberId: this.options.memberId, members: this.members(), peers };
     const answers = await askOthers("describe", undefined, stretched(settledMsMax, this.options), own);
     return answers.some(({ answer }) => answer !== "silent" && answer.isSettled);

@@ -63,7 +63,7 @@ function hasRoleEntry(log: MemoryLog, after: Index): boolean {
   return false;
 }
 
-/** At any revision, and without a gap, as in etcd. It has no effect in a standby. */
+/** At any revision, and without a gap, as in etcd. It has no effect in a read-only cluster. */
 function timelineStart(history: string): Uint8Array {
   const value = { history, firstRevision: 0n, divergedRevision: BigInt(Number.MAX_SAFE_INTEGER) };
   const body = SiteEntry.encode({ step: { $case: "timelineStarted", value } }).finish();

@@ -42,9 +42,9 @@ export interface BackupOptions {
 }
 
 /** The replication role of the cluster, as this member has applied it. */
-interface Role {
+interface Site {
   readonly follows: boolean;
-  readonly histories: readonly Timeline[];
+  readonly timelines: readonly Timeline[];
 }
 
 interface BackupsDeps {
@@ -52,7 +52,7 @@ interface BackupsDeps {
   readonly cluster: Pick<Cluster, "leader" | "members">;
   readonly log: ArchivedLog;
   readonly peers: PeerAsker;
-  readonly role: () => Role;
+  readonly role: () => Site;
   readonly disk: BackupDisk;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
   readonly logger: Logger;
@@ -94,11 +94,11 @@ export class Backups implements MemberBackups {
     const failed = (error: unknown): void => this.fail(error);
     this.archiver = new LogArchiver(options.directory, { log, clock, disk, failed });
     this.archivedMs = clock.monotonicMs();
-    this.timelines = deps.role().histories;
+    this.timelines = deps.role().timelines;
     const look = async (): Promise<void> => {
       do {
         if (this.hasNewTimeline) this.attempt = noAttempt;
-        this.timelines = deps.role().histories;
+        this.timelines = deps.role().timelines;
         if (deps.role().follows) return this.standDown();
         await this.decide();
         if (this.saves) await this.saveDue();
@@ -155,8 +155,8 @@ export class Backups implements MemberBackups {
   }
 
   private get hasNewTimeline(): boolean {
-    const { histories } = this.deps.role();
-    return histories !== this.timelines && branchPointOf(histories) !== branchPointOf(this.timelines);
+    const { timelines } = this.deps.role();
+    return timelines !== this.timelines && branchPointOf(timelines) !== branchPointOf(this.timelines);
   }
 
   /** The cluster is a standby. The primary has its own backups. */
@@ -321,7 +321,7 @@ export function openBackups(
   { clock, logger, disk }: Pick<BackupsDeps, "clock" | "logger" | "disk">,
 ): MemberBackups {
   const { cluster, peers } = member;
-  const role = (): Role => member.core.state.standby;
+  const role = (): Site => member.core.state.standby;
   const log = archivedLog(member);
   const upkeep = { openStore: () => member.keeper.openView() };
   return new Backups(options, { clock, logger, upkeep, cluster, peers, role, disk, log });

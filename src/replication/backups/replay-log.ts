@@ -16,7 +16,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { Entry } from "../../core/raft/types.js";
-import { standbyKey } from "../../core/replication/record.js";
+import { replicationKey } from "../../core/replication/record.js";
 import { isRoleEntry, storeEntryKind } from "../../core/replication/store-entries.js";
 import { StandbyState } from "../../gen/quorate.js";
 import { restoreState } from "../../member/start/restore-state.js";
@@ -86,7 +86,7 @@ class Replay {
     private readonly last: Revision,
   ) {
     this.verified = state.mvcc.revision;
-    this.sealedRole = state.records.getState(standbyKey);
+    this.sealedRole = state.records.getState(replicationKey);
   }
 
   /** Returns false at the end of the replay. Errors: SnapshotError. */
@@ -123,7 +123,7 @@ class Replay {
 
   private seal(): void {
     this.state.seal(this.snapshotRecord);
-    this.sealedRole = this.state.records.getState(standbyKey);
+    this.sealedRole = this.state.records.getState(replicationKey);
   }
 }
 

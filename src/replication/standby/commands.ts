@@ -27,7 +27,7 @@ import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
 import type { Source } from "./source.js";
 import type { StandbyStatus } from "./status.js";
-import { beginToFollow, clientUrlsOf, refused, writePlace, writeStep } from "./steps.js";
+import { beginToFollow, clientUrlsOf, refused, writeRoleStep, writeStep } from "./steps.js";
 import type { Switchover } from "./switchover.js";
 
 /** For each call to the other cluster. */
@@ -67,7 +67,7 @@ export class StandbyCommands {
       unary(StandbyDefinition, "standbyHandOver", {
         json: ["standby/hand-over"],
         ...row,
-        handle: (request, caller) => this.handOver(request, caller),
+        handle: (request, caller) => this.switchOver(request, caller),
       }),
     ];
   }
@@ -103,33 +103,33 @@ export class StandbyCommands {
   private async promotedBefore(): Promise<StandbyPromoteResponse> {
     const { member, conditions, roles } = this.deps;
     await conditions.until(() => roles.role.kind !== "fenced", { limitMs: fenceMsMax });
-    const { isHandedOver, others, histories } = member.access.standby;
+    const { isDemoted, others, timelines } = member.access.standby;
     const nothing = "this cluster follows no other one, so there is nothing to promote";
     const resume = "to let it accept writes again: quorate standby resume";
-    if (isHandedOver)
+    if (isDemoted)
       throw refused("FailedPrecondition", `${nothing}; it has handed over to ${others.join(",")}; ${resume}`);
     if (roles.role.kind === "fenced")
       throw refused("FailedPrecondition", `${nothing}; it cannot ask whether it was replaced; ${resume}`);
-    if (!roles.acceptsWrites || !wasPromoted(histories)) throw refused("FailedPrecondition", nothing);
+    if (!roles.acceptsWrites || !wasPromoted(timelines)) throw refused("FailedPrecondition", nothing);
     return this.promoted({ wasPromoted: true });
   }
 
   /** The copy becomes a standalone cluster. The primary continues with its other standbys, and forgets this one. */
   private async promoteDrill(caller: Caller): Promise<StandbyPromoteResponse> {
     const { member, source, random } = this.deps;
-    const { histories, logPosition } = member.access.standby;
+    const { timelines, logPosition } = member.access.standby;
     const left = clientUrlsOf(member);
     const value = { history: randomId(random), firstRevision: 0n, isPractice: true };
     // First, while the connection is in use.
-    await source.confirm?.({ history: histories.at(-1)?.id ?? "", revision: 0n, left }).catch(() => {});
-    await writePlace(member, { $case: "promotion", value }, caller);
+    await source.confirm?.({ history: timelines.at(-1)?.id ?? "", revision: 0n, left }).catch(() => {});
+    await writeRoleStep(member, { $case: "promotion", value }, caller);
     const header = generatedHeader(member);
     return { header, revision: header.revision, timeMs: BigInt(logPosition.timeMs), wasPromoted: false };
   }
 
   private promoted(how: { readonly wasPromoted: boolean }): StandbyPromoteResponse {
     const { member } = this.deps;
-    const ended = member.access.standby.histories.at(-2);
+    const ended = member.access.standby.timelines.at(-2);
     const [revision, timeMs] = [ended?.lastRevision ?? 0n, ended?.endedMs ?? 0n];
     return { header: generatedHeader(member), revision, timeMs, ...how };
   }
@@ -165,7 +165,7 @@ export class StandbyCommands {
   private checkRelated(theirs: readonly Timeline[]): void {
     const { member } = this.deps;
     const own = member.timelines.history;
-    const isSame = !member.access.standby.isClosed && theirs.at(-1)?.id === own.timelines.at(-1)?.id;
+    const isSame = !member.access.standby.isReadOnly && theirs.at(-1)?.id === own.timelines.at(-1)?.id;
     if (isSame && theirs.length > 0) throw refused("InvalidArgument", "a cluster cannot follow itself");
     if (own.revision > 1 && commonPosition(own, theirs) === undefined)
       throw refused(
@@ -182,7 +182,10 @@ export class StandbyCommands {
   }
 
   /** A step of a switchover, a demotion by an operator, or `standby resume`. */
-  private async handOver(request: StandbyHandOverRequest, caller: Caller): Promise<StandbyHandOverResponse> {
+  private async switchOver(
+    request: StandbyHandOverRequest,
+    caller: Caller,
+  ): Promise<StandbyHandOverResponse> {
     const { member, clock, roles } = this.deps;
     const { successors, id, isFinal, force = false } = request;
     const isResume = successors.length === 0 && id === "";

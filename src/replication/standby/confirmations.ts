@@ -91,7 +91,7 @@ export class Confirmations {
   }
 
   private confirmedBy(standby: string): Revision {
-    const current = this.deps.member.access.standby.histories.at(-1)?.id;
+    const current = this.deps.member.access.standby.timelines.at(-1)?.id;
     return this.timeline === current ? (this.confirmed.get(standby) ?? 0) : 0;
   }
 

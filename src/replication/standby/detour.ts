@@ -78,7 +78,7 @@ export class StandbyDetour implements Detour {
     if (this.site === undefined) return undefined;
     const { standby } = this.site.member.access;
     const { awaited } = this.site.roles;
-    return awaited === undefined && !standby.isClosed ? undefined : standby.elsewhere(awaited);
+    return awaited === undefined && !standby.isReadOnly ? undefined : standby.elsewhere(awaited);
   }
 
   /**
@@ -97,8 +97,8 @@ export class StandbyDetour implements Detour {
 
   obstacle(routed: RoutedCall): Obstacle | undefined {
     const { member, roles } = this.site!;
-    const { isClosed, isPartial, follows } = member.access.standby;
-    if (!isClosed && roles.awaited === undefined) return undefined;
+    const { isReadOnly, isPartial, follows } = member.access.standby;
+    if (!isReadOnly && roles.awaited === undefined) return undefined;
     const blocks: Need[] = ["primary", "preferPrimary"];
     if (isPartial) blocks.push("copy");
     // A watch at a cluster that follows nobody would stay silent.
@@ -132,7 +132,7 @@ export class StandbyDetour implements Detour {
   interruption(routed: RoutedCall): unknown {
     const isBlocked = this.obstacle(routed)?.blocks.includes(routed.need) === true;
     // A member that only asks who the primary is keeps its calls.
-    const mustEnd = this.site!.member.access.standby.isClosed && isBlocked;
+    const mustEnd = this.site!.member.access.standby.isReadOnly && isBlocked;
     return mustEnd ? this.errorFor(routed, "ofOpenCall") : undefined;
   }
 
@@ -156,17 +156,17 @@ export class StandbyDetour implements Detour {
 
   private update(): void {
     const { member, roles } = this.site!;
-    const { isClosed, isPartial } = member.access.standby;
+    const { isReadOnly, isPartial } = member.access.standby;
     const primary = this.primary();
-    const seen = [roles.role.kind, this.isPrimarySilent, isClosed, isPartial, primary].join();
+    const seen = [roles.role.kind, this.isPrimarySilent, isReadOnly, isPartial, primary].join();
     if (seen === this.seen) return;
     this.seen = seen;
-    this.closedMs = isClosed ? (this.closedMs ?? this.clock.monotonicMs()) : undefined;
+    this.closedMs = isReadOnly ? (this.closedMs ?? this.clock.monotonicMs()) : undefined;
     this.forwarding?.target.setEndpoints(primary);
     this.listener?.();
     if (this.refusal === undefined) this.waits.release();
     this.grace = undefined;
-    if (!isClosed && this.former.length > 0) {
+    if (!isReadOnly && this.former.length > 0) {
       const untilMs = this.clock.monotonicMs() + standbyLimits.formerTokensMs;
       this.grace = { untilMs, authRevision: member.access.auth.revision };
       this.forwarding?.target.setEndpoints(this.former);
@@ -182,8 +182,7 @@ export class StandbyDetour implements Detour {
   }
 
   private get isPrimarySilent(): boolean {
-    const { role } = this.site!.roles;
-    return role.kind === "standby" && role.isPrimarySilent;
+    return this.site?.roles.isPrimarySilent === true;
   }
 
   /** A standby that has lost the primary is like a member without a leader: it would keep such a watch from the newest state. */
@@ -225,7 +224,7 @@ export class StandbyDetour implements Detour {
     if (roles.role.kind === "fenced" && member.cluster.leader === 0n)
       return isGoClient(call) ? standbyLimits.fencedAttemptMs : standbyLimits.fencedHoldMs;
     const isEtcd3 = call.metadata("user-agent")?.includes("grpc-node-js") === true;
-    if (!isEtcd3 || !member.access.standby.isHandedOver || this.closedMs === undefined) return 0;
+    if (!isEtcd3 || !member.access.standby.isDemoted || this.closedMs === undefined) return 0;
     return Math.min(this.closedMs + standbyLimits.breakerMs - this.clock.monotonicMs(), timeoutMs / 2);
   }
 

@@ -7,7 +7,7 @@ import type { ClusterId, EpochMs } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
 import { inSteps } from "../../base/next-turn.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { LogPosition } from "../../core/replication/record.js";
+import type { LogPosition } from "../../core/replication/role.js";
 import { newTimeline, type Timeline } from "../../core/replication/timelines.js";
 import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision } from "../../gen/quorate.js";
 import { formatId } from "../../member/ids.js";

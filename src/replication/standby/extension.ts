@@ -168,8 +168,8 @@ function sourceOf(
 ): Source {
   if (flagOf(settings) === "directory") return new DirectorySource(settings.urls[0]!, clock);
   const remembered = (): Remembered => {
-    const { follows, others, histories } = member.access.standby;
-    return follows ? { urls: others, history: histories.at(-1)?.id ?? "" } : { urls: [], history: "" };
+    const { follows, others, timelines } = member.access.standby;
+    return follows ? { urls: others, history: timelines.at(-1)?.id ?? "" } : { urls: [], history: "" };
   };
   return new ClusterSource(settings, { remembered, connect, clock });
 }

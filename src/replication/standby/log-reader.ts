@@ -117,7 +117,7 @@ export class LogReader {
   }
 
   private get isOnTimeline(): boolean {
-    return this.deps.member.access.standby.histories.at(-1)?.id === this.request.history;
+    return this.deps.member.access.standby.timelines.at(-1)?.id === this.request.history;
   }
 
   private checkPosition(): void {

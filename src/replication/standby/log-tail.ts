@@ -4,7 +4,7 @@
  */
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
-import type { LogPosition } from "../../core/replication/record.js";
+import type { LogPosition } from "../../core/replication/role.js";
 import { leavesTimeline, storeEntryKind } from "../../core/replication/store-entries.js";
 import type { FollowedEntry } from "../../gen/quorate.js";
 import { type ArchiveSegment, type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";

@@ -10,7 +10,7 @@ import type { TimelineStarted } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
 import { standbyLimits } from "./limits.js";
-import { clientUrlsOf, refused, writePlace, writeSite, writeStep } from "./steps.js";
+import { clientUrlsOf, refused, writeRoleStep, writeSite, writeStep } from "./steps.js";
 
 export interface TimelineDeps {
   readonly member: Member;
@@ -27,7 +27,7 @@ export async function promoteWithGap(
 ): Promise<void> {
   const firstRevision = BigInt(firstUnusedRevision(known, clock.nowMs()));
   const value = { history: randomId(random), firstRevision, isPractice: false };
-  await writePlace(member, { $case: "promotion", value }, caller);
+  await writeRoleStep(member, { $case: "promotion", value }, caller);
 }
 
 /**
@@ -39,7 +39,7 @@ export async function continueAbove(deps: TimelineDeps, revision: Revision, call
   if (revision > standbyLimits.reportedRevisionMax)
     throw refused("InvalidArgument", `revision ${revision} is too large`);
   await member.requests.linearize(caller);
-  if (member.access.standby.isClosed || member.header().revision > revision) return;
+  if (member.access.standby.isReadOnly || member.header().revision > revision) return;
   const firstRevision = BigInt(firstUnusedRevision({ revision, ageMs: 0 }, clock.nowMs()));
   const value = { history: randomId(random), firstRevision, divergedRevision: BigInt(revision) };
   try {
@@ -63,11 +63,11 @@ async function startTimelineByPause(
   { history, firstRevision }: TimelineStarted,
   caller: Caller,
 ): Promise<void> {
-  const { histories, relatives } = member.access.standby;
-  const successors = relatives.at(-1)?.endpoints ?? clientUrlsOf(member);
-  const pause = { successors, id: history, isFinal: false, atMs: 0n, ofHistory: histories.at(-1)?.id ?? "" };
+  const { timelines, relatedSites } = member.access.standby;
+  const successors = relatedSites.at(-1)?.endpoints ?? clientUrlsOf(member);
+  const pause = { successors, id: history, isFinal: false, atMs: 0n, ofHistory: timelines.at(-1)?.id ?? "" };
   await writeStep(member, { $case: "handOver", value: pause }, caller);
-  await writePlace(
+  await writeRoleStep(
     member,
     { $case: "promotion", value: { history, firstRevision, isPractice: false } },
     caller,

@@ -26,7 +26,7 @@ import { lackingIn } from "./store-sender.js";
 
 interface LeftStandby {
   readonly endpoints: readonly string[];
-  /** Standby.arrivalsOf when it left. */
+  /** ReplicationState.arrivalsOf when it left. */
   readonly arrivals: number;
   readonly atMs: EpochMs;
 }
@@ -105,7 +105,9 @@ export class Primary {
   private isAway({ endpoints, arrivals, atMs }: LeftStandby): boolean {
     const { member, clock } = this.deps;
     const { standby } = member.access;
-    const newest = standby.relatives.findLast((one) => one.endpoints.some((url) => endpoints.includes(url)));
+    const newest = standby.relatedSites.findLast((one) =>
+      one.endpoints.some((url) => endpoints.includes(url)),
+    );
     if (newest?.endpoints.join() !== endpoints.join()) return false;
     return standby.arrivalsOf(endpoints) === arrivals && clock.nowMs() - atMs > awayMsMin;
   }
@@ -217,7 +219,7 @@ export class Primary {
     for (const reader of this.readers)
       if (reader.request.endpoints.join() === endpoints.join()) this.readers.delete(reader);
     await member.requests.linearize(caller);
-    if (member.access.standby.relatives.some((site) => isGone(site.endpoints)))
+    if (member.access.standby.relatedSites.some((site) => isGone(site.endpoints)))
       await writeSite(member, { $case: "forgotten", value: { endpoints } }, caller);
   }
 

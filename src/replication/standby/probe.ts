@@ -60,11 +60,11 @@ export class Probe {
     const { member, clock, conditions, roles } = this.deps;
     while (!signal.aborted) {
       const { kind } = roles.role;
-      const { relatives, histories } = member.access.standby;
+      const { relatedSites, timelines } = member.access.standby;
       const isOutdated = (): boolean =>
         roles.role.kind !== kind ||
-        member.access.standby.relatives !== relatives ||
-        member.access.standby.histories !== histories;
+        member.access.standby.relatedSites !== relatedSites ||
+        member.access.standby.timelines !== timelines;
       await this.look();
       const dueMs = clock.monotonicMs() + intervalMs;
       await conditions.until(isOutdated, { signal, limitMs: intervalMs });
@@ -77,9 +77,9 @@ export class Probe {
 
   private get urls(): readonly string[] {
     const { member, source } = this.deps;
-    const { follows, others, relatives } = member.access.standby;
+    const { follows, others, relatedSites } = member.access.standby;
     if (follows) return source.names;
-    return [...new Set([...others, ...relatives.flatMap(({ endpoints }) => endpoints)])];
+    return [...new Set([...others, ...relatedSites.flatMap(({ endpoints }) => endpoints)])];
   }
 
   private async look(): Promise<void> {
@@ -113,7 +113,7 @@ export class Probe {
 
   private noteOtherPrimary(related: readonly Answer[]): void {
     const { member, roles } = this.deps;
-    const own = member.access.standby.histories.at(-1)?.id;
+    const own = member.access.standby.timelines.at(-1)?.id;
     // This cluster itself may have got an address of the other one.
     const forks = related.filter(({ status }) => status.histories.at(-1)?.id !== own);
     this.otherPrimaryUrls = roles.role.kind === "primary" ? primaryAmong(forks) : [];

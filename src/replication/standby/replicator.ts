@@ -11,7 +11,7 @@ import { AuthError, QuorateClientError, TlsError } from "../../client/errors.js"
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { EntryType } from "../../core/raft/types.js";
-import type { Standby } from "../../core/replication/state.js";
+import type { ReplicationState } from "../../core/replication/state.js";
 import { storeEntryKind } from "../../core/replication/store-entries.js";
 import { commonPosition } from "../../core/replication/timelines.js";
 import {
@@ -27,7 +27,7 @@ import { FullResync, type Progress } from "./full-resync.js";
 import { withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import { type Followed, LogGone, type Source } from "./source.js";
-import { clientUrlsOf, type StandbyStep, writePlace } from "./steps.js";
+import { clientUrlsOf, type StandbyStep, writeRoleStep } from "./steps.js";
 import { StoreTaker } from "./store-receiver.js";
 
 const caller = "extras/standby";
@@ -80,7 +80,7 @@ export class Replicator {
   }
 
   /** Another object after the store was replaced. */
-  private get standby(): Standby {
+  private get standby(): ReplicationState {
     return this.deps.member.access.standby;
   }
 
@@ -94,8 +94,8 @@ export class Replicator {
     if (signal.aborted) return;
     if (this.standby.logPosition.index === 0) await this.take(signal);
     await this.rememberNames();
-    const { logPosition, histories } = this.standby;
-    const history = histories.at(-1)!.id;
+    const { logPosition, timelines } = this.standby;
+    const history = timelines.at(-1)!.id;
     const { endpoints } = this;
     try {
       for await (const followed of source.follow({ ...logPosition, history, endpoints }, signal)) {
@@ -196,7 +196,7 @@ export class Replicator {
     const isApplied = (): boolean => this.standby.switchedTo === id;
     while (!signal.aborted) {
       try {
-        await writePlace(member, { $case: "storeSwitched", value: { id, head } }, ownServer);
+        await writeRoleStep(member, { $case: "storeSwitched", value: { id, head } }, ownServer);
       } catch (error) {
         ignoreAnswer(error);
         // The switch to a large store may outlast the request timeout.
@@ -239,7 +239,7 @@ export class Replicator {
   private async confirm({ awaitedRevision }: Followed): Promise<void> {
     const { revision } = this.deps.member.header();
     if (awaitedRevision === 0 || revision < awaitedRevision) return;
-    const history = this.standby.histories.at(-1)!.id;
+    const history = this.standby.timelines.at(-1)!.id;
     const standby = { endpoints: [...this.endpoints] };
     await this.deps.source.confirm?.({ history, revision: BigInt(revision), left: [], standby });
   }

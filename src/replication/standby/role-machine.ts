@@ -2,21 +2,20 @@
 import { assert } from "../../base/assert.js";
 import type { EpochMs } from "../../base/brand.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { StandbyRecord } from "../../core/replication/record.js";
-import type { Standby } from "../../core/replication/state.js";
+import type { ReplicationRecord } from "../../core/replication/record.js";
+import { acceptsWrites, type Role } from "../../core/replication/role.js";
+import type { ReplicationState } from "../../core/replication/state.js";
 import type { Member } from "../../member/contract.js";
 import type { Conditions } from "./conditions.js";
 import { standbyLimits } from "./limits.js";
 import {
-  acceptsWrites,
   type Effect,
   type Event,
   type Flag,
   initial,
   type Leader,
-  type Role,
   type State,
-  type StoredRole,
+  type Stored,
   type Task,
   type Timer,
   type Transition,
@@ -43,7 +42,7 @@ export class RoleMachine {
   /** Undefined before `start` and after `stop`. */
   private tasks: Tasks | undefined;
   private current: State | undefined;
-  private record: StandbyRecord | undefined;
+  private record: ReplicationRecord | undefined;
   /** The primary's time in the newest news from it, and when that came, on the monotonic clock. */
   private heard = { timeMs: 0 as EpochMs, atMs: 0 };
   private readonly stops = new Map<Task | Timer, () => void>();
@@ -65,15 +64,20 @@ export class RoleMachine {
     return acceptsWrites(this.role);
   }
 
+  /** True at a standby that has had no news from the primary for long. */
+  get isPrimarySilent(): boolean {
+    return this.state.isPrimarySilent;
+  }
+
   /** Client URLs of the cluster that accepts the writes instead of this one; empty if none is known. */
   get primaryEndpoints(): readonly string[] {
-    return this.standby.isClosed ? this.standby.others : [];
+    return this.standby.isReadOnly ? this.standby.others : [];
   }
 
   /** Client URLs of the clusters that may have replaced this one. */
   get otherSites(): readonly string[] {
     const { flag, urls } = this.options;
-    const known = this.standby.relatives.flatMap(({ endpoints }) => endpoints);
+    const known = this.standby.relatedSites.flatMap(({ endpoints }) => endpoints);
     return [...new Set([...(flag === "urls" ? urls : []), ...known])];
   }
 
@@ -130,7 +134,7 @@ export class RoleMachine {
   }
 
   /** Another object after a snapshot or a full resync. */
-  private get standby(): Standby {
+  private get standby(): ReplicationState {
     return this.deps.member.access.standby;
   }
 
@@ -140,13 +144,10 @@ export class RoleMachine {
     return leader === 0n ? "none" : leader === memberId ? "self" : "other";
   }
 
-  private stored(): StoredRole {
-    const { role, follows, relatives, histories } = this.standby;
-    if (follows) return { kind: "standby" };
-    if (role.kind === "demoted")
-      return role.isFinal ? { kind: "demoted" } : { kind: "switching", switchoverId: role.handOverId };
-    const isEmpty = histories.length === 0 && this.deps.member.header().revision === 1;
-    return { kind: "writable", hasOtherSite: relatives.length > 0, isEmpty };
+  private stored(): Stored {
+    const { role, relatedSites, timelines } = this.standby;
+    const isEmpty = timelines.length === 0 && this.deps.member.header().revision === 1;
+    return { role, hasOtherSite: relatedSites.length > 0, isEmpty };
   }
 
   private noteNews(): void {

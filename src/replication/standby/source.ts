@@ -3,7 +3,7 @@ import type { Revision } from "../../base/brand.js";
 import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, QuorateClientError, unsent } from "../../client/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { LogPosition } from "../../core/replication/record.js";
+import type { LogPosition } from "../../core/replication/role.js";
 import type {
   FollowedEntry,
   StandbyConfirmRequest,

@@ -56,15 +56,15 @@ export class StandbyStatus {
   /** How old a standby's state is, and how many revisions it lacks, as far as this member knows. */
   lag(): { readonly ageMs: number; readonly behind: number } {
     const { member, clock, roles, replicator, probe } = this.deps;
-    const { role, histories } = member.access.standby;
-    if (role.kind !== "standby" && role.kind !== "syncing") return { ageMs: 0, behind: 0 };
+    const { role, timelines } = member.access.standby;
+    if (role.kind !== "standby") return { ageMs: 0, behind: 0 };
     const { timeMs } = role.logPosition;
     // Without any data, it is as old as the wait for them.
     const byClockMs = timeMs === 0 ? clock.nowMs() - role.begunMs : probe.primaryNowMs - timeMs;
     return {
       // A wall clock may be wrong. The silence is measured on the monotonic one.
       ageMs: Math.ceil(Math.max(byClockMs, roles.silentMs)),
-      behind: lackingWrites(member, { timelines: histories, revision: replicator.primaryRevision }),
+      behind: lackingWrites(member, { timelines, revision: replicator.primaryRevision }),
     };
   }
 
@@ -102,12 +102,12 @@ export class StandbyStatus {
 
   private status(): StandbyStatusResponse {
     const { member, clock, primary, replicator, verification, probe, findFile } = this.deps;
-    const { follows, isHandedOver, histories, others, logPosition, givenUp } = member.access.standby;
-    const file = givenUp && findFile(givenUp.file);
+    const { follows, isDemoted, timelines, others, logPosition, divergedWrites } = member.access.standby;
+    const file = divergedWrites && findFile(divergedWrites.file);
     return {
       header: generatedHeader(member),
-      role: follows ? "standby" : isHandedOver ? "handed over" : "active",
-      histories: [...histories],
+      role: follows ? "standby" : isDemoted ? "handed over" : "active",
+      histories: [...timelines],
       others: [...others],
       timeMs: BigInt(logPosition.timeMs),
       firstRevision: BigInt(replicator.primaryRevision),
@@ -116,7 +116,7 @@ export class StandbyStatus {
       ageMs: BigInt(this.lag().ageMs),
       takenBytes: BigInt(replicator.progress.takenBytes),
       wholeBytes: BigInt(replicator.progress.wholeBytes),
-      givenUp: file === undefined ? undefined : { ...givenUp!, file },
+      givenUp: file === undefined ? undefined : { ...divergedWrites!, file },
       rivals: [...probe.otherPrimary],
       nowMs: BigInt(Math.round(clock.nowMs())),
       authRevision: BigInt(member.access.auth.enabled ? member.access.auth.revision : 0),

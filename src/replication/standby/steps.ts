@@ -10,7 +10,7 @@ import type { Member } from "../../member/contract.js";
 import { standbyLimits } from "./limits.js";
 
 export type StandbyStep = NonNullable<StandbyEntry["step"]>;
-export type PlaceStep = NonNullable<PlaceEntry["step"]>;
+export type RoleStep = NonNullable<PlaceEntry["step"]>;
 
 /** Errors: as of `Requests.propose`. */
 export async function writeStep(member: Member, step: StandbyStep, caller: Caller): Promise<void> {
@@ -18,7 +18,7 @@ export async function writeStep(member: Member, step: StandbyStep, caller: Calle
 }
 
 /** The same for entries of feature version 3. */
-export async function writePlace(member: Member, step: PlaceStep, caller: Caller): Promise<void> {
+export async function writeRoleStep(member: Member, step: RoleStep, caller: Caller): Promise<void> {
   await member.requests.propose(RequestField.Place, PlaceEntry.encode({ step }).finish(), caller);
 }
 
@@ -33,7 +33,7 @@ export async function writeSite(
 
 /**
  * Makes this cluster follow the one at `endpoints`. `theirs`: its timelines; undefined for a new standby without any data. Errors: as of
- * `writePlace`.
+ * `writeRoleStep`.
  */
 export async function beginToFollow(
   { member, clock }: { readonly member: Member; readonly clock: Clock },
@@ -46,7 +46,7 @@ export async function beginToFollow(
   // It has nothing that was written there since the two parted. The age of its data begins with that.
   const partedMs = Math.min(clock.nowMs(), ...ends.flatMap(({ endedMs }) => Number(endedMs) || []));
   const value = { endpoints: [...endpoints], atMs: BigInt(partedMs), isNew: theirs === undefined };
-  await writePlace(member, { $case: "followBegun", value }, caller);
+  await writeRoleStep(member, { $case: "followBegun", value }, caller);
 }
 
 /** Where clients, and the other cluster, find this one. */

@@ -2,8 +2,9 @@
 import type { EpochMs } from "../../base/brand.js";
 import { decodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
-import { takenPrefixes } from "../../core/replication/incremental-resync.js";
-import { decodeStandbyRecord, standbyKey } from "../../core/replication/record.js";
+import { replicatedPrefixes } from "../../core/replication/incremental-resync.js";
+import { decodeReplicationRecord, replicationKey } from "../../core/replication/record.js";
+import { switchoverOf } from "../../core/replication/role.js";
 import { commonPosition, newTimeline } from "../../core/replication/timelines.js";
 import type {
   StandbyTakeRequest,
@@ -24,17 +25,18 @@ export async function* lackingIn(
   { timeMs, storeBytes }: { readonly timeMs: EpochMs; readonly storeBytes: number },
 ): AsyncGenerator<StandbyTakeResponse> {
   const { records, others } = await readRecords(view);
-  const { histories, role } = decodeStandbyRecord(others.get(standbyKey));
+  const { timelines, role } = decodeReplicationRecord(others.get(replicationKey));
+  const switchover = switchoverOf(role);
   const own = { timelines: [newTimeline(history)], revision: Number(revision) };
   const compactRevision = decodeNumber(others.get(scheduledCompactionKey), -1);
   // Without this revision, a compaction may have dropped the delete of a key that the standby has.
-  const isShared = commonPosition(own, histories)?.revision === own.revision;
+  const isShared = commonPosition(own, timelines)?.revision === own.revision;
   const hasCommon = isShared && own.revision >= compactRevision;
   const from = hasCommon ? own.revision : 0;
   yield {
     ...nothing,
     head: {
-      histories: [...histories],
+      histories: [...timelines],
       index: BigInt(view.applied.index),
       term: BigInt(view.applied.term),
       timeMs: BigInt(timeMs),
@@ -42,9 +44,9 @@ export async function* lackingIn(
       compactRevision: BigInt(compactRevision),
       fromRevision: BigInt(from),
       firstPart: 0n,
-      isClosed: role.kind === "demoted",
-      handOverId: role.kind === "demoted" ? role.handOverId : "",
-      isProvisional: role.kind === "demoted" && !role.isFinal,
+      isClosed: switchover !== undefined,
+      handOverId: switchover?.id ?? "",
+      isProvisional: switchover?.isFinal === false,
       wholeBytes: BigInt(hasCommon ? 0 : storeBytes),
     },
   };
@@ -74,7 +76,7 @@ async function readRecords(
   const others = new Map<string, Uint8Array>();
   for await (const slice of view.state()) {
     for (const [key, value] of slice) {
-      if (takenPrefixes.some((prefix) => key.startsWith(prefix))) records.push({ key, value });
+      if (replicatedPrefixes.some((prefix) => key.startsWith(prefix))) records.push({ key, value });
       else others.set(key, value);
     }
   }

@@ -9,27 +9,16 @@
  * Every task and timer belongs to a state (`activitiesOf`) and stops when the member leaves that state. A standalone member has none.
  */
 import { assert, unreachable } from "../../base/assert.js";
+import { acceptsWrites, type Role } from "../../core/replication/role.js";
 
-/** What the store says. `hasOtherSite`: it had a standby, or was one. `isEmpty`: nothing was ever written. */
-export type StoredRole =
-  | { readonly kind: "writable"; readonly hasOtherSite: boolean; readonly isEmpty: boolean }
-  | { readonly kind: "switching"; readonly switchoverId: string }
-  | { readonly kind: "demoted" }
-  | { readonly kind: "standby" };
-
-export type Role =
-  /** Accepts writes, and knows no other site. */
-  | { readonly kind: "standalone" }
-  | { readonly kind: "primary" }
-  /** Has --standby-of and an empty store, and is about to become a standby. */
-  | { readonly kind: "joining" }
-  /** The store says primary, but the other site may have been promoted. Rejects writes. */
-  | { readonly kind: "fenced" }
-  /** A primary that has paused its writes for a switchover. `isOverdue`: the standby has not completed it in time. */
-  | { readonly kind: "switching"; readonly switchoverId: string; readonly isOverdue: boolean }
-  /** A former primary that follows nobody yet. */
-  | { readonly kind: "demoted" }
-  | { readonly kind: "standby"; readonly isPrimarySilent: boolean };
+/** What the store says. */
+export interface Stored {
+  readonly role: Role;
+  /** It had a standby, or was one. */
+  readonly hasOtherSite: boolean;
+  /** Nothing was ever written. */
+  readonly isEmpty: boolean;
+}
 
 export type Leader = "self" | "other" | "none";
 
@@ -38,13 +27,17 @@ export type Flag = "nothing" | "urls" | "directory";
 
 export interface State {
   readonly role: Role;
-  readonly stored: StoredRole;
+  readonly stored: Stored;
   readonly leader: Leader;
   /** False after a start and after a long time without a leader, until the stored role is known to be current. */
   readonly isVerified: boolean;
   readonly flag: Flag;
   /** True once it is known whether the flag names a related cluster. */
   readonly isFlagChecked: boolean;
+  /** True if the standby has not completed the current switchover in time. */
+  readonly isSwitchoverOverdue: boolean;
+  /** Only at a standby. */
+  readonly isPrimarySilent: boolean;
 }
 
 export type Timer =
@@ -71,7 +64,7 @@ export type Task =
   | "probe";
 
 export type Event =
-  | { readonly type: "stored"; readonly stored: StoredRole }
+  | { readonly type: "stored"; readonly stored: Stored }
   | { readonly type: "leader"; readonly leader: Leader }
   | { readonly type: "verified" }
   /** The process has not run for a long time, so it could not notice that it had no leader. */
@@ -92,9 +85,14 @@ export interface Transition {
 }
 
 /** A member that has just started. It knows no leader yet, and has verified nothing. */
-export function initial(stored: StoredRole, flag: Flag): Transition {
+export function initial(stored: Stored, flag: Flag): Transition {
   const facts = { stored, flag, leader: "none", isVerified: false, isFlagChecked: false } as const;
-  const state = withRole({ ...facts, role: { kind: "standalone" } });
+  const state = withRole({
+    ...facts,
+    isSwitchoverOverdue: false,
+    isPrimarySilent: false,
+    role: { kind: "standalone" },
+  });
   return { state, effects: activitiesOf(state).map((activity) => ({ type: "start", activity })) };
 }
 
@@ -105,7 +103,7 @@ export function transition(before: State, event: Event): Transition {
   const stopped = was.filter((activity) => !is.includes(activity) || activity === restarted);
   const started = is.filter((activity) => !was.includes(activity) || activity === restarted);
 
-  assert(!acceptsWrites(state.role) || state.stored.kind === "writable", "only the log allows writes");
+  assert(!acceptsWrites(state.role) || state.stored.role.kind === "primary", "only the log allows writes");
   assert(state.role.kind !== "primary" || state.isVerified, "a primary has verified its role");
   assert(!is.includes("replicate") || state.leader === "self", "only the leader of a standby replicates");
   return {
@@ -118,10 +116,6 @@ export function transition(before: State, event: Event): Transition {
       ...started.map((activity) => ({ type: "start", activity }) as const),
     ],
   };
-}
-
-export function acceptsWrites({ kind }: Role): boolean {
-  return kind === "standalone" || kind === "primary";
 }
 
 function after(state: State, event: Event): State {
@@ -138,39 +132,37 @@ function after(state: State, event: Event): State {
     case "flagChecked":
       return { ...state, isFlagChecked: true };
     case "primaryHeard":
-      return role.kind === "standby" ? { ...state, role: { ...role, isPrimarySilent: false } } : state;
+      return { ...state, isPrimarySilent: false };
     case "timeout":
       assert(activitiesOf(state).includes(event.timer), "only a running timer fires");
       if (event.timer === "leaderless") return { ...state, isVerified: false };
-      if (role.kind === "switching") return { ...state, role: { ...role, isOverdue: true } };
+      if (role.kind === "switching") return { ...state, isSwitchoverOverdue: true };
       assert(role.kind === "standby", "only a standby listens for the primary");
-      return { ...state, role: { ...role, isPrimarySilent: true } };
+      return { ...state, isPrimarySilent: true };
     default:
       return unreachable(event, "event");
   }
 }
 
 function withRole(state: State): State {
-  const role = roleOf(state);
-  return { ...state, role, isFlagChecked: state.isFlagChecked || role.kind === "standby" };
+  const [before, role] = [state.role, roleOf(state)];
+  const isSameSwitchover =
+    role.kind === "switching" && before.kind === "switching" && role.switchoverId === before.switchoverId;
+  return {
+    ...state,
+    role,
+    isFlagChecked: state.isFlagChecked || role.kind === "standby",
+    isSwitchoverOverdue: state.isSwitchoverOverdue && isSameSwitchover,
+    isPrimarySilent: state.isPrimarySilent && role.kind === "standby",
+  };
 }
 
-function roleOf({ role, stored, isVerified, flag }: State): Role {
-  switch (stored.kind) {
-    case "standby":
-      return role.kind === "standby" ? role : { kind: "standby", isPrimarySilent: false };
-    case "demoted":
-      return stored;
-    case "switching": {
-      const isSame = role.kind === "switching" && role.switchoverId === stored.switchoverId;
-      return isSame ? role : { ...stored, isOverdue: false };
-    }
-    case "writable":
-      // The flag counts only before the role is verified: one that was left behind changes no role later.
-      if (isVerified) return { kind: stored.hasOtherSite ? "primary" : "standalone" };
-      if (flag !== "nothing" && stored.isEmpty) return { kind: "joining" };
-      return { kind: flag === "urls" || stored.hasOtherSite ? "fenced" : "standalone" };
-  }
+function roleOf({ stored, isVerified, flag }: State): Role {
+  if (stored.role.kind !== "primary") return stored.role;
+  // The flag counts only before the role is verified: one that was left behind changes no role later.
+  if (isVerified) return { kind: stored.hasOtherSite ? "primary" : "standalone" };
+  if (flag !== "nothing" && stored.isEmpty) return { kind: "joining" };
+  return { kind: flag === "urls" || stored.hasOtherSite ? "fenced" : "standalone" };
 }
 
 /** The tasks and timers that run in a state. */
@@ -190,7 +182,9 @@ export function activitiesOf(state: State): readonly (Task | Timer)[] {
     case "demoted":
       return [...verification, "probe"];
     case "switching": {
-      const ending = role.isOverdue ? when(leader === "self", "abortSwitchover") : (["switchover"] as const);
+      const ending = state.isSwitchoverOverdue
+        ? when(leader === "self", "abortSwitchover")
+        : (["switchover"] as const);
       return [...verification, ...leaderless, ...ending, "probe"];
     }
     case "standby":
@@ -198,7 +192,7 @@ export function activitiesOf(state: State): readonly (Task | Timer)[] {
         ...verification,
         ...when(leader === "self", "replicate"),
         // Files may arrive as rarely as somebody copies them, and there is no site to ask.
-        ...when(flag !== "directory" && !role.isPrimarySilent, "silence"),
+        ...when(flag !== "directory" && !state.isPrimarySilent, "silence"),
         ...when(flag !== "directory", "probe"),
       ];
   }
@@ -213,9 +207,9 @@ function verificationOf({ role, flag }: State): Task {
 /** The timer that starts from zero although its state continues. */
 function restartedBy({ role }: State, event: Event): Timer | undefined {
   if (event.type === "primaryHeard") return "silence";
-  if (event.type !== "stored" || event.stored.kind !== "switching" || role.kind !== "switching")
+  if (event.type !== "stored" || event.stored.role.kind !== "switching" || role.kind !== "switching")
     return undefined;
-  return event.stored.switchoverId === role.switchoverId ? undefined : "switchover";
+  return event.stored.role.switchoverId === role.switchoverId ? undefined : "switchover";
 }
 
 function when(condition: boolean, activity: Task | Timer): readonly (Task | Timer)[] {

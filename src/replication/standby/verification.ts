@@ -65,7 +65,7 @@ export class Verification {
     await this.verify(signal, async () => {
       if (await member.cluster.isSettled()) return true;
       untilMs ??= clock.monotonicMs() + (urls.length > 0 ? silentMsMax.withFlag : silentMsMax.without);
-      const timeline = member.access.standby.histories.at(-1)?.id ?? "";
+      const timeline = member.access.standby.timelines.at(-1)?.id ?? "";
       const { answers, failures } = await survey(roles.otherSites, this.deps);
       const successor = primaryAmong(
         answers.filter(({ status }) => status.histories.slice(0, -1).some(({ id }) => id === timeline)),

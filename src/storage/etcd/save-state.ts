@@ -26,7 +26,7 @@ import {
 } from "../../core/membership/membership.js";
 import { revisionKeyBytes, revisionKeyMemory, writeRevisionKey } from "../../core/mvcc/revision-key.js";
 import { decodeConfState } from "../../core/raft/codec.js";
-import { standbyKey } from "../../core/replication/record.js";
+import { replicationKey } from "../../core/replication/record.js";
 import { AlarmMember, AlarmType } from "../../gen/etcdserver.js";
 import {
   authKeys,
@@ -104,7 +104,7 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
     case featureVersionKey:
       // A restored cluster has a log of its own.
       return undefined;
-    case standbyKey:
+    case replicationKey:
       return { bucket: "quorateStandby", key: utf8Bytes("state"), value };
     case revisionKey:
       // etcd finds it in its keys, or as the compacted revision (snapshot.ts).

@@ -73,7 +73,7 @@ test("a standby refuses each own write until its promotion, and then begins a hi
   // The old leader of the standby may still send what it has read.
   follow(state, 10, 12, putOf("late"));
   expect([state.store.revision, state.standby.follows]).toEqual([2, false]);
-  expect(state.standby.histories).toMatchObject([{ id: "of the first", lastRevision: 1n }, { id: "own" }]);
+  expect(state.standby.timelines).toMatchObject([{ id: "of the first", lastRevision: 1n }, { id: "own" }]);
 });
 
 test("no revision that the lost cluster may have given out gets another meaning after a promotion", () => {
@@ -199,7 +199,7 @@ test("a cluster that was promoted again does not give way to the one that it has
   // A member found the other cluster before the promotion.
   const value = { successors: ["http://b"], id: "", isFinal: true, atMs: 0n, ofHistory: "of the first" };
   expect(() => apply(state, { $case: "handOver", value })).not.toThrow();
-  expect(state.standby.isClosed).toBe(false);
+  expect(state.standby.isReadOnly).toBe(false);
   apply(state, { $case: "handOver", value: { ...value, ofHistory: "own" } });
-  expect(state.standby.isClosed).toBe(true);
+  expect(state.standby.isReadOnly).toBe(true);
 });

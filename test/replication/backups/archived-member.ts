@@ -122,7 +122,7 @@ export class ArchivedMember implements ArchivedLog {
     await this.archiver.begin(
       name,
       this.idOf(this.applied) ?? { index: 0, term: 0, checksum: undefined },
-      branchPointOf(this.state.standby.histories),
+      branchPointOf(this.state.standby.timelines),
     );
     const snapshot = await openSnapshot(view);
     const chunks: Uint8Array[] = [];

@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
-import type { LogPosition } from "../../../src/core/replication/record.js";
+import type { LogPosition } from "../../../src/core/replication/role.js";
 import { startServer } from "../../../src/embedded/testing.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import type { StandbyTakeHead, StandbyTakeResponse } from "../../../src/gen/quorate.js";

@@ -60,7 +60,7 @@ test("the log of a standby has each kind of failure once, and again after a succ
     follows: true,
     isPartial: false,
     logPosition: { index: 7 },
-    histories: [{ id: "h" }],
+    timelines: [{ id: "h" }],
     others: names,
   };
   const outcomes = [
@@ -90,19 +90,19 @@ test("the log of a standby has each kind of failure once, and again after a succ
 });
 
 test("the switch to a new store is proposed again after the leader has refused it", async () => {
-  const histories = [newTimeline("h")];
+  const timelines = [newTimeline("h")];
   const standby = {
     logPosition: { index: 0 },
-    histories,
+    timelines,
     others: names,
     compactedRevision: 0,
     switchedTo: "",
   };
   const ended = new AbortController();
   const source = {
-    timelines: async () => histories,
+    timelines: async () => timelines,
     take: async function* () {
-      const head = newMessage(StandbyTakeHead, { histories, index: 9n, revision: 9n, compactRevision: 8n });
+      const head = newMessage(StandbyTakeHead, { histories: timelines, index: 9n, revision: 9n, compactRevision: 8n });
       yield newMessage(StandbyTakeResponse, { head });
       yield newMessage(StandbyTakeResponse, { isLast: true });
     },
@@ -123,7 +123,7 @@ test("the switch to a new store is proposed again after the leader has refused i
     Object.assign(standby, { switchedTo: made[0], logPosition: { index: 9 } });
   };
   await replicatorOf(standby, source, silentLogger, {
-    timelines: { history: { timelines: histories, revision: 5 } },
+    timelines: { history: { timelines, revision: 5 } },
     stores: { make, offer: async () => {} },
     requests: { linearize: async () => {}, propose },
   }).run(ended.signal);

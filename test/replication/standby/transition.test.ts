@@ -1,30 +1,36 @@
 /** The state machine of the replication role. If this fails, two sites accept writes, none does, or a task outlives its role. */
+import { inspect } from "node:util";
 import { expect, test } from "vitest";
+import { acceptsWrites, newStandby } from "../../../src/core/replication/role.js";
 import {
-  acceptsWrites,
   activitiesOf,
   type Effect,
   type Event,
   type Flag,
   initial,
   type State,
-  type StoredRole,
+  type Stored,
   transition,
 } from "../../../src/replication/standby/transition.js";
 
-const alone: StoredRole = { kind: "writable", hasOtherSite: false, isEmpty: false };
-const empty: StoredRole = { ...alone, isEmpty: true };
-const primary: StoredRole = { ...alone, hasOtherSite: true };
-const switching = (switchoverId: string): StoredRole => ({ kind: "switching", switchoverId });
+const alone: Stored = { role: { kind: "primary" }, hasOtherSite: false, isEmpty: false };
+const empty: Stored = { ...alone, isEmpty: true };
+const primary: Stored = { ...alone, hasOtherSite: true };
+const switching = (switchoverId: string): Stored => ({
+  ...primary,
+  role: { kind: "switching", switchoverId, sinceMs: 0 },
+});
+const demoted: Stored = { ...primary, role: { kind: "demoted", switchoverId: "", sinceMs: 0 } };
+const standby: Stored = { ...alone, role: newStandby(false, 0) };
 
-const stored = (role: StoredRole): Event => ({ type: "stored", stored: role });
+const stored = (role: Stored): Event => ({ type: "stored", stored: role });
 const leads: Event = { type: "leader", leader: "self" };
 const follows: Event = { type: "leader", leader: "other" };
 const noLeader: Event = { type: "leader", leader: "none" };
 const verified: Event = { type: "verified" };
 
 /** One line for the start and for each event: the role, and what stops (-) and starts (+). */
-function story(role: StoredRole, flag: Flag, events: readonly Event[]): readonly string[] {
+function story(role: Stored, flag: Flag, events: readonly Event[]): readonly string[] {
   const steps = [initial(role, flag)];
   for (const event of events) steps.push(transition(steps.at(-1)!.state, event));
   const shown = (effect: Effect): string =>
@@ -70,18 +76,18 @@ test("a primary that was frozen is fenced, and a standalone member is not", () =
 });
 
 test("a primary that was replaced follows its successor where a flag says so, and otherwise waits for an operator", () => {
-  const replaced = [leads, stored({ kind: "demoted" })];
+  const replaced = [leads, stored(demoted)];
   expect(story(primary, "urls", replaced).at(-1)).toBe("demoted -findSuccessor +rejoin");
   expect(story(primary, "nothing", replaced).at(-1)).toBe("demoted -findSuccessor +catchUp");
 });
 
 test("a flag that was left behind changes no role of a running cluster", () => {
-  const events = [leads, verified, { type: "flagChecked" } as const, stored({ kind: "demoted" })];
+  const events = [leads, verified, { type: "flagChecked" } as const, stored(demoted)];
   expect(story(primary, "urls", events).at(-1)).toBe("demoted");
 });
 
 test("an empty member with the flag becomes a standby, whose leader replicates until its promotion", () => {
-  const events = [follows, stored({ kind: "standby" }), verified, leads, stored(primary)];
+  const events = [follows, stored(standby), verified, leads, stored(primary)];
   expect(story(empty, "urls", events)).toEqual([
     "joining",
     "joining +join",
@@ -106,15 +112,7 @@ test("each switchover gets its full time, and then the leader aborts it", () => 
 });
 
 test("in every reachable state, the effects keep exactly the activities of that state running", () => {
-  const roles = [
-    alone,
-    empty,
-    primary,
-    switching("a"),
-    switching("b"),
-    { kind: "demoted" },
-    { kind: "standby" },
-  ] as const;
+  const roles = [alone, empty, primary, switching("a"), switching("b"), demoted, standby] as const;
   const always: readonly Event[] = [
     ...roles.map(stored),
     ...[leads, follows, noLeader, verified],
@@ -123,7 +121,7 @@ test("in every reachable state, the effects keep exactly the activities of that 
     { type: "primaryHeard" },
   ];
   const states = new Map<string, State>();
-  const reach = (state: State): unknown => states.set(JSON.stringify(state), state);
+  const reach = (state: State): unknown => states.set(inspect(state, { depth: null, sorted: true }), state);
   for (const flag of ["nothing", "urls", "directory"] as const)
     for (const role of roles) reach(initial(role, flag).state);
   for (const before of states.values()) {
@@ -138,7 +136,7 @@ test("in every reachable state, the effects keep exactly the activities of that 
         if (type === "start") running.add(activity);
       }
       expect(running).toEqual(new Set(activitiesOf(state)));
-      const hasOtherSite = state.stored.kind === "writable" && state.stored.hasOtherSite;
+      const hasOtherSite = state.stored.hasOtherSite;
       expect(acceptsWrites(state.role) && hasOtherSite && !state.isVerified).toBe(false);
       reach(state);
     }

@@ -44,7 +44,7 @@ export class Agreement {
       history.apply(name, index, { requestId, outcome: "", revision, compacted: compactedRevision });
     };
     const note = (data: Uint8Array): void => {
-      if (!state.standby.isClosed) this.origins.applied(bytesToLatin1(data), state.standby.histories);
+      if (!state.standby.isReadOnly) this.origins.applied(bytesToLatin1(data), state.standby.timelines);
     };
     const prepare = state.applier.prepare.bind(state.applier);
     state.applier.prepare = (data, index) => {

@@ -114,7 +114,7 @@ function hideGaps({ running }: MemberProcess): void {
   const { core, timelines } = running!;
   Object.defineProperty(timelines, "history", {
     get: () => ({
-      timelines: core.state.standby.histories.map((timeline) => ({ ...timeline, firstRevision: 0n })),
+      timelines: core.state.standby.timelines.map((timeline) => ({ ...timeline, firstRevision: 0n })),
       revision: core.state.mvcc.revision,
     }),
   });

@@ -158,7 +158,7 @@ export class Restores {
     const { chronicle, world } = this.deps;
     // It has no whole store.
     if (standby.isPartial) return undefined;
-    const timelines = standby.histories.length > 0 ? standby.histories : world.origins.first;
+    const timelines = standby.timelines.length > 0 ? standby.timelines : world.origins.first;
     const expected = new Set(chronicle.expected(timelines, mvcc.revision));
     const { timeline } = positionOf({ timelines, revision: mvcc.revision });
     for (const write of chronicle.all) {
