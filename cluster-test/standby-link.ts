@@ -1,7 +1,7 @@
 /**
- * The line between a cluster and its standby breaks, so that connections hang and nobody refuses them. First it is back soon. Then it stays
- * away until the first cluster has compacted its store and dropped the log that the standby needs, as in a long night. Meanwhile the leader
- * of the standby is killed. At last the whole first cluster is away for a moment, and refuses connections. The standby must say each
+ * The link between a cluster and its standby breaks, so that connections hang and nobody refuses them. First it is back soon. Then it stays
+ * away until the primary has compacted its store and dropped the log that the standby needs, as in a long night. Meanwhile the leader
+ * of the standby is killed. At last the whole primary is away for a moment, and refuses connections. The standby must say each
  * time that it is behind, and go on by itself.
  */
 import { setTimeout as delay } from "node:timers/promises";
@@ -20,7 +20,7 @@ import { caughtUp } from "./standby.js";
 import { patienceMs, within } from "./within.js";
 
 export interface StandbyLineOptions {
-  /** Writes that the first cluster takes while the line is broken for long. */
+  /** Writes that the primary takes while the link is broken for long. */
   readonly puts: number;
   readonly log: (line: string) => void;
 }
@@ -45,8 +45,8 @@ export async function runStandbyLine(
   const first = plan.members.slice(0, members);
   // The relays stand in front of the client ports here.
   const servers = first.map((member) => ({ ...member, peerPort: member.clientPort }));
-  const line = await Links.open([plan.members[members]!, ...servers]);
-  const run = new LineRun(binary, plan, line, options);
+  const link = await Links.open([plan.members[members]!, ...servers]);
+  const run = new LinkRun(binary, plan, link, options);
   try {
     return await run.run();
   } finally {
@@ -54,10 +54,10 @@ export async function runStandbyLine(
   }
 }
 
-class LineRun {
+class LinkRun {
   private readonly first: readonly MemberPlan[];
   private readonly second: readonly MemberPlan[];
-  /** Of the first cluster, through the line. */
+  /** Of the primary, through the link. */
   private readonly urls: readonly string[];
   private readonly running = new Map<MemberPlan, RunningMember>();
   private readonly a: QuorateClient;
@@ -66,12 +66,12 @@ class LineRun {
   constructor(
     private readonly binary: ServerBinary,
     private readonly plan: ClusterPlan,
-    private readonly line: Links,
+    private readonly link: Links,
     private readonly options: StandbyLineOptions,
   ) {
     this.first = plan.members.slice(0, members);
     this.second = plan.members.slice(members);
-    const ports = line.relaysOf(0).split(",");
+    const ports = link.relaysOf(0).split(",");
     this.urls = ports.map((relay) => `http://127.0.0.1:${relay.split(":")[1]}`);
     this.a = connect({ endpoints: this.first.map(clientEndpoint) });
     this.b = connect({ endpoints: this.second.map(clientEndpoint) });
@@ -107,14 +107,14 @@ class LineRun {
     await this.saysBehind();
     await this.start(this.first);
     const afterLostClusterMs = await this.goesOn();
-    log(`went on ${afterLostClusterMs} ms after the first cluster was back`);
+    log(`went on ${afterLostClusterMs} ms after the primary was back`);
     return { afterShortMs, afterLongMs, afterLostClusterMs };
   }
 
   async destroy(): Promise<void> {
     await Promise.all([...this.running.values()].map(({ process }) => process.kill()));
     await Promise.all([this.a.close(), this.b.close()]);
-    this.line.close();
+    this.link.close();
     await this.plan.directory.remove();
   }
 
@@ -136,13 +136,13 @@ class LineRun {
     await Promise.all(started.map((member) => member.ready()));
   }
 
-  /** Returns a function that mends the line. */
+  /** Returns a function that heals the link. */
   private cut(): () => void {
     const routes = this.first.flatMap((_, at): Route[] => [
       [0, at + 1],
       [at + 1, 0],
     ]);
-    return this.line.cut(routes);
+    return this.link.cut(routes);
   }
 
   private async write(count: number): Promise<void> {
@@ -168,7 +168,7 @@ class LineRun {
         );
         const wrong = all.find(({ role, timeMs }) => role !== "standby" || Number(timeMs) > fromMs);
         if (wrong !== undefined)
-          throw new Error(`a standby without a line is "${wrong.role}" and up to date`);
+          throw new Error(`a standby without a link is "${wrong.role}" and up to date`);
         if (all.some(({ problem, firstRevision }) => problem !== "" && firstRevision === 0n)) return;
         await delay(pollMs);
       }
@@ -182,7 +182,7 @@ class LineRun {
     await caughtUp(this.b);
     const tookMs = Math.round(performance.now() - fromMs);
     const [a, b] = [await this.a.maintenance.hashKv(), await this.b.maintenance.hashKv()];
-    if (a.hash !== b.hash) throw new Error("the standby has another store than the first cluster");
+    if (a.hash !== b.hash) throw new Error("the standby has another store than the primary");
     return tookMs;
   }
 }

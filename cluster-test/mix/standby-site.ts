@@ -1,6 +1,6 @@
 /**
  * A standby of one member beside the cluster of a mixed run. It lives on the same kind of ground, so it can have the same faults. With TLS,
- * it has another authority than the first cluster, and reaches that one with the changing files of its clients.
+ * it has another authority than the primary, and reaches that one with the changing files of its clients.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { QuorateClient } from "../../src/client/index.js";
@@ -38,9 +38,9 @@ export function argsToFollow(first: Victims): readonly string[] {
   return [...args, "--standby-trusted-ca-file", tls.ca, ...pair];
 }
 
-export class StandbyPlace {
+export class StandbySite {
   readonly nemesis: Nemesis;
-  /** Reads at the standby that the first cluster could judge. */
+  /** Reads at the standby that the primary could judge. */
   comparedReads = 0;
 
   constructor(
@@ -63,9 +63,9 @@ export class StandbyPlace {
     });
   }
 
-  /** Call it when the first cluster has recovered from `bout`. Errors: StandbyFailure. */
+  /** Call it when the primary has recovered from `bout`. Errors: StandbyFailure. */
   recover(bout: readonly TimedFault[]): Promise<void> {
-    // At its start it reads the files of the first cluster's clients too, and ends if it finds half of one.
+    // At its start it reads the files of the primary's clients too, and ends if it finds half of one.
     const felt = bout.filter(({ fault }) => fault.atStandby || fault.kind === replaceAuthority.name);
     return this.judge(async (standby, first) => {
       await this.nemesis.recover(felt);
@@ -73,7 +73,7 @@ export class StandbyPlace {
     });
   }
 
-  /** The last step of a run: the first cluster takes no writes afterwards. Nobody may write `puts` any more. Errors: StandbyFailure. */
+  /** The last step of a run: the primary takes no writes afterwards. Nobody may write `puts` any more. Errors: StandbyFailure. */
   takeOver(puts: readonly Acknowledged[]): Promise<void> {
     return this.judge(async (standby, first) => {
       const revision = await catchUp(standby, first);
@@ -86,7 +86,7 @@ export class StandbyPlace {
       await sameKeys(true);
       const { isPlanned } = this.plan;
       if (!isPlanned) await this.first.killAll();
-      // On a busy machine, the standby may be too far behind for a planned change.
+      // On a busy machine, the standby may be too far behind for a switchover.
       await untilAnswered(() => standby.standby.promote({ afterLastWrite: isPlanned }));
       const { header } = await standby.kv.put("first write", "1");
       if (header!.revision <= revision) throw new Error(`its first write has revision ${header!.revision}`);
@@ -106,7 +106,7 @@ export class StandbyPlace {
   }
 }
 
-/** Resolves with the present revision of the first cluster, when the standby has it. Clocks jump here, so its age says nothing. */
+/** Resolves with the present revision of the primary, when the standby has it. Clocks jump here, so its age says nothing. */
 async function catchUp(standby: QuorateClient, first: QuorateClient): Promise<number> {
   const { revision } = (await untilAnswered(() => first.kv.get("any"))).header!;
   const deadline = performance.now() + recoveryMsMax;
@@ -128,5 +128,5 @@ async function sameHash(standby: QuorateClient, first: QuorateClient, revision: 
   };
   const [found, expected] = await Promise.all([hashOf(standby), hashOf(first)]);
   if (found !== expected)
-    throw new Error(`its hash at revision ${revision} is ${found}, and the first cluster's ${expected}`);
+    throw new Error(`its hash at revision ${revision} is ${found}, and the primary's ${expected}`);
 }

@@ -1,5 +1,5 @@
 /**
- * What operators do wrong with data directories and backups. If these fail, members with different histories work together without a
+ * What operators do wrong with data directories and backups. If these fail, members with different timelines work together without a
  * word, and acknowledged keys are missing on some of them.
  */
 import { mkdirSync, renameSync, rmSync } from "node:fs";

@@ -1,5 +1,5 @@
 /**
- * etcd's own clients with a cluster and its standby among their endpoints. They go on at the one that takes writes, although they know
+ * etcd's own clients with a cluster and its standby among their endpoints. They go on at the one that accepts writes, although they know
  * nothing of standbys.
  */
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -10,20 +10,20 @@ import { leaveOut } from "../support/leave-out.js";
 import { findProgram } from "../support/server-binary.js";
 import { goTool } from "../tools/go-tools.js";
 
-type Order = readonly [title: string, endpointsOf: (places: TwoSites) => readonly string[]];
+type Order = readonly [title: string, endpointsOf: (sites: TwoSites) => readonly string[]];
 const orders: readonly Order[] = [
-  ["the old place first", ({ first, standby }) => [first.endpoint, standby.endpoint]],
-  ["the new place first", ({ first, standby }) => [standby.endpoint, first.endpoint]],
+  ["the old site first", ({ first, standby }) => [first.endpoint, standby.endpoint]],
+  ["the new site first", ({ first, standby }) => [standby.endpoint, first.endpoint]],
 ];
 
 /** A lock of the Go program is lost sooner if nobody renews it. */
 const afterChangeMs = 6_000;
 
 function clientv3Tests(): void {
-  test.for(orders)("works on through a planned change, with %s", async ([, endpointsOf]) => {
-    const places = await startSites();
-    const load = await GoClientLoad.start(endpointsOf(places), { putsPerSecond: 50 });
-    const { kv, standby } = places.standby.client();
+  test.for(orders)("works on through a switchover, with %s", async ([, endpointsOf]) => {
+    const sites = await startSites();
+    const load = await GoClientLoad.start(endpointsOf(sites), { putsPerSecond: 50 });
+    const { kv, standby } = sites.standby.client();
     const keys = async (): Promise<number> => {
       const { count } = await kv.get("go/", { prefix: true, serializable: true, countOnly: true });
       return Number(count);
@@ -41,10 +41,10 @@ function clientv3Tests(): void {
 }
 
 function etcdctlTests(pathOf: () => string | Promise<string>): void {
-  test.for(orders)("puts, reads and watches after a planned change, with %s", async ([, endpointsOf]) => {
-    const places = await startSites();
+  test.for(orders)("puts, reads and watches after a switchover, with %s", async ([, endpointsOf]) => {
+    const sites = await startSites();
     const path = await pathOf();
-    const flags = [`--endpoints=${endpointsOf(places).join()}`];
+    const flags = [`--endpoints=${endpointsOf(sites).join()}`];
     const env = { ETCDCTL_API: "3" };
     const ok = async (...args: readonly string[]): Promise<string> => {
       const { code, stdout, stderr } = await runToEnd(path, [...flags, ...args], { env });
@@ -60,7 +60,7 @@ function etcdctlTests(pathOf: () => string | Promise<string>): void {
     const holder = await lock.stdout.waitFor("the key of the lock", (line) => line.startsWith("l/"));
     for (const value of ["1", "2", "3"]) await ok("put", "k", value);
     await watch.stdout.waitFor("the event", (line) => line === "3");
-    await places.standby.client().standby.promote({ afterLastWrite: true });
+    await sites.standby.client().standby.promote({ afterLastWrite: true });
     for (const value of ["4", "5", "6"]) {
       await ok("put", "k", value);
       expect(await ok("get", "k")).toBe(`k\n${value}`);
@@ -72,18 +72,18 @@ function etcdctlTests(pathOf: () => string | Promise<string>): void {
   });
 }
 
-describe("Go clientv3 with two places", () => {
-  if (findProgram("go") === undefined) leaveOut(["works on through a planned change"], "go is not in PATH");
+describe("Go clientv3 with two sites", () => {
+  if (findProgram("go") === undefined) leaveOut(["works on through a switchover"], "go is not in PATH");
   else clientv3Tests();
 });
 
-describe("etcdctl with two places", () => {
+describe("etcdctl with two sites", () => {
   const path = findProgram("etcdctl");
-  if (path === undefined) leaveOut(["works on through a planned change"], "etcdctl is not in PATH");
+  if (path === undefined) leaveOut(["works on through a switchover"], "etcdctl is not in PATH");
   else etcdctlTests(() => path);
 });
 
-describe("etcdctl of the newest etcd with two places", () => {
-  if (findProgram("go") === undefined) leaveOut(["works on through a planned change"], "go is not in PATH");
+describe("etcdctl of the newest etcd with two sites", () => {
+  if (findProgram("go") === undefined) leaveOut(["works on through a switchover"], "go is not in PATH");
   else etcdctlTests(() => goTool("etcdctl"));
 });

@@ -1,4 +1,4 @@
-/** What a standby does with the log and the store of the first cluster. If this fails, the two have different data under one revision. */
+/** What a standby does with the log and the store of the primary. If this fails, the two have different data under one revision. */
 
 import { expect, test } from "vitest";
 import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
@@ -51,7 +51,7 @@ function follow(state: State, after: number, index: number, data: Uint8Array): v
   apply(state, { $case: "followed", value: newMessage(FollowedEntry, { after: a, index: i, data }) });
 }
 
-test("an entry of the first cluster has its effect once, in its order, whoever repeats it", () => {
+test("an entry of the primary has its effect once, in its order, whoever repeats it", () => {
   const state = freshStandby();
   follow(state, 10, 12, putOf("a"));
   follow(state, 10, 12, putOf("a"));
@@ -174,7 +174,7 @@ test("a lease that ended while the standby was away goes after its keys", () => 
   expect([...state.leases.all()].map(({ id, keys }) => [id, keys])).toEqual([[8n, ["b"]]]);
 });
 
-test("a standby applies the writes that the first cluster has applied around two planned changes at once", () => {
+test("a standby applies the writes that the primary has applied around two switchovers at once", () => {
   const state = freshStandby();
   const handOver = (id: string, successors: string[], isFinal: boolean): Uint8Array => {
     const step: Step = { $case: "handOver", value: { id, successors, isFinal, atMs: 0n, ofHistory: "" } };
@@ -183,7 +183,7 @@ test("a standby applies the writes that the first cluster has applied around two
   };
   follow(state, 10, 11, handOver("one", ["b"], false));
   follow(state, 11, 12, handOver("two", ["b"], false));
-  // The first cluster refuses this one, and the next write too.
+  // The primary refuses this one, and the next write too.
   follow(state, 12, 13, handOver("one", [], false));
   follow(state, 13, 14, putOf("refused"));
   follow(state, 14, 15, handOver("two", [], false));

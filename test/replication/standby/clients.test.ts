@@ -1,4 +1,4 @@
-/** Clients that know both places. If this fails, a planned change or the loss of a place is an outage for them. */
+/** Clients that know both sites. If this fails, a switchover or the loss of a site is an outage for them. */
 import { status } from "@grpc/grpc-js";
 import { expect, onTestFinished, test } from "vitest";
 import { Mutex, openSession } from "../../../src/client/recipes/index.js";
@@ -14,24 +14,21 @@ import { noDeadline, openChannel } from "../../support/open-channel.js";
 import { DailyWork } from "./daily-work.js";
 import { caughtUp, clientOf, startSites, type TwoSites } from "./sites.js";
 
-const orders: readonly (readonly [string, (places: TwoSites) => readonly string[]])[] = [
-  ["the old place", ({ first, standby }) => [first.endpoint, standby.endpoint]],
-  ["the new place", ({ first, standby }) => [standby.endpoint, first.endpoint]],
+const orders: readonly (readonly [string, (sites: TwoSites) => readonly string[]])[] = [
+  ["the old site", ({ first, standby }) => [first.endpoint, standby.endpoint]],
+  ["the new site", ({ first, standby }) => [standby.endpoint, first.endpoint]],
 ];
 
-test.for(orders)(
-  "a client whose list begins with %s works on through a planned change",
-  async ([, listOf]) => {
-    const places = await startSites();
-    const work = await DailyWork.begin(clientOf(listOf(places)));
-    await work.goOn();
-    await places.standby.client().standby.promote({ afterLastWrite: true });
-    await work.goOn();
-    await work.end();
-  },
-);
+test.for(orders)("a client whose list begins with %s works on through a switchover", async ([, listOf]) => {
+  const sites = await startSites();
+  const work = await DailyWork.begin(clientOf(listOf(sites)));
+  await work.goOn();
+  await sites.standby.client().standby.promote({ afterLastWrite: true });
+  await work.goOn();
+  await work.end();
+});
 
-test("a client that knows one name goes where it leads after a planned change", async () => {
+test("a client that knows one name goes where it leads after a switchover", async () => {
   const { first, standby } = await startSites();
   const name = await startProxy(new URL(first.endpoint).host);
   onTestFinished(() => name.stop());
@@ -43,7 +40,7 @@ test("a client that knows one name goes where it leads after a planned change", 
   await work.end();
 });
 
-test("a client whose places change back and forth loses nothing", async () => {
+test("a client whose sites change back and forth loses nothing", async () => {
   const { first, standby } = await startSites();
   const work = await DailyWork.begin(clientOf([first.endpoint, standby.endpoint]));
   await standby.client().standby.promote({ afterLastWrite: true });
@@ -55,7 +52,7 @@ test("a client whose places change back and forth loses nothing", async () => {
   await work.end();
 });
 
-test("a client goes on when the first place is gone and its standby was promoted", async () => {
+test("a client goes on when the primary is gone and its standby was promoted", async () => {
   const { first, standby } = await startSites();
   const client = clientOf([first.endpoint, standby.endpoint]);
   const copy = await client.live("app/");
@@ -76,7 +73,7 @@ test("a member of a standby is healthy for etcdctl, and so is its container", as
   expect([out.toString(), exitCode]).toEqual([expect.stringContaining("is healthy"), 0]);
 });
 
-test("load balancers find the place that takes writes, and nobody restarts a member because of its role", async () => {
+test("load balancers find the site that accepts writes, and nobody restarts a member because of its role", async () => {
   const { first, standby } = await startSites();
   const statusOf = async ({ endpoint }: TwoSites["first"]): Promise<readonly unknown[]> => {
     const paths = ["/health", "/readyz", "/livez", "/readyz?exclude=takes_writes"];
@@ -95,7 +92,7 @@ test("load balancers find the place that takes writes, and nobody restarts a mem
   expect(await statusOf(standby)).toEqual([200, 200, 200, 200, SERVING]);
 });
 
-test("a client that knows only the old place is told the new one", async () => {
+test("a client that knows only the old site is told the new one", async () => {
   const { first, standby } = await startSites();
   await standby.client().standby.promote({ afterLastWrite: true });
   await expect(first.client().kv.put("k", "")).rejects.toThrow(`has handed over, and takes no writes`);

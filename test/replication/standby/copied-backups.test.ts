@@ -1,6 +1,6 @@
 /**
  * A standby often reads a copy of the backups, which a tool such as rsync replaces file by file. If these fail, it stops at a copy, for up to
- * a day, or has other data than its first cluster.
+ * a day, or has other data than its primary.
  */
 
 import { copyFile, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
@@ -28,7 +28,7 @@ async function replaceFiles(files: readonly string[], original: string, copy: st
   }
 }
 
-/** A first cluster, and a copy of its backups in the other place. */
+/** A primary, and a copy of its backups in the other site. */
 class CopiedBackups {
   /** Called while the source waits for its next look. */
   change = async (): Promise<void> => {};
@@ -97,21 +97,21 @@ class CopiedBackups {
     await rm(join(this.copy, file), { force: true });
   }
 
-  async take(): Promise<{ readonly head: StandbyTakeHead; readonly place: LogPosition }> {
+  async take(): Promise<{ readonly head: StandbyTakeHead; readonly site: LogPosition }> {
     const answers: StandbyTakeResponse[] = [];
     for await (const answer of this.source.take()) answers.push(answer);
     const head = answers[0]!.head!;
     expect(answers.at(-1)!.isLast).toBe(true);
-    const place = { index: Number(head.index), term: Number(head.term), timeMs: Number(head.timeMs) };
-    return { head, place };
+    const site = { index: Number(head.index), term: Number(head.term), timeMs: Number(head.timeMs) };
+    return { head, site };
   }
 
-  /** The indexes of the entries after `place`, until the source has `until`. */
-  async follow(place: LogPosition, until: () => number): Promise<number[]> {
+  /** The indexes of the entries after `site`, until the source has `until`. */
+  async follow(site: LogPosition, until: () => number): Promise<number[]> {
     const ended = new AbortController();
     const found: number[] = [];
-    let after = BigInt(place.index);
-    for await (const { entries } of this.source.follow(place, ended.signal)) {
+    let after = BigInt(site.index);
+    for await (const { entries } of this.source.follow(site, ended.signal)) {
       for (const entry of entries) {
         expect(entry.after).toBe(after);
         after = entry.index;
@@ -127,14 +127,14 @@ function numbers(first: number, last: number): number[] {
   return Array.from({ length: last - first + 1 }, (_, at) => first + at);
 }
 
-test("a standby follows a copy to the end that is replaced again and again, while the first cluster writes", async () => {
+test("a standby follows a copy to the end that is replaced again and again, while the primary writes", async () => {
   const backups = await CopiedBackups.open();
   await backups.put(5);
   await backups.member.snapshot();
   await backups.put(1);
   await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
-  const { place } = await backups.take();
-  expect(place.index).toBe(5);
+  const { site } = await backups.take();
+  expect(site.index).toBe(5);
 
   /** What a standby may find there while the copy is being made, one after the other. */
   const states: readonly ((logs: readonly string[], newest: string) => Promise<void>)[] = [
@@ -158,7 +158,7 @@ test("a standby follows a copy to the end that is replaced again and again, whil
     round++;
   };
   const last = 6 + 3 * rounds;
-  expect(await backups.follow(place, () => last)).toEqual(numbers(6, last));
+  expect(await backups.follow(site, () => last)).toEqual(numbers(6, last));
 });
 
 test("a running standby has all that was written, however often the copy is replaced", async () => {
@@ -204,11 +204,11 @@ test("a snapshot is used only when all of it has arrived, and until then the one
   await backups.writeInPlace(newest, 0.9, true);
   await expect(backups.take()).rejects.toThrow(`${newest} is not complete yet, or damaged`);
   await backups.replace([old]);
-  const { place } = await backups.take();
-  expect(place.index).toBe(5);
-  expect(await backups.follow(place, () => 15)).toEqual(numbers(6, 15));
+  const { site } = await backups.take();
+  expect(site.index).toBe(5);
+  expect(await backups.follow(site, () => 15)).toEqual(numbers(6, 15));
   await backups.replace([newest]);
-  expect((await backups.take()).place.index).toBe(10);
+  expect((await backups.take()).site.index).toBe(10);
 });
 
 test("if a part of the log never arrives, the standby takes the snapshot after it", async () => {
@@ -216,17 +216,17 @@ test("if a part of the log never arrives, the standby takes the snapshot after i
   await backups.put(5);
   await backups.member.snapshot();
   await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
-  const { place } = await backups.take();
+  const { site } = await backups.take();
   await backups.put(5);
   await backups.member.snapshot();
   await backups.put(5);
   await backups.replace((await backups.files(".log")).slice(-1));
-  await expect(backups.follow(place, () => 15)).rejects.toThrow("and no newer snapshot");
+  await expect(backups.follow(site, () => 15)).rejects.toThrow("and no newer snapshot");
   await backups.replace((await backups.files(".db")).slice(-1));
-  await expect(backups.follow(place, () => 15)).rejects.toThrow(LogGone);
+  await expect(backups.follow(site, () => 15)).rejects.toThrow(LogGone);
   const next = await backups.take();
-  expect(next.place.index).toBe(10);
-  expect(await backups.follow(next.place, () => 15)).toEqual(numbers(11, 15));
+  expect(next.site.index).toBe(10);
+  expect(await backups.follow(next.site, () => 15)).toEqual(numbers(11, 15));
 });
 
 test("a standby that was killed after the first entry of the day goes on behind it", async () => {
@@ -255,9 +255,9 @@ test("a backup that was made while the clock was ahead is not the newest, and ha
   await backups.put(5);
   await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
   expect(await backups.follow({ index: 5, term: 1, timeMs: nowMs }, () => 20)).toEqual(numbers(6, 20));
-  const { place } = await backups.take();
-  expect(place.index).toBe(15);
-  expect(await backups.follow(place, () => 20)).toEqual(numbers(16, 20));
+  const { site } = await backups.take();
+  expect(site.index).toBe(15);
+  expect(await backups.follow(site, () => 20)).toEqual(numbers(16, 20));
 });
 
 test("the log of a restored cluster is another one, also where it has entries with the same index and term", async () => {
@@ -266,8 +266,8 @@ test("the log of a restored cluster is another one, also where it has entries wi
   await backups.member.snapshot();
   await backups.put(3);
   await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
-  const { place } = await backups.take();
-  expect(await backups.follow(place, () => 5)).toEqual([3, 4, 5]);
+  const { site } = await backups.take();
+  expect(await backups.follow(site, () => 5)).toEqual([3, 4, 5]);
   const reached = { index: 5, term: 1, timeMs: backups.member.nowMs };
   await backups.restore();
   await backups.put(3, "of the restored");
@@ -275,5 +275,5 @@ test("the log of a restored cluster is another one, also where it has entries wi
   await backups.put(10, "of the restored");
   await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
   await expect(backups.follow(reached, () => 13)).rejects.toThrow(LogGone);
-  expect((await backups.take()).place.index).toBe(3);
+  expect((await backups.take()).site.index).toBe(3);
 });

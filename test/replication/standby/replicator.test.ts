@@ -102,7 +102,12 @@ test("the switch to a new store is proposed again after the leader has refused i
   const source = {
     timelines: async () => timelines,
     take: async function* () {
-      const head = newMessage(StandbyTakeHead, { histories: timelines, index: 9n, revision: 9n, compactRevision: 8n });
+      const head = newMessage(StandbyTakeHead, {
+        histories: timelines,
+        index: 9n,
+        revision: 9n,
+        compactRevision: 8n,
+      });
       yield newMessage(StandbyTakeResponse, { head });
       yield newMessage(StandbyTakeResponse, { isLast: true });
     },

@@ -1,10 +1,10 @@
 /** The options of a run with the client library. The seed chooses all of them, unless the caller overrides some. */
 import { Dice } from "../dice.js";
-import { type PlacesOptions, placesOptionsOf } from "../sites/options.js";
+import { type SitesOptions, sitesOptionsOf } from "../sites/options.js";
 import type { PlantedLibraryBug } from "./planted-bugs.js";
 
 /**
- * What happens to the members (nemesis.ts), and to the line, the history and the store (trouble.ts). With "change", a second cluster follows the
+ * What happens to the members (nemesis.ts), and to the link, the history and the store (trouble.ts). With "change", a second cluster follows the
  * first, and they change places. With "drift", clocks run fast or slow (clocks.ts). With "etcd", the members cannot prove
  * their timeline. With "failover", which needs "change" and the subject "locks", the primary is lost too, with its last writes.
  */
@@ -54,11 +54,11 @@ export function libraryOptionsOf(seed: number, overrides: LibraryOverrides = {})
   return { ...options, faults: options.faults.filter(isPossible) };
 }
 
-/** The options of the cluster and of the line to it. */
-export function placesOptionsFor({ seed, members, faults, verbose }: LibraryOptions): PlacesOptions {
+/** The options of the cluster and of the link to it. */
+export function sitesOptionsFor({ seed, members, faults, verbose }: LibraryOptions): SitesOptions {
   const ofMembers = memberFaults.filter((fault) => faults.includes(fault));
   const chapter = faults.includes("failover") ? "loss" : "planned";
-  return placesOptionsOf(seed, { members: { a: members, b: 1 }, faults: [...ofMembers, chapter], verbose });
+  return sitesOptionsOf(seed, { members: { a: members, b: 1 }, faults: [...ofMembers, chapter], verbose });
 }
 
 /** The options as text. Everything before the bracket can be passed to the command. */

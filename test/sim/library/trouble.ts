@@ -1,4 +1,4 @@
-/** Cuts the line to the programs, compacts the history, and replaces the store by one from a backup or a journal. */
+/** Cuts the link to the programs, compacts the history, and replaces the store by one from a backup or a journal. */
 import { type QuorateClient, QuorateClientError, WatchCanceledError } from "../../../src/client/index.js";
 import { Dice } from "../dice.js";
 import { clientIn, copied, type Ground, untilAnswered } from "./ground.js";
@@ -47,17 +47,17 @@ export class Trouble {
 
   private async make(kind: TroubleKind): Promise<void> {
     const { world } = this.ground;
-    const { line } = world;
+    const { link } = world;
     if (kind === "compact") return this.compact();
     if (kind === "restore") return this.restore();
     if (kind === "cut" || kind === "outage") {
-      line.cut();
+      link.cut();
       const cutUs = this.dice.exponential(this.dice.pick([100_000, 2_000_000]));
       await world.pause(kind === "cut" ? cutUs : outageUs);
       if (this.ground.options.faults.includes("compact") && this.dice.chance(0.5)) await this.compact();
     }
-    line.reset();
-    line.heal();
+    link.reset();
+    link.heal();
   }
 
   private async compact(): Promise<void> {
@@ -82,7 +82,7 @@ export class Trouble {
       wrongKey === undefined
         ? undefined
         : journal.between(0, revision, copied).findLast(({ key }) => key === wrongKey);
-    world.line.cut();
+    world.link.cut();
     journal.lost();
     const cluster = world.replace("a");
     const client = world.client("a", cluster.urls);
@@ -92,8 +92,8 @@ export class Trouble {
     );
     void journal.follow(client);
     cluster.trouble();
-    world.line.reset();
-    world.line.heal();
+    world.link.reset();
+    world.link.heal();
     world.trace.event(`the store is back with revision ${revision}`);
   }
 }

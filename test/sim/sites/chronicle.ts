@@ -1,7 +1,7 @@
 /**
- * What the clients together have been told: each acknowledged write, with its revision and the history to which it belongs. A
- * history begins with a cluster, or with a promotion, and operators see its name in the status. So the chronicle knows what a store
- * must have that says of itself "history x up to revision 100, then history y".
+ * What the clients together have been told: each acknowledged write, with its revision and the timeline to which it belongs. A
+ * timeline begins with a cluster, or with a promotion, and operators see its name in the status. So the chronicle knows what a store
+ * must have that says of itself "timeline x up to revision 100, then timeline y".
  *
  * Each write leaves a mark, a key that nobody changes or deletes. So a look at all marks shows which writes are there.
  */
@@ -20,7 +20,7 @@ export interface Acknowledged {
   readonly atMs: number;
 }
 
-/** What a cluster has of a history that another one had begun. */
+/** What a cluster has of a timeline that another one had begun. */
 interface Taken {
   readonly isPlanned: boolean;
   readonly revision: number;
@@ -33,10 +33,10 @@ const clockSlackMs = 5;
 
 export class Chronicle {
   private readonly writes: Acknowledged[] = [];
-  /** By the id of the history that ended there. */
+  /** By the id of the timeline that ended there. */
   private readonly taken = new Map<string, Taken[]>();
   private readonly atStandby = new Set<Acknowledged>();
-  /** True while the last command was one for a planned change. */
+  /** True while the last command was one for a switchover. */
   private isPlanned = false;
   /** When the operator last made one cluster follow the other, and the highest revision until then. */
   private choice = { atMs: 0, revision: 0 };
@@ -49,7 +49,7 @@ export class Chronicle {
     private readonly origins: Origins,
     private readonly findings: Findings,
   ) {
-    origins.began = (histories) => this.begin(histories);
+    origins.began = (timelines) => this.begin(timelines);
   }
 
   acknowledged(write: Acknowledged): void {
@@ -61,9 +61,9 @@ export class Chronicle {
         "rising",
         `${tag} has revision ${revision}, after a client has seen ${choice.revision}`,
       );
-    if (this.origins.historyOf(tag) === fence?.timeline && sentMs > fence.sinceMs)
+    if (this.origins.timelineOf(tag) === fence?.timeline && sentMs > fence.sinceMs)
       this.findings.add("fenced", `the old primary has accepted ${tag}, although the new one answers`);
-    for (const end of this.taken.get(this.origins.historyOf(write.tag)) ?? []) this.check(write, end);
+    for (const end of this.taken.get(this.origins.timelineOf(write.tag)) ?? []) this.check(write, end);
   }
 
   /** One cluster is the primary now, and the other one its standby. */
@@ -78,7 +78,7 @@ export class Chronicle {
 
   /** The position of a write. */
   positionOf({ tag, revision }: Acknowledged): Position {
-    return { timeline: this.origins.historyOf(tag), revision };
+    return { timeline: this.origins.timelineOf(tag), revision };
   }
 
   /** A standby has said that it has this write on its disks. */
@@ -91,9 +91,9 @@ export class Chronicle {
     this.isPlanned = isPlanned;
   }
 
-  /** An operator lets a cluster take writes again that has handed over. So its history goes on, whatever the other one has. */
-  resumed(histories: readonly StoreHistory[]): void {
-    const id = histories.at(-1)?.id ?? "";
+  /** An operator lets a cluster take writes again that has handed over. So its timeline goes on, whatever the other one has. */
+  resumed(timelines: readonly StoreHistory[]): void {
+    const id = timelines.at(-1)?.id ?? "";
     this.taken.set(id, this.taken.get(id)?.filter(({ isPlanned }) => !isPlanned) ?? []);
   }
 
@@ -101,15 +101,15 @@ export class Chronicle {
   printed({ revision, timeMs }: StandbyPromoteResponse): void {
     const ends = [...this.taken.values()].flat();
     if (ends.some((end) => end.revision === Number(revision) && end.timeMs === Number(timeMs))) return;
-    const text = `promote prints revision ${revision} and ${seconds(Number(timeMs))}, where no history ends`;
+    const text = `promote prints revision ${revision} and ${seconds(Number(timeMs))}, where no timeline ends`;
     this.findings.add("printed loss", text);
   }
 
-  /** The acknowledged writes that a store with these histories must have at `revision`. */
-  expected(histories: readonly StoreHistory[], revision: number): readonly Acknowledged[] {
-    const last = new Map(histories.map(({ id, lastRevision }) => [id, Number(lastRevision)]));
+  /** The acknowledged writes that a store with these timelines must have at `revision`. */
+  expected(timelines: readonly StoreHistory[], revision: number): readonly Acknowledged[] {
+    const last = new Map(timelines.map(({ id, lastRevision }) => [id, Number(lastRevision)]));
     return this.writes.filter((write) => {
-      const end = last.get(this.origins.historyOf(write.tag));
+      const end = last.get(this.origins.timelineOf(write.tag));
       return end !== undefined && write.revision <= (end === 0 ? revision : Math.min(end, revision));
     });
   }
@@ -118,13 +118,13 @@ export class Chronicle {
     return this.writes;
   }
 
-  private begin(histories: readonly StoreHistory[]): void {
-    const { id, lastRevision, endedMs } = histories.at(-2)!;
+  private begin(timelines: readonly StoreHistory[]): void {
+    const { id, lastRevision, endedMs } = timelines.at(-2)!;
     // One that leaves out revisions is the late effect of an earlier command.
-    const isPlanned = this.isPlanned && histories.at(-1)!.firstRevision === 0n;
+    const isPlanned = this.isPlanned && timelines.at(-1)!.firstRevision === 0n;
     const end = { isPlanned, revision: Number(lastRevision), timeMs: Number(endedMs) };
     this.taken.set(id, [...(this.taken.get(id) ?? []), end]);
-    for (const write of this.writes) if (this.origins.historyOf(write.tag) === id) this.check(write, end);
+    for (const write of this.writes) if (this.origins.timelineOf(write.tag) === id) this.check(write, end);
   }
 
   private check(write: Acknowledged, end: Taken): void {
@@ -136,7 +136,7 @@ export class Chronicle {
     }
     if (end.isPlanned) {
       const text = `${tag} was acknowledged at revision ${revision}, and the next cluster begins after ${end.revision}`;
-      this.findings.add("planned change", text);
+      this.findings.add("switchover", text);
     } else if (atMs < end.timeMs - clockSlackMs) {
       const text = `${tag} was acknowledged at ${seconds(atMs)}, and is missing in the next cluster, which has "everything until ${seconds(end.timeMs)}"`;
       this.findings.add("printed loss", text);

@@ -1,5 +1,5 @@
 /**
- * Programs that use both places. Each has the addresses of both, and goes to the other one if the one that it uses refuses or does not
+ * Programs that use both sites. Each has the addresses of both, and goes to the other one if the one that it uses refuses or does not
  * answer. Their writes are transactions, often on a condition about a revision that they have seen, as those of locks and of
  * Kubernetes.
  */
@@ -11,14 +11,14 @@ import { Dice } from "../dice.js";
 import type { Chronicle } from "./chronicle.js";
 import { ClientMemory, changedPrefix } from "./client-memory.js";
 import type { Findings } from "./findings.js";
-import { otherPlace, type PlaceName } from "./link.js";
-import type { PlacesOptions } from "./options.js";
+import { otherSite, type SiteName } from "./link.js";
+import type { SitesOptions } from "./options.js";
 import { markPrefix } from "./origins.js";
 import type { World } from "./world.js";
 
 export interface ProgramDeps {
   readonly world: World;
-  readonly options: PlacesOptions;
+  readonly options: SitesOptions;
   readonly findings: Findings;
   readonly chronicle: Chronicle;
 }
@@ -29,11 +29,11 @@ export class Program {
   answered = 0;
   private readonly dice: Dice;
   private readonly memory: ClientMemory;
-  private readonly clients: Readonly<Record<PlaceName, QuorateClient>>;
+  private readonly clients: Readonly<Record<SiteName, QuorateClient>>;
   private writes = 0;
   private stopped = false;
-  /** The place that it uses. */
-  private at: PlaceName = "a";
+  /** The site that it uses. */
+  private at: SiteName = "a";
 
   constructor(
     readonly name: string,
@@ -43,7 +43,7 @@ export class Program {
     this.dice = Dice.of(options.seed, `program ${name}`);
     this.memory = new ClientMemory(name, findings);
     const home = this.dice.pick(["a", "b"] as const);
-    const clientOf = (place: PlaceName): QuorateClient => world.client(home, world.clusters[place].urls);
+    const clientOf = (site: SiteName): QuorateClient => world.client(home, world.clusters[site].urls);
     this.clients = { a: clientOf("a"), b: clientOf("b") };
   }
 
@@ -62,7 +62,7 @@ export class Program {
         if (!(error instanceof QuorateClientError)) throw error;
         world.trace.detail(`${this.name} at ${this.at}: ${error.message}`);
         const isElsewhere = error.code === GrpcCode.FailedPrecondition;
-        if (isElsewhere || this.dice.chance(0.5)) this.at = otherPlace(this.at);
+        if (isElsewhere || this.dice.chance(0.5)) this.at = otherSite(this.at);
       }
     }
   }

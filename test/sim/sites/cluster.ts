@@ -24,11 +24,11 @@ import { Agreement } from "./agreement.js";
 import { type BackupFileMap, backupDirectory, simulatedBackupDisk } from "./backup-disk.js";
 import { SimulatedConnection } from "./connection.js";
 import { SimulatedKeptLog } from "./kept-log.js";
-import type { PlaceName } from "./link.js";
+import type { SiteName } from "./link.js";
 import { MemberServer } from "./member-server.js";
-import { keptRevisions, type PlaceFault } from "./options.js";
+import { keptRevisions, type SiteFault } from "./options.js";
 import type { Origins } from "./origins.js";
-import { type PlantedPlaceBug, plant } from "./planted-bugs.js";
+import { type PlantedSiteBug, plant } from "./planted-bugs.js";
 import { urlOf, type Wires } from "./wires.js";
 
 export interface ClusterDeps {
@@ -37,13 +37,13 @@ export interface ClusterDeps {
   readonly trace: Trace;
   readonly wires: () => Wires;
   readonly origins: Origins;
-  readonly bug: PlantedPlaceBug | undefined;
-  readonly faults: readonly PlaceFault[];
+  readonly bug: PlantedSiteBug | undefined;
+  readonly faults: readonly SiteFault[];
   readonly violated: (error: unknown) => void;
 }
 
 /** The ids of the members begin here, and are their names in hexadecimal digits: a1, a2, a3. */
-const firstIds: Readonly<Record<PlaceName, MemberId>> = { a: 0xa1n, b: 0xb1n };
+const firstIds: Readonly<Record<SiteName, MemberId>> = { a: 0xa1n, b: 0xb1n };
 
 export class SimulatedCluster {
   readonly machines: Machines;
@@ -58,7 +58,7 @@ export class SimulatedCluster {
   private readonly servers = new Map<MemberProcess, MemberServer>();
 
   constructor(
-    readonly name: PlaceName,
+    readonly name: SiteName,
     private readonly options: SimOptions,
     private readonly deps: ClusterDeps,
   ) {
@@ -123,7 +123,7 @@ export class SimulatedCluster {
   /** Switches the whole site off, but for `survivors` members. The others do not start before `comeBack`. */
   lose(survivors = 0): void {
     for (const place of [...this.machines.places.values()].slice(survivors)) {
-      this.machines.crash(place, { power: true, why: "its place is lost" });
+      this.machines.crash(place, { power: true, why: "its site is lost" });
       place.state = "lost";
     }
   }
@@ -195,7 +195,7 @@ export class SimulatedCluster {
   private serve(process: MemberProcess): void {
     for (const other of this.servers.keys()) if (!other.alive) this.servers.delete(other);
     const { trace, wires, violated } = this.deps;
-    const seat = { place: this.name, process };
+    const seat = { site: this.name, process };
     plant(this.deps.bug, process);
     if (this.deps.faults.includes("retention")) this.compactByRevision(process);
     void process.running!.backups.look();

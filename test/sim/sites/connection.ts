@@ -1,6 +1,6 @@
 /**
  * The connection of a TypeScript client over the simulated network, for all its calls. A call stays in its place or crosses the
- * line. It reaches the handlers that a server has, as encoded bytes.
+ * link. It reaches the handlers that a server has, as encoded bytes.
  */
 
 import { toClientError } from "../../../src/client/call-error.js";

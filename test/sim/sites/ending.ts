@@ -1,4 +1,4 @@
-/** The checks after all faults have ended: one cluster takes the writes, the other one follows it, and both have the same store. */
+/** The checks after all faults have ended: one cluster accepts the writes, the other one follows it, and both have the same store. */
 
 import { utf8Text } from "../../../src/base/bytes.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
@@ -7,7 +7,7 @@ import type { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import { seconds } from "./chronicle.js";
 import type { ProgramDeps } from "./clients.js";
 import { differenceBetween } from "./equal-stores.js";
-import { otherPlace, type PlaceName } from "./link.js";
+import { otherSite, type SiteName } from "./link.js";
 import type { Operator } from "./operator.js";
 import { markPrefix } from "./origins.js";
 import type { Restores } from "./restores.js";
@@ -17,7 +17,7 @@ const equalMs = 5_000;
 /** Clusters ask each other every 5 s. */
 const noticeMs = 12_000;
 
-export class PlacesEnding {
+export class SitesEnding {
   constructor(
     private readonly deps: ProgramDeps & { readonly operator: Operator; readonly restores: Restores },
   ) {}
@@ -32,8 +32,8 @@ export class PlacesEnding {
     while (world.nowMs < untilMs) {
       await world.pause(500_000);
       const first = await operator.status(active);
-      const standby = await operator.status(otherPlace(active));
-      state = `${active} is ${describe(first)}, ${otherPlace(active)} is ${describe(standby)}`;
+      const standby = await operator.status(otherSite(active));
+      state = `${active} is ${describe(first)}, ${otherSite(active)} is ${describe(standby)}`;
       const isEqual = first?.header?.revision === standby?.header?.revision;
       if (first?.role === "active" && standby?.role === "standby" && isEqual && standby.problem === "") {
         const difference = await this.lastDifference();
@@ -46,7 +46,7 @@ export class PlacesEnding {
     findings.add("way back", state);
   }
 
-  /** Before anybody chooses, both clusters must have noticed that the other one takes writes, too. */
+  /** Before anybody chooses, both clusters must have noticed that the other one accepts writes, too. */
   private async checkRivals(): Promise<void> {
     const { world, operator, findings } = this.deps;
     const untilMs = world.nowMs + noticeMs;
@@ -58,7 +58,7 @@ export class PlacesEnding {
       } else if (seen.every((status) => status!.rivals.length > 0)) return;
       else if (world.nowMs > untilMs) {
         const silent = seen[0]!.rivals.length === 0 ? "a" : "b";
-        findings.add("two active", `${silent} does not say that the other cluster takes writes, too`);
+        findings.add("two active", `${silent} does not say that the other cluster accepts writes, too`);
         return;
       }
       await world.pause(500_000);
@@ -77,7 +77,7 @@ export class PlacesEnding {
   }
 
   /** A primary is fenced for a moment after a start. */
-  private async marksAt(site: PlaceName): Promise<RangeResponse> {
+  private async marksAt(site: SiteName): Promise<RangeResponse> {
     const { world } = this.deps;
     const { kv } = world.client(site, world.clusters[site].urls);
     for (const untilMs = world.nowMs + equalMs; ; await world.pause(500_000)) {
@@ -90,7 +90,7 @@ export class PlacesEnding {
   }
 
   /** A write that is not there must be in a file of a member. */
-  private async checkGivenUp(active: PlaceName): Promise<void> {
+  private async checkGivenUp(active: SiteName): Promise<void> {
     const { world, chronicle, findings } = this.deps;
     const { kvs } = await this.marksAt(active);
     const found = new Set(kvs.map(({ key }) => utf8Text(key).slice(markPrefix.length)));

@@ -1,5 +1,5 @@
 /**
- * The promises of a second place, by name. A run goes on after one of them was broken, because the others may hold. So a run says
+ * The promises of a second site, by name. A run goes on after one of them was broken, because the others may hold. So a run says
  * for each promise whether it held, and where it was broken first.
  */
 import type { Trace } from "../trace.js";
@@ -9,12 +9,12 @@ export const promises = {
   "one value": "no revision has two values in the eyes of one client",
   compare: "no compare on a revision succeeds on another value than its client has seen there",
   watch: "a watch that goes on elsewhere misses nothing, or is told to read everything again",
-  "planned change": "no write is lost in a planned change",
+  switchover: "no write is lost in a switchover",
   "printed loss": "after a loss, exactly the writes after the printed time and revision are missing",
   "waited for": "a write is not lost if its client has waited until a standby had it",
   "given up": "no acknowledged write is dropped that is in no file of given-up writes",
   promotable: "once the first store was complete, there is always a cluster that can be promoted",
-  "whole reads": "no read shows an empty or half store, or keys of two histories",
+  "whole reads": "no read shows an empty or half store, or keys of two timelines",
   "two active": "two clusters that both take writes and can reach each other say so within some seconds",
   age: "a standby has everything that is older than its age",
   "lost wait": "a wait for a write that was lost fails",
@@ -24,7 +24,7 @@ export const promises = {
   retention: "compaction by revision keeps that many writes",
   snapshot: "a snapshot has the revision and the writes of its member",
   backup: "backups restore a state that the cluster had or refuse, and the primary's have every write",
-  "way back": "in the end, one cluster takes writes and the other follows it",
+  "way back": "in the end, one cluster accepts writes and the other follows it",
   hashes: "in the end, both clusters have the same hash and the same users",
 } as const;
 

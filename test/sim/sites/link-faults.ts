@@ -1,22 +1,22 @@
-/** Cuts, slows and heals the line, and breaks its connections, as the seed says. */
+/** Cuts, slows and heals the link, and breaks its connections, as the seed says. */
 import { Dice } from "../dice.js";
-import type { PlaceFault, PlacesOptions } from "./options.js";
+import type { SiteFault, SitesOptions } from "./options.js";
 import type { World } from "./world.js";
 
-export class LineTrouble {
+export class LinkFaults {
   private readonly dice: Dice;
   private stopped = false;
 
   constructor(
     private readonly world: World,
-    private readonly options: PlacesOptions,
+    private readonly options: SitesOptions,
   ) {
     this.dice = Dice.of(options.seed, "line");
   }
 
   async run(): Promise<void> {
     const { world, options, dice } = this;
-    const { line, trace } = world;
+    const { link, trace } = world;
     const possible = (["cut", "slow", "reset"] as const).filter((fault) => options.faults.includes(fault));
     while (!this.stopped && possible.length > 0) {
       await world.pause(dice.exponential(2 * options.faultEveryMs * 1_000));
@@ -25,26 +25,26 @@ export class LineTrouble {
       this.begin(fault);
       await world.pause(dice.exponential(dice.pick([200_000, 2_000_000, 6_000_000])));
       if (this.stopped || fault === "reset") continue;
-      if (dice.chance(0.5)) line.reset();
-      line.heal();
-      trace.event("the line works again");
+      if (dice.chance(0.5)) link.reset();
+      link.heal();
+      trace.event("the link works again");
     }
   }
 
   heal(): void {
     this.stopped = true;
-    this.world.line.heal();
+    this.world.link.heal();
   }
 
-  private begin(fault: PlaceFault): void {
+  private begin(fault: SiteFault): void {
     const { world, dice } = this;
-    const { line, trace } = world;
-    trace.event(`the line: ${fault}`);
-    if (fault === "cut") line.cut();
-    else if (fault === "reset") line.reset();
+    const { link, trace } = world;
+    trace.event(`the link: ${fault}`);
+    if (fault === "cut") link.cut();
+    else if (fault === "reset") link.reset();
     else {
-      line.conditions.delayUs = dice.pick([40_000, 200_000]);
-      line.conditions.bytesPerSecond = dice.pick([20_000, 125_000]);
+      link.conditions.delayUs = dice.pick([40_000, 200_000]);
+      link.conditions.bytesPerSecond = dice.pick([20_000, 125_000]);
     }
   }
 }

@@ -1,23 +1,23 @@
 /**
- * The line between the two places. It keeps the order of each direction, as TCP does. What is on its way when the line is cut
+ * The link between the two sites. It keeps the order of each direction, as TCP does. What is on its way when the link is cut
  * arrives after it is healed, unless the connections were reset meanwhile.
  */
 import type { Scheduler } from "../scheduler.js";
 
-export type PlaceName = "a" | "b";
+export type SiteName = "a" | "b";
 
-export function otherPlace(place: PlaceName): PlaceName {
-  return place === "a" ? "b" : "a";
+export function otherSite(site: SiteName): SiteName {
+  return site === "a" ? "b" : "a";
 }
 
-export interface LineConditions {
+export interface LinkConditions {
   /** For one direction. */
   delayUs: number;
   /** In each direction. */
   bytesPerSecond: number;
 }
 
-const usualConditions: Readonly<LineConditions> = { delayUs: 5_000, bytesPerSecond: 12_500_000 };
+const usualConditions: Readonly<LinkConditions> = { delayUs: 5_000, bytesPerSecond: 12_500_000 };
 
 interface Direction {
   /** The bytes that were sent before have left then. */
@@ -26,16 +26,16 @@ interface Direction {
   arrivedUs: number;
 }
 
-export class Line {
-  readonly conditions: LineConditions = { ...usualConditions };
-  /** Incremented when all connections over the line break. */
+export class Link {
+  readonly conditions: LinkConditions = { ...usualConditions };
+  /** Incremented when all connections over the link break. */
   epoch = 0;
-  private readonly from: Readonly<Record<PlaceName, Direction>> = {
+  private readonly from: Readonly<Record<SiteName, Direction>> = {
     a: { freeUs: 0, arrivedUs: 0 },
     b: { freeUs: 0, arrivedUs: 0 },
   };
   private held: (() => void)[] = [];
-  /** Since when nothing gets through; undefined if the line works. */
+  /** Since when nothing gets through; undefined if the link works. */
   private cutSinceUs: number | undefined;
 
   constructor(private readonly scheduler: Scheduler) {}
@@ -69,12 +69,12 @@ export class Line {
     Object.assign(this.conditions, usualConditions);
   }
 
-  /** Breaks all connections. Both ends notice it when the line works. */
+  /** Breaks all connections. Both ends notice it when the link works. */
   reset(): void {
     this.epoch++;
   }
 
-  carry(from: PlaceName, bytes: number, arrive: () => void): void {
+  carry(from: SiteName, bytes: number, arrive: () => void): void {
     const { delayUs, bytesPerSecond } = this.conditions;
     const { nowUs } = this.scheduler;
     const direction = this.from[from];

@@ -1,12 +1,12 @@
 /**
- * npm run sim -- --sites --seed N          runs one seed with two places, and prints the trace before the first broken promise
+ * npm run sim -- --sites --seed N          runs one seed with two sites, and prints the trace before the first broken promise
  * npm run sim -- --sites --seeds A..B      runs many seeds on all cores, and says which promises they broke
  * npm run sim -- --sites --story FILE      tells a story (stories/story.ts), up to the first line that comes out otherwise
  *
  *   --checks a,b    the promises to look at, such as "one value,age"; default all (findings.ts)
  *   --minutes M     starts no new seed after M minutes
  *   --seconds S     simulated seconds with load and faults; default 30
- *   --members A,B   members in each place, 1 or 3; by default the seed decides
+ *   --members A,B   members in each site, 1 or 3; by default the seed decides
  *   --faults a,b    kinds of faults, or "none"; by default the seed decides (options.ts)
  *   --bug NAME      plants a bug (planted-bugs.ts)
  *   --trace         prints the whole trace, including every message and request
@@ -17,10 +17,10 @@ import { printHelpIfAsked } from "../../support/script-help.js";
 import { namesIn } from "../names-in.js";
 import { play } from "../stories/story.js";
 import { type Promised, promiseNames, promises } from "./findings.js";
-import { describePlacesOptions, type PlacesOverrides, placeFaults, placesOptionsOf } from "./options.js";
-import { plantedPlaceBugs } from "./planted-bugs.js";
-import { type PlacesSummary, runPlacesSeeds } from "./run-seeds.js";
-import { simulatePlaces } from "./simulate-sites.js";
+import { describeSitesOptions, type SitesOverrides, siteFaults, sitesOptionsOf } from "./options.js";
+import { plantedSiteBugs } from "./planted-bugs.js";
+import { runSitesSeeds, type SitesSummary } from "./run-seeds.js";
+import { simulateSites } from "./simulate-sites.js";
 
 const progressIntervalMs = 5_000;
 
@@ -44,14 +44,14 @@ const { values } = parseArgs({
   },
 });
 
-function overrides(): PlacesOverrides {
+function overrides(): SitesOverrides {
   const { seconds, members, faults, bug, trace } = values;
   const [a = 1, b = a] = members?.split(",").map(Number) ?? [];
   return {
     durationMs: seconds === undefined ? undefined : Number(seconds) * 1_000,
     members: members === undefined ? undefined : { a, b },
-    faults: faults === undefined ? undefined : namesIn(faults, placeFaults),
-    bug: bug === undefined ? undefined : namesIn(bug, plantedPlaceBugs)[0],
+    faults: faults === undefined ? undefined : namesIn(faults, siteFaults),
+    bug: bug === undefined ? undefined : namesIn(bug, plantedSiteBugs)[0],
     verbose: trace,
   };
 }
@@ -61,12 +61,12 @@ const checked: readonly Promised[] =
 
 async function runOne(seed: number): Promise<void> {
   const startedMs = performance.now();
-  const result = await simulatePlaces(placesOptionsOf(seed, overrides()));
+  const result = await simulateSites(sitesOptionsOf(seed, overrides()));
   const findings = result.findings.filter(({ promise }) => checked.includes(promise));
   const lines = values.trace === true ? result.lines : (findings[0]?.lines ?? result.lines);
   console.log(lines.join("\n"));
   const { options, simulatedMs, events, answered, traceHash, violation } = result;
-  console.log(describePlacesOptions(options));
+  console.log(describeSitesOptions(options));
   console.log(
     `${simulatedMs / 1_000} simulated seconds in ${(performance.now() - startedMs).toFixed(0)} ms, ${events} events, ` +
       `${answered} requests answered, trace ${traceHash.toString(16)}`,
@@ -76,7 +76,7 @@ async function runOne(seed: number): Promise<void> {
   if (violation !== undefined || findings.length > 0) process.exitCode = 1;
 }
 
-function line({ runs, simulatedMs, tookMs, answered, violations, breaches }: PlacesSummary): string {
+function line({ runs, simulatedMs, tookMs, answered, violations, breaches }: SitesSummary): string {
   const broken = [...breaches].map(([name, { seeds }]) => `${name} ${seeds.length}`).join(", ");
   return (
     `${runs} seeds, ${(simulatedMs / 3_600_000).toFixed(1)} simulated hours in ${(tookMs / 1_000).toFixed(0)} s of one core, ` +
@@ -88,7 +88,7 @@ async function runMany(range: string): Promise<void> {
   const [from = 1, to = from] = range.split("..").map(Number);
   const limitMs = Number(values.minutes ?? Number.POSITIVE_INFINITY) * 60_000;
   let saidMs = performance.now();
-  const summary = await runPlacesSeeds({ from, to, limitMs }, overrides(), (soFar) => {
+  const summary = await runSitesSeeds({ from, to, limitMs }, overrides(), (soFar) => {
     if (performance.now() - saidMs >= progressIntervalMs) {
       saidMs = performance.now();
       console.log(line(soFar));

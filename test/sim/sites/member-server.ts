@@ -1,4 +1,4 @@
-/** What a member serves to clients, with the extra "standby" around it, as in a server (server/compose.ts). */
+/** What a member serves to clients, with replication around it, as in a server (server/compose.ts). */
 
 import { concatBytes } from "../../../src/base/bytes.js";
 import { Histogram, MetricRegistry } from "../../../src/base/etcd/metrics.js";

@@ -1,4 +1,4 @@
-/** Looks at one place all the time, as readers and monitoring do, and compares what it says with what the clients know. */
+/** Looks at one site all the time, as readers and monitoring do, and compares what it says with what the clients know. */
 
 import { utf8Text } from "../../../src/base/bytes.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
@@ -8,7 +8,7 @@ import { TimelineVerdict } from "../../../src/gen/timeline.js";
 import { Dice } from "../dice.js";
 import { seconds } from "./chronicle.js";
 import type { ProgramDeps } from "./clients.js";
-import type { PlaceName } from "./link.js";
+import type { SiteName } from "./link.js";
 import { keptRevisions } from "./options.js";
 import { markPrefix } from "./origins.js";
 
@@ -22,10 +22,10 @@ export class Observer {
   private stopped = false;
 
   constructor(
-    private readonly place: PlaceName,
+    private readonly site: SiteName,
     private readonly deps: ProgramDeps,
   ) {
-    this.dice = Dice.of(deps.options.seed, `observer ${place}`);
+    this.dice = Dice.of(deps.options.seed, `observer ${site}`);
   }
 
   stop(): void {
@@ -37,7 +37,7 @@ export class Observer {
     while (!this.stopped) {
       await world.pause(this.dice.exponential(lookEveryUs));
       try {
-        const url = this.dice.pick(world.clusters[this.place].urls);
+        const url = this.dice.pick(world.clusters[this.site].urls);
         await this.look(url);
         if (this.dice.chance(0.5)) await this.askAboutWrite(url);
         if (this.deps.options.faults.includes("retention") && this.dice.chance(0.3))
@@ -49,7 +49,7 @@ export class Observer {
   }
 
   private async look(url: string): Promise<void> {
-    const { kv, standby } = this.deps.world.client(this.place, [url]);
+    const { kv, standby } = this.deps.world.client(this.site, [url]);
     const before = await standby.status({ timeoutMs });
     const marks = await kv.get(markPrefix, { prefix: true, serializable: true, timeoutMs });
     const after = await standby.status({ timeoutMs });
@@ -61,7 +61,7 @@ export class Observer {
   /** Asks whether an earlier write is in the history, waits for it, and compares both answers with the store. */
   private async askAboutWrite(url: string): Promise<void> {
     const { world, chronicle, findings } = this.deps;
-    const { kv, standby, timelines } = world.client(this.place, [url]);
+    const { kv, standby, timelines } = world.client(this.site, [url]);
     const before = await standby.status({ timeoutMs });
     const included = new Set(chronicle.expected(before.histories, Number.POSITIVE_INFINITY));
     // Lost writes are few.
@@ -86,7 +86,7 @@ export class Observer {
   /** Each write leaves one mark. */
   private async checkRetention(url: string): Promise<void> {
     const { world, chronicle, findings } = this.deps;
-    const { kv, standby, maintenance } = world.client(this.place, [url]);
+    const { kv, standby, maintenance } = world.client(this.site, [url]);
     const before = await standby.status({ timeoutMs });
     const { compactRevision } = await maintenance.hashKv(0, { timeoutMs });
     const { kvs } = await kv.get(markPrefix, { prefix: true, keysOnly: true, timeoutMs });
@@ -101,15 +101,15 @@ export class Observer {
   private checkWhole(
     url: string,
     { kvs, header }: RangeResponse,
-    { histories, role }: StandbyStatusResponse,
+    { histories: timelines, role }: StandbyStatusResponse,
   ): void {
     const { chronicle, findings } = this.deps;
     const revision = Number(header!.revision);
-    if (role === "standby" && histories.length === 0) {
+    if (role === "standby" && timelines.length === 0) {
       findings.add("whole reads", `${url} has no store yet, and answers with ${kvs.length} keys`);
       return;
     }
-    const expected = chronicle.expected(histories, revision);
+    const expected = chronicle.expected(timelines, revision);
     const found = new Map(
       kvs.map(({ key, modRevision }) => [utf8Text(key).slice(markPrefix.length), Number(modRevision)]),
     );
@@ -133,6 +133,6 @@ export class Observer {
   }
 }
 
-function namesOf(histories: readonly StoreHistory[]): string {
-  return histories.map(({ id }) => id).join();
+function namesOf(timelines: readonly StoreHistory[]): string {
+  return timelines.map(({ id }) => id).join();
 }

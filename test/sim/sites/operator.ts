@@ -1,6 +1,6 @@
 /**
- * The operator of both places, who does what the manual says (docs/recover/standby.md), and makes the usual mistakes: a promotion while the
- * first place lives, a command typed twice or at all members, a forgotten flag. Whoever knows less than the members needs the commands
+ * The operator of both sites, who does what the manual says (docs/recover/standby.md), and makes the usual mistakes: a promotion while the
+ * primary lives, a command typed twice or at all members, a forgotten flag. Whoever knows less than the members needs the commands
  * to say in which state they end.
  */
 
@@ -9,8 +9,8 @@ import type { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import { Dice } from "../dice.js";
 import type { ProgramDeps } from "./clients.js";
 import type { SimulatedCluster } from "./cluster.js";
-import { otherPlace, type PlaceName } from "./link.js";
-import type { Chapter, PlaceFault } from "./options.js";
+import { otherSite, type SiteName } from "./link.js";
+import type { Chapter, SiteFault } from "./options.js";
 
 /** A sound cluster answers a command in this time, also after an election. */
 const patienceMs = 20_000;
@@ -21,9 +21,9 @@ type Outcome = "promoted" | "refused";
 
 export class Operator {
   /** The cluster that shall take the writes. */
-  active: PlaceName = "a";
+  active: SiteName = "a";
   /** Called as soon as `promote` has succeeded. */
-  onPromoted: (site: PlaceName) => void = () => {};
+  onPromoted: (site: SiteName) => void = () => {};
   private readonly dice: Dice;
   private stopped = false;
   /** True if the standby has once had a complete store. */
@@ -53,11 +53,11 @@ export class Operator {
       // The next blow may come while the standby still takes the store.
       await this.pause(this.dice.pick([50_000, 3_000_000]));
       if (this.stopped) return;
-      const standby = await this.status(otherPlace(this.active));
+      const standby = await this.status(otherSite(this.active));
       this.wasComplete ||= (standby?.timeMs ?? 0n) > 0n;
       if (!this.wasComplete) continue;
       const chapter = this.dice.pick(chapters);
-      world.trace.event(`operator: ${chapter}, ${this.active} takes the writes`);
+      world.trace.event(`operator: ${chapter}, ${this.active} accepts the writes`);
       await this.chapters[chapter]();
     }
   }
@@ -68,10 +68,10 @@ export class Operator {
     const untilMs = world.nowMs + 2 * patienceMs;
     while (world.nowMs < untilMs) {
       const own = await this.status(this.active);
-      const other = await this.status(otherPlace(this.active));
-      if (own?.role !== "active" && other?.role === "active") this.active = otherPlace(this.active);
+      const other = await this.status(otherSite(this.active));
+      if (own?.role !== "active" && other?.role === "active") this.active = otherSite(this.active);
       else if (own?.role === "active" && other?.role === "standby") return;
-      else if (own?.role === "active") await this.askToFollow(otherPlace(this.active));
+      else if (own?.role === "active") await this.askToFollow(otherSite(this.active));
       else if (own?.role === "handed over") await this.resume(this.active);
       else if (own?.role === "standby") await this.promote(this.active, { afterLastWrite: false });
       await world.pause(500_000);
@@ -79,11 +79,11 @@ export class Operator {
   }
 
   /** As the first member says that answers. */
-  async status(place: PlaceName): Promise<StandbyStatusResponse | undefined> {
+  async status(site: SiteName): Promise<StandbyStatusResponse | undefined> {
     const { world } = this.deps;
-    for (const url of this.shuffled(world.clusters[place])) {
+    for (const url of this.shuffled(world.clusters[site])) {
       try {
-        return await world.client(place, [url]).standby.status({ timeoutMs: statusMs });
+        return await world.client(site, [url]).standby.status({ timeoutMs: statusMs });
       } catch (error) {
         if (!(error instanceof QuorateClientError)) throw error;
       }
@@ -93,7 +93,7 @@ export class Operator {
 
   private readonly chapters: Readonly<Record<Chapter, () => Promise<void>>> = {
     planned: async () => {
-      const next = otherPlace(this.active);
+      const next = otherSite(this.active);
       if ((await this.promote(next, { afterLastWrite: true })) === "promoted") {
         await this.pause(1_000_000);
         await this.change(next);
@@ -104,21 +104,21 @@ export class Operator {
       const lost = this.active;
       clusters[lost].lose();
       await this.pause(500_000);
-      const outcome = await this.promoteNow(otherPlace(lost));
+      const outcome = await this.promoteNow(otherSite(lost));
       await this.pause(2_000_000);
       if (outcome === "promoted" && !this.has("forget")) {
-        await this.change(otherPlace(lost));
+        await this.change(otherSite(lost));
         return;
       }
       clusters[lost].comeBack();
       if (outcome === "refused") return;
       await this.pause(8_000_000);
-      await this.change(otherPlace(lost));
+      await this.change(otherSite(lost));
     },
     majority: async () => {
       const { world } = this.deps;
       const cluster = world.clusters[this.active];
-      const next = otherPlace(this.active);
+      const next = otherSite(this.active);
       cluster.calm();
       await world.pause(2_000_000);
       cluster.lose(Math.floor(cluster.urls.length / 2));
@@ -131,14 +131,14 @@ export class Operator {
       if (outcome === "promoted") await this.change(next);
     },
     mistake: async () => {
-      const mistaken = otherPlace(this.active);
+      const mistaken = otherSite(this.active);
       if ((await this.promoteNow(mistaken)) === "refused") return;
       await this.pause(8_000_000);
       await this.change(this.dice.chance(0.5) ? mistaken : this.active);
     },
     restart: async () => {
-      const place = this.dice.pick(["a", "b"] as const);
-      const cluster = this.deps.world.clusters[place];
+      const site = this.dice.pick(["a", "b"] as const);
+      const cluster = this.deps.world.clusters[site];
       const { standbyOf } = cluster;
       if (this.has("forget")) {
         cluster.restart([]);
@@ -156,7 +156,7 @@ export class Operator {
     },
   };
 
-  private has(fault: PlaceFault): boolean {
+  private has(fault: SiteFault): boolean {
     return this.deps.options.faults.includes(fault);
   }
 
@@ -167,28 +167,28 @@ export class Operator {
   /** The old primary returns. As long as it can reach the new one, it must accept no write. */
   private async comeBackFenced(old: SimulatedCluster): Promise<void> {
     const { world, chronicle } = this.deps;
-    const promoted = world.clusters[otherPlace(old.name)];
+    const promoted = world.clusters[otherSite(old.name)];
     promoted.calm();
     await world.pause(2_000_000);
     const timeline = (await this.status(promoted.name))?.histories.at(-2)?.id;
     if (timeline !== undefined) chronicle.setFence({ timeline, sinceMs: world.nowMs });
-    const { epoch } = world.line;
+    const { epoch } = world.link;
     old.comeBack();
     const untilMs = world.nowMs + 5_000;
-    while (world.nowMs < untilMs && world.line.isSound && world.line.epoch === epoch)
+    while (world.nowMs < untilMs && world.link.isSound && world.link.epoch === epoch)
       await world.pause(20_000);
     chronicle.setFence(undefined);
     if (!this.stopped) promoted.trouble();
   }
 
-  /** `next` takes the writes from now on, and the other place follows it: after a start with the flag, or by a command. */
-  private async change(next: PlaceName): Promise<void> {
+  /** `next` accepts the writes from now on, and the other site follows it: after a start with the flag, or by a command. */
+  private async change(next: SiteName): Promise<void> {
     const { world } = this.deps;
     const { clusters } = world;
     this.active = next;
     // The whole store takes a while then, and the next blow may come before it is there.
-    if (this.has("slow") && this.dice.chance(0.5)) world.line.conditions.bytesPerSecond = 10_000;
-    const follower = clusters[otherPlace(next)];
+    if (this.has("slow") && this.dice.chance(0.5)) world.link.conditions.bytesPerSecond = 10_000;
+    const follower = clusters[otherSite(next)];
     if (this.dice.chance(0.5)) follower.restart(clusters[next].urls);
     else follower.comeBack();
     const untilMs = world.nowMs + patienceMs;
@@ -200,29 +200,29 @@ export class Operator {
     }
   }
 
-  private async askToFollow(place: PlaceName): Promise<void> {
+  private async askToFollow(site: SiteName): Promise<void> {
     const { world } = this.deps;
     const { clusters } = world;
-    const of = clusters[otherPlace(place)].urls;
-    world.trace.event(`operator: ${place} shall follow ${of.join()}`);
+    const of = clusters[otherSite(site)].urls;
+    world.trace.event(`operator: ${site} shall follow ${of.join()}`);
     await world
-      .client(place, clusters[place].urls)
+      .client(site, clusters[site].urls)
       .standby.begin(of, { timeoutMs: commandMs })
       .catch((error: unknown) => {
         unanswered(error);
-        world.trace.event(`operator: ${place} does not follow: ${(error as Error).message}`);
+        world.trace.event(`operator: ${site} does not follow: ${(error as Error).message}`);
       });
   }
 
   /** On the worst day. A standby that once had a complete store must be of use now. */
-  private async promoteNow(place: PlaceName): Promise<Outcome> {
+  private async promoteNow(site: SiteName): Promise<Outcome> {
     const { world, findings } = this.deps;
-    const cluster = world.clusters[place];
+    const cluster = world.clusters[site];
     cluster.calm();
-    const outcome = await this.promote(place, { afterLastWrite: false });
+    const outcome = await this.promote(site, { afterLastWrite: false });
     if (outcome === "refused") {
-      const status = await this.status(place);
-      findings.add("promotable", `${place} is ${status?.role}, and cannot be promoted: ${this.refusal}`);
+      const status = await this.status(site);
+      findings.add("promotable", `${site} is ${status?.role}, and cannot be promoted: ${this.refusal}`);
     }
     if (!this.stopped) cluster.trouble();
     return outcome;
@@ -231,23 +231,23 @@ export class Operator {
   private refusal = "";
 
   /** Repeats the command until the outcome is known. */
-  private async promote(place: PlaceName, how: { readonly afterLastWrite: boolean }): Promise<Outcome> {
+  private async promote(site: SiteName, how: { readonly afterLastWrite: boolean }): Promise<Outcome> {
     const { world, chronicle } = this.deps;
-    const cluster = world.clusters[place];
+    const cluster = world.clusters[site];
     const untilMs = world.nowMs + patienceMs;
     chronicle.promoting({ isPlanned: how.afterLastWrite });
     this.refusal = "no member answers";
-    const others = this.has("repeat") ? cluster.urls.map((url) => this.type(place, url, how)) : [];
+    const others = this.has("repeat") ? cluster.urls.map((url) => this.type(site, url, how)) : [];
     while (world.nowMs < untilMs) {
       const url = this.dice.pick(cluster.urls);
-      const printed = await this.type(place, url, how);
-      if (printed !== undefined) this.onPromoted(place);
-      const client = world.client(place, [url]);
+      const printed = await this.type(site, url, how);
+      if (printed !== undefined) this.onPromoted(site);
+      const client = world.client(site, [url]);
       const status = await client.standby.status({ timeoutMs: statusMs }).catch(unanswered);
       if (status?.role === "active") {
         if (printed !== undefined) chronicle.printed(printed);
         world.trace.event(
-          `operator: ${place} is promoted at revision ${status.histories.at(-2)?.lastRevision}`,
+          `operator: ${site} is promoted at revision ${status.histories.at(-2)?.lastRevision}`,
         );
         return "promoted";
       }
@@ -256,15 +256,15 @@ export class Operator {
       }
       await world.pause(300_000);
     }
-    world.trace.event(`operator: ${place} was not promoted: ${this.refusal}`);
+    world.trace.event(`operator: ${site} was not promoted: ${this.refusal}`);
     return "refused";
   }
 
   /** Returns what the command prints. */
-  private async type(place: PlaceName, url: string, how: { readonly afterLastWrite: boolean }) {
+  private async type(site: SiteName, url: string, how: { readonly afterLastWrite: boolean }) {
     const { world } = this.deps;
     try {
-      return await world.client(place, [url]).standby.promote(how, { timeoutMs: commandMs });
+      return await world.client(site, [url]).standby.promote(how, { timeoutMs: commandMs });
     } catch (error) {
       if (!(error instanceof QuorateClientError)) throw error;
       if (error.code === GrpcCode.FailedPrecondition) this.refusal = error.message;
@@ -272,11 +272,11 @@ export class Operator {
     }
   }
 
-  private async resume(place: PlaceName): Promise<void> {
+  private async resume(site: SiteName): Promise<void> {
     const { world, chronicle } = this.deps;
-    world.trace.event(`operator: ${place} resumes`);
-    const client = world.client(place, world.clusters[place].urls);
-    chronicle.resumed((await this.status(place))?.histories ?? []);
+    world.trace.event(`operator: ${site} resumes`);
+    const client = world.client(site, world.clusters[site].urls);
+    chronicle.resumed((await this.status(site))?.histories ?? []);
     await client.standby.handOver([], { timeoutMs: commandMs }).catch(unanswered);
   }
 

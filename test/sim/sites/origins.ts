@@ -1,6 +1,6 @@
 /**
- * To which history each write belongs. A client cannot know it, because an answer may come late, when its cluster has begun another
- * history already. So the members are watched: a write belongs to the history that their store names when they apply it.
+ * To which timeline each write belongs. A client cannot know it, because an answer may come late, when its cluster has begun another
+ * timeline already. So the members are watched: a write belongs to the timeline that their store names when they apply it.
  */
 import { newTimeline } from "../../../src/core/replication/timelines.js";
 import type { StoreHistory } from "../../../src/gen/quorate.js";
@@ -8,23 +8,23 @@ import type { StoreHistory } from "../../../src/gen/quorate.js";
 /** Keys with this prefix are the marks that writes leave, one for each (chronicle.ts). */
 export const markPrefix = "w/";
 const markIn = /w\/(\w+\.\d+)/;
-/** A cluster has no name for its history before the first standby comes. */
+/** A cluster has no name for its timeline before the first standby comes. */
 const unnamed = "";
 
 export class Origins {
   private readonly byTag = new Map<string, string>();
   private readonly seen = new Set<string>();
   private firstId: string | undefined;
-  /** Called once for each history that begins with a promotion. `histories` ends with it. */
-  began: (histories: readonly StoreHistory[]) => void = () => {};
+  /** Called once for each timeline that begins with a promotion. `timelines` ends with it. */
+  began: (timelines: readonly StoreHistory[]) => void = () => {};
 
-  /** A member of a cluster that takes writes has applied an entry. */
-  applied(text: string, histories: readonly StoreHistory[]): void {
-    const newest = histories.at(-1);
+  /** A member of a cluster that accepts writes has applied an entry. */
+  applied(text: string, timelines: readonly StoreHistory[]): void {
+    const newest = timelines.at(-1);
     if (newest !== undefined && !this.seen.has(newest.id)) {
       this.seen.add(newest.id);
       this.firstId ??= newest.id;
-      if (histories.length > 1) this.began(histories);
+      if (timelines.length > 1) this.began(timelines);
     }
     const tag = markIn.exec(text)?.[1];
     if (tag !== undefined && !this.byTag.has(tag)) this.byTag.set(tag, newest?.id ?? unnamed);
@@ -35,8 +35,8 @@ export class Origins {
     return [newTimeline(this.firstId ?? unnamed)];
   }
 
-  /** The id of the history in which this write was applied first. */
-  historyOf(tag: string): string {
+  /** The id of the timeline in which this write was applied first. */
+  timelineOf(tag: string): string {
     return this.byTag.get(tag) || (this.firstId ?? unnamed);
   }
 }

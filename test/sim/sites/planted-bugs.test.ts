@@ -1,21 +1,21 @@
-/** The simulator must find each planted mistake of a second place within a given number of seeds. If not, it would miss real ones too. */
+/** The simulator must find each planted mistake of a second site within a given number of seeds. If not, it would miss real ones too. */
 import { describe, expect, test } from "vitest";
 import type { Promised } from "./findings.js";
-import type { PlaceFault } from "./options.js";
-import { type PlantedPlaceBug, plantedPlaceBugs } from "./planted-bugs.js";
-import { type PlacesSummary, runPlacesSeeds } from "./run-seeds.js";
+import type { SiteFault } from "./options.js";
+import { type PlantedSiteBug, plantedSiteBugs } from "./planted-bugs.js";
+import { runSitesSeeds, type SitesSummary } from "./run-seeds.js";
 
 interface Search {
   /** The promises that the mistake breaks. */
   readonly promises: readonly Promised[];
-  readonly faults: readonly PlaceFault[];
+  readonly faults: readonly SiteFault[];
   /** At each site. Default: 1. */
   readonly members?: number;
 }
 
 const losses = ["loss", "cut", "mistake"] as const;
 
-const searches: Readonly<Record<PlantedPlaceBug, Search>> = {
+const searches: Readonly<Record<PlantedSiteBug, Search>> = {
   "no-gap": { promises: ["one value", "compare", "watch"], faults: losses },
   "no-file": { promises: ["given up"], faults: losses },
   "empty-early": { promises: ["promotable"], faults: losses },
@@ -29,12 +29,12 @@ const searches: Readonly<Record<PlantedPlaceBug, Search>> = {
 const seeds = 20;
 
 describe("a planted mistake of a standby", () => {
-  test.each(plantedPlaceBugs)("%s is found", async (bug) => {
+  test.each(plantedSiteBugs)("%s is found", async (bug) => {
     const { promises, faults, members = 1 } = searches[bug];
     const range = { from: 1, to: seeds, limitMs: Number.POSITIVE_INFINITY };
     const overrides = { members: { a: members, b: members }, durationMs: 30_000, faults, bug };
-    const isFound = ({ breaches }: PlacesSummary): boolean =>
+    const isFound = ({ breaches }: SitesSummary): boolean =>
       promises.some((promise) => breaches.has(promise));
-    expect(isFound(await runPlacesSeeds(range, overrides, isFound))).toBe(true);
+    expect(isFound(await runSitesSeeds(range, overrides, isFound))).toBe(true);
   });
 });

@@ -1,4 +1,4 @@
-/** Known mistakes of a second place, each with the promise that it breaks. The simulator must find them (planted-bugs.test.ts). */
+/** Known mistakes of a second site, each with the promise that it breaks. The simulator must find them (planted-bugs.test.ts). */
 
 import { RequestField } from "../../../src/core/apply/raft-request.js";
 import { ownServer } from "../../../src/core/auth/caller.js";
@@ -7,7 +7,7 @@ import { PlaceEntry } from "../../../src/gen/quorate.js";
 import { writeStep } from "../../../src/replication/standby/steps.js";
 import type { MemberProcess } from "../member-process.js";
 
-export const plantedPlaceBugs = [
+export const plantedSiteBugs = [
   /** A promotion after a loss goes on with the next revision, which the lost cluster has given to a lost write. */
   "no-gap",
   /** Writes that only one cluster has are dropped without a file. */
@@ -27,9 +27,9 @@ export const plantedPlaceBugs = [
   /** The primary that the operator keeps after a split brain stays below the revisions of the other one. */
   "winner-stays-low",
 ] as const;
-export type PlantedPlaceBug = (typeof plantedPlaceBugs)[number];
+export type PlantedSiteBug = (typeof plantedSiteBugs)[number];
 
-const plants: Readonly<Record<PlantedPlaceBug, (process: MemberProcess) => void>> = {
+const plants: Readonly<Record<PlantedSiteBug, (process: MemberProcess) => void>> = {
   "no-gap": leaveNoGap,
   "no-file": saveNoWrites,
   "empty-early": emptyEarly,
@@ -42,7 +42,7 @@ const plants: Readonly<Record<PlantedPlaceBug, (process: MemberProcess) => void>
 };
 
 /** Call this when the member works, and before any client comes. */
-export function plant(bug: PlantedPlaceBug | undefined, process: MemberProcess): void {
+export function plant(bug: PlantedSiteBug | undefined, process: MemberProcess): void {
   if (bug !== undefined) plants[bug](process);
 }
 

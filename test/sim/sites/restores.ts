@@ -24,9 +24,9 @@ import { Dice } from "../dice.js";
 import { backupDirectory, simulatedBackupDisk } from "./backup-disk.js";
 import type { ProgramDeps } from "./clients.js";
 import { startMs } from "./cluster.js";
-import type { PlaceName } from "./link.js";
+import type { SiteName } from "./link.js";
 import { markPrefix } from "./origins.js";
-import { placeNames } from "./world.js";
+import { siteNames } from "./world.js";
 
 const snapshotEveryUs = 2_000_000;
 const timeoutMs = 2_000;
@@ -50,11 +50,11 @@ export class Restores {
   async run(): Promise<void> {
     while (!this.stopped && this.deps.options.faults.includes("snapshots")) {
       await this.deps.world.pause(this.dice.exponential(snapshotEveryUs));
-      await this.checkSnapshot(this.dice.pick(placeNames));
+      await this.checkSnapshot(this.dice.pick(siteNames));
     }
   }
 
-  async checkSnapshot(site: PlaceName): Promise<void> {
+  async checkSnapshot(site: SiteName): Promise<void> {
     const { world, findings } = this.deps;
     const url = this.dice.pick(world.clusters[site].urls);
     const { standby, maintenance } = world.client(site, [url]);
@@ -77,10 +77,10 @@ export class Restores {
   }
 
   /** Call it when the writes have ended, and `primary` has a leader. */
-  async checkBackups(primary: PlaceName): Promise<void> {
+  async checkBackups(primary: SiteName): Promise<void> {
     const { world, chronicle } = this.deps;
     await this.checkNewest(primary);
-    for (const site of placeNames) {
+    for (const site of siteNames) {
       await this.restoreDirectory(site, { kind: "newest" });
       for (let count = 0; count < earlierStates && chronicle.all.length > 0; count++) {
         await this.restoreDirectory(site, {
@@ -93,7 +93,7 @@ export class Restores {
   }
 
   /** The primary's backups have everything, or a member says why not. */
-  private async checkNewest(primary: PlaceName): Promise<void> {
+  private async checkNewest(primary: SiteName): Promise<void> {
     const { world, findings } = this.deps;
     const untilMs = world.nowMs + archivedWithinMs;
     for (; ; await world.pause(5_000_000)) {
@@ -110,7 +110,7 @@ export class Restores {
   }
 
   /** Returns the reason if the restore is refused. */
-  private async restoreDirectory(site: PlaceName, until: RestoreTarget): Promise<ReplicatedState | string> {
+  private async restoreDirectory(site: SiteName, until: RestoreTarget): Promise<ReplicatedState | string> {
     const { world, findings } = this.deps;
     // A copy, because the cluster removes old backups meanwhile.
     const disk = simulatedBackupDisk(new Map(world.clusters[site].backupFiles), async () => {});

@@ -1,8 +1,8 @@
-/** Runs many seeds with two places, and sums up which promises they broke. */
+/** Runs many seeds with two sites, and sums up which promises they broke. */
 import { forEachSeed, type SeedRange } from "../each-seed.js";
 import type { Promised } from "./findings.js";
-import type { PlacesOverrides } from "./options.js";
-import type { PlacesJob, PlacesOutcome } from "./worker.js";
+import type { SitesOverrides } from "./options.js";
+import type { SitesJob, SitesOutcome } from "./worker.js";
 
 export interface Breach {
   readonly seeds: number[];
@@ -10,7 +10,7 @@ export interface Breach {
   text: string;
 }
 
-export interface PlacesSummary {
+export interface SitesSummary {
   runs: number;
   simulatedMs: number;
   tookMs: number;
@@ -24,12 +24,12 @@ export interface PlacesSummary {
 const twiceEvery = 50;
 
 /** `isOver` is asked after each run. */
-export async function runPlacesSeeds(
+export async function runSitesSeeds(
   range: SeedRange,
-  overrides: PlacesOverrides,
-  isOver: (summary: PlacesSummary) => boolean,
-): Promise<PlacesSummary> {
-  const summary: PlacesSummary = {
+  overrides: SitesOverrides,
+  isOver: (summary: SitesSummary) => boolean,
+): Promise<SitesSummary> {
+  const summary: SitesSummary = {
     runs: 0,
     simulatedMs: 0,
     tookMs: 0,
@@ -38,7 +38,7 @@ export async function runPlacesSeeds(
     breaches: new Map(),
   };
   let hasEnded = false;
-  await forEachSeed<PlacesJob, PlacesOutcome>(range, {
+  await forEachSeed<SitesJob, SitesOutcome>(range, {
     program: "sites/worker.ts",
     jobOf: (seed) => ({ seed, overrides, twice: seed % twiceEvery === 0 }),
     done: (outcome) => {
@@ -50,7 +50,7 @@ export async function runPlacesSeeds(
   return summary;
 }
 
-function add(summary: PlacesSummary, outcome: PlacesOutcome): void {
+function add(summary: SitesSummary, outcome: SitesOutcome): void {
   const { seed, violation, findings, simulatedMs, tookMs, answered } = outcome;
   summary.runs++;
   summary.simulatedMs += simulatedMs;

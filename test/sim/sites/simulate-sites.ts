@@ -1,4 +1,4 @@
-/** One run with two places, from one seed: two clusters, their line, programs that use both, and an operator. */
+/** One run with two sites, from one seed: two clusters, their link, programs that use both, and an operator. */
 
 import type { Coverage } from "../coverage.js";
 import { outsidePromises } from "../scheduler.js";
@@ -6,19 +6,19 @@ import { supervised } from "../supervised.js";
 import type { Violation } from "../violation.js";
 import { Chronicle } from "./chronicle.js";
 import { Program, type ProgramDeps } from "./clients.js";
-import { PlacesEnding } from "./ending.js";
+import { SitesEnding } from "./ending.js";
 import { type Finding, Findings } from "./findings.js";
-import { LineTrouble } from "./link-faults.js";
+import { LinkFaults } from "./link-faults.js";
 import { Observer } from "./observer.js";
 import { Operator } from "./operator.js";
-import { clusterOptionsOf, type PlacesOptions } from "./options.js";
+import { clusterOptionsOf, type SitesOptions } from "./options.js";
 import { Restores } from "./restores.js";
 import { UserAdministrator } from "./users.js";
 import { CopyKeeper } from "./watchers.js";
 import { World } from "./world.js";
 
-export interface PlacesResult {
-  readonly options: PlacesOptions;
+export interface SitesResult {
+  readonly options: SitesOptions;
   /** A member has stopped, or a cluster has broken a promise of Raft. The run ends there. */
   readonly violation: Violation | undefined;
   readonly findings: readonly Finding[];
@@ -33,11 +33,11 @@ export interface PlacesResult {
 /** Longer than the ending may take. */
 const endingUsMax = 180_000_000;
 
-export function simulatePlaces(options: PlacesOptions): Promise<PlacesResult> {
-  return outsidePromises(() => runPlaces(options));
+export function simulateSites(options: SitesOptions): Promise<SitesResult> {
+  return outsidePromises(() => runSites(options));
 }
 
-function runPlaces(options: PlacesOptions): PlacesResult {
+function runSites(options: SitesOptions): SitesResult {
   const world = new World({ a: clusterOptionsOf(options, "a"), b: clusterOptionsOf(options, "b") }, options);
   const { scheduler, trace, coverage } = world;
   const findings = new Findings(trace);
@@ -50,7 +50,7 @@ function runPlaces(options: PlacesOptions): PlacesResult {
   // Often before the first write.
   if (options.faults.includes("snapshots")) operator.onPromoted = (site) => void restores.checkSnapshot(site);
   const users = new UserAdministrator({ ...deps, operator });
-  const trouble = new LineTrouble(world, options);
+  const trouble = new LinkFaults(world, options);
   const act = (): void => {
     let operated: Promise<void> | undefined;
     scheduler.after(0, undefined, () => {
@@ -70,7 +70,7 @@ function runPlaces(options: PlacesOptions): PlacesResult {
     let hasEnded = false;
     scheduler.after(0, undefined, () => {
       void operated!
-        .then(() => new PlacesEnding({ ...deps, operator, restores }).run())
+        .then(() => new SitesEnding({ ...deps, operator, restores }).run())
         .then(() => {
           hasEnded = true;
         });

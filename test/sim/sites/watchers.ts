@@ -1,6 +1,6 @@
 /**
  * Programs that keep a copy of all keys, as an API server of Kubernetes does: they list the keys, and watch from the next revision on.
- * If the watch breaks, they go on at any member of any place, after the last event, as Go's clientv3 does. Only if they are told
+ * If the watch breaks, they go on at any member of any site, after the last event, as Go's clientv3 does. Only if they are told
  * that this revision is compacted, they list again.
  */
 
@@ -16,7 +16,7 @@ import { Dice } from "../dice.js";
 import { ClientMemory } from "./client-memory.js";
 import type { ProgramDeps } from "./clients.js";
 import type { SimulatedConnection } from "./connection.js";
-import type { PlaceName } from "./link.js";
+import type { SiteName } from "./link.js";
 
 const watchMethod = clientMethod("/etcdserverpb.Watch/Watch", "read", WatchRequest, WatchResponse);
 const timeoutMs = 2_000;
@@ -32,7 +32,7 @@ interface Member {
 export class CopyKeeper {
   private readonly dice: Dice;
   private readonly memory: ClientMemory;
-  private readonly home: PlaceName;
+  private readonly home: SiteName;
   private stopped = false;
   /** The copy, as it is at `revision`. Undefined until the first list. */
   private copy: Map<string, string> | undefined;

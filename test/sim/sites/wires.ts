@@ -1,36 +1,36 @@
-/** Where calls travel: within a place, or over the line. Notices that a connection is broken, at both of its ends. */
+/** Where calls travel: within a site, or over the link. Notices that a connection is broken, at both of its ends. */
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import type { MemberProcess } from "../member-process.js";
 import type { Scheduler } from "../scheduler.js";
 import type { AnyStream } from "../services.js";
 import type { Route, StreamCall } from "../stream-call.js";
 import type { Trace } from "../trace.js";
-import type { Line, PlaceName } from "./link.js";
+import type { Link, SiteName } from "./link.js";
 import type { MemberServer } from "./member-server.js";
 
 /** Who calls: a member, or a client without a simulated process. */
 export interface Seat {
-  readonly place: PlaceName;
+  readonly site: SiteName;
   readonly process: MemberProcess | undefined;
 }
 
 export interface WiresDeps {
   readonly scheduler: Scheduler;
   readonly trace: Trace;
-  readonly line: Line;
+  readonly link: Link;
   /** What serves clients at a URL now. */
   readonly serverAt: (url: string) => MemberServer | undefined;
-  readonly placeOf: (url: string) => PlaceName | undefined;
+  readonly siteOf: (url: string) => SiteName | undefined;
 }
 
 interface OpenCall {
   readonly seat: Seat;
-  readonly crossesLine: boolean;
+  readonly crossesLink: boolean;
   readonly epoch: number;
   readonly lost: (text: string) => void;
 }
 
-/** Time that a message needs within a place. */
+/** Time that a message needs within a site. */
 const hopUs = 150;
 const lookEveryUs = 50_000;
 /** Pings notice then that nothing comes any more (clientLimits). */
@@ -57,30 +57,30 @@ export class Wires {
   }
 
   route(seat: Seat, process: MemberProcess): Route {
-    const to = this.deps.placeOf(urlOf(process))!;
+    const to = this.deps.siteOf(urlOf(process))!;
     return {
-      toMember: (bytes, arrive) => this.travel({ from: seat.place, to, bytes }, process, arrive),
-      toClient: (bytes, arrive) => this.travel({ from: to, to: seat.place, bytes }, seat.process, arrive),
+      toMember: (bytes, arrive) => this.travel({ from: seat.site, to, bytes }, process, arrive),
+      toClient: (bytes, arrive) => this.travel({ from: to, to: seat.site, bytes }, seat.process, arrive),
     };
   }
 
   /** Returns the process that serves clients at `url`; undefined if there is none, or if it cannot be reached in this time. */
   reach(seat: Seat, url: string, timeoutMs: number): Promise<MemberProcess | undefined> {
-    const { line, serverAt, placeOf } = this.deps;
-    const to = placeOf(url);
+    const { link, serverAt, siteOf } = this.deps;
+    const to = siteOf(url);
     const known = this.connected.get(seat) ?? new Map();
     this.connected.set(seat, known);
     const standing = known.get(url);
-    if (standing?.server.process.alive === true && (to === seat.place || standing.epoch === line.epoch))
+    if (standing?.server.process.alive === true && (to === seat.site || standing.epoch === link.epoch))
       return Promise.resolve(standing.server.process);
     return new Promise((resolve) => {
       this.after(timeoutMs * 1_000, seat, () => resolve(undefined));
       if (to === undefined) return;
       const bytes = utf8Bytes(url).length;
-      this.travel({ from: seat.place, to, bytes }, undefined, () => {
+      this.travel({ from: seat.site, to, bytes }, undefined, () => {
         const server = serverAt(url);
-        this.travel({ from: to, to: seat.place, bytes }, seat.process, () => {
-          if (server !== undefined) known.set(url, { server, epoch: line.epoch });
+        this.travel({ from: to, to: seat.site, bytes }, seat.process, () => {
+          if (server !== undefined) known.set(url, { server, epoch: link.epoch });
           resolve(server?.process);
         });
       });
@@ -93,8 +93,8 @@ export class Wires {
 
   /** `lost` is called if the connection breaks. */
   open(call: StreamCall, seat: Seat, lost: (text: string) => void): void {
-    const crossesLine = this.deps.placeOf(urlOf(call.process)) !== seat.place;
-    this.calls.set(call, { seat, crossesLine, epoch: this.deps.line.epoch, lost });
+    const crossesLink = this.deps.siteOf(urlOf(call.process)) !== seat.site;
+    this.calls.set(call, { seat, crossesLink, epoch: this.deps.link.epoch, lost });
   }
 
   close(call: StreamCall): void {
@@ -102,13 +102,13 @@ export class Wires {
   }
 
   private travel(
-    { from, to, bytes }: { readonly from: PlaceName; readonly to: PlaceName; readonly bytes: number },
+    { from, to, bytes }: { readonly from: SiteName; readonly to: SiteName; readonly bytes: number },
     process: MemberProcess | undefined,
     arrive: () => void,
   ): void {
-    const { scheduler, line } = this.deps;
+    const { scheduler, link } = this.deps;
     if (from === to) scheduler.after(hopUs, process, arrive);
-    else line.carry(from, bytes, () => (process === undefined ? arrive() : scheduler.as(process, arrive)));
+    else link.carry(from, bytes, () => (process === undefined ? arrive() : scheduler.as(process, arrive)));
   }
 
   private look(): void {
@@ -124,13 +124,13 @@ export class Wires {
     scheduler.after(lookEveryUs, undefined, () => this.look());
   }
 
-  private problemOf({ process }: StreamCall, { seat, crossesLine, epoch }: OpenCall): string | undefined {
-    const { line } = this.deps;
+  private problemOf({ process }: StreamCall, { seat, crossesLink, epoch }: OpenCall): string | undefined {
+    const { link } = this.deps;
     if (seat.process?.alive === false) return "the caller has ended";
-    if (crossesLine && line.cutUs > silentUsMax) return "keepalive ping failed to receive ACK within timeout";
-    if (crossesLine && line.isCut) return undefined;
+    if (crossesLink && link.cutUs > silentUsMax) return "keepalive ping failed to receive ACK within timeout";
+    if (crossesLink && link.isCut) return undefined;
     if (!process.alive) return "error reading from server: EOF";
-    return crossesLine && epoch !== line.epoch ? "read: connection reset by peer" : undefined;
+    return crossesLink && epoch !== link.epoch ? "read: connection reset by peer" : undefined;
   }
 }
 

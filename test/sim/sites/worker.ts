@@ -1,17 +1,17 @@
-/** A worker process for runs with two places. */
+/** A worker process for runs with two sites. */
 import { serveJobs } from "../job-worker.js";
 import type { Promised } from "./findings.js";
-import { type PlacesOverrides, placesOptionsOf } from "./options.js";
-import { simulatePlaces } from "./simulate-sites.js";
+import { type SitesOverrides, sitesOptionsOf } from "./options.js";
+import { simulateSites } from "./simulate-sites.js";
 
-export interface PlacesJob {
+export interface SitesJob {
   readonly seed: number;
-  readonly overrides: PlacesOverrides;
+  readonly overrides: SitesOverrides;
   /** Run the seed twice and compare the traces. */
   readonly twice: boolean;
 }
 
-export interface PlacesOutcome {
+export interface SitesOutcome {
   readonly seed: number;
   /** What has ended the run. */
   readonly violation: string | undefined;
@@ -22,12 +22,12 @@ export interface PlacesOutcome {
   readonly answered: number;
 }
 
-async function run({ seed, overrides, twice }: PlacesJob): Promise<PlacesOutcome> {
-  const options = placesOptionsOf(seed, overrides);
+async function run({ seed, overrides, twice }: SitesJob): Promise<SitesOutcome> {
+  const options = sitesOptionsOf(seed, overrides);
   const before = process.cpuUsage();
-  const { violation, findings, traceHash, simulatedMs, answered } = await simulatePlaces(options);
+  const { violation, findings, traceHash, simulatedMs, answered } = await simulateSites(options);
   const { user, system } = process.cpuUsage(before);
-  const isSame = !twice || (await simulatePlaces(options)).traceHash === traceHash;
+  const isSame = !twice || (await simulateSites(options)).traceHash === traceHash;
   return {
     seed,
     violation: isSame ? violation?.message : "determinism: two runs of this seed differ",

@@ -1,4 +1,4 @@
-/** Two clusters, A and B, the line between them, and their clients. All of it runs on one thread, in the order that a seed gives. */
+/** Two clusters, A and B, the link between them, and their clients. All of it runs on one thread, in the order that a seed gives. */
 import { QuorateClient } from "../../../src/client/client.js";
 import { Coverage } from "../coverage.js";
 import { Dice } from "../dice.js";
@@ -9,43 +9,43 @@ import { Trace } from "../trace.js";
 import { type Violation, violationOf } from "../violation.js";
 import { type ClusterDeps, SimulatedCluster, startMs } from "./cluster.js";
 import { SimulatedConnection } from "./connection.js";
-import { Line, type PlaceName } from "./link.js";
-import type { PlacesOptions } from "./options.js";
+import { Link, type SiteName } from "./link.js";
+import type { SitesOptions } from "./options.js";
 import { Origins } from "./origins.js";
 import { Wires } from "./wires.js";
 
-export const placeNames = ["a", "b"] as const;
+export const siteNames = ["a", "b"] as const;
 
 export class World {
   readonly scheduler: Scheduler;
   readonly trace: Trace;
   readonly coverage = new Coverage();
   readonly origins = new Origins();
-  readonly line: Line;
+  readonly link: Link;
   readonly wires: Wires;
-  readonly clusters: Record<PlaceName, SimulatedCluster>;
+  readonly clusters: Record<SiteName, SimulatedCluster>;
   violation: Violation | undefined;
   private readonly deps: ClusterDeps;
 
   /** The options of each cluster. */
   constructor(
-    private readonly options: Readonly<Record<PlaceName, SimOptions>>,
-    { bug, faults }: Pick<PlacesOptions, "bug" | "faults"> = { bug: undefined, faults: [] },
+    private readonly options: Readonly<Record<SiteName, SimOptions>>,
+    { bug, faults }: Pick<SitesOptions, "bug" | "faults"> = { bug: undefined, faults: [] },
   ) {
     const scheduler = new Scheduler((owner) => this.afterEvent(owner));
     this.scheduler = scheduler;
     const trace = new Trace({ verbose: options.a.verbose, now: () => scheduler.nowUs });
     this.trace = trace;
-    const line = new Line(scheduler);
-    this.line = line;
+    const link = new Link(scheduler);
+    this.link = link;
     const clusterAt = (url: string): SimulatedCluster | undefined =>
-      placeNames.map((name) => this.clusters[name]).find(({ urls }) => urls.includes(url));
+      siteNames.map((name) => this.clusters[name]).find(({ urls }) => urls.includes(url));
     this.wires = new Wires({
       scheduler,
       trace,
-      line,
+      link,
       serverAt: (url) => clusterAt(url)?.serverAt(url),
-      placeOf: (url) => clusterAt(url)?.name,
+      siteOf: (url) => clusterAt(url)?.name,
     });
     const { coverage } = this;
     this.deps = {
@@ -65,7 +65,7 @@ export class World {
   }
 
   /** Ends a cluster for ever, and starts one with empty disks at its addresses. */
-  replace(name: PlaceName): SimulatedCluster {
+  replace(name: SiteName): SimulatedCluster {
     this.clusters[name].calm();
     this.clusters[name].lose();
     // With the same seed, it would draw the same id for its timeline.
@@ -80,13 +80,13 @@ export class World {
     return next;
   }
 
-  /** For a program in this place. */
-  client(place: PlaceName, endpoints: readonly string[]): QuorateClient {
-    return new QuorateClient(this.connection(place, endpoints));
+  /** For a program in this site. */
+  client(site: SiteName, endpoints: readonly string[]): QuorateClient {
+    return new QuorateClient(this.connection(site, endpoints));
   }
 
-  connection(place: PlaceName, endpoints: readonly string[]): SimulatedConnection {
-    return new SimulatedConnection(endpoints, { place, process: undefined }, this.wires);
+  connection(site: SiteName, endpoints: readonly string[]): SimulatedConnection {
+    return new SimulatedConnection(endpoints, { site, process: undefined }, this.wires);
   }
 
   /** The wall clock. */
