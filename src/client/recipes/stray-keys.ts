@@ -67,6 +67,7 @@ export class StrayKeys {
       if (isDone) for (const resolve of callers.splice(0, length)) resolve();
       if (isDone && length > 0) pauseMs = firstPauseMs;
       if (isDone && this.isDue) continue;
+      if (isDone) this.names.trim();
       if ((isDone && expected.size === 0) || lost.aborted) break;
       if (isDone) void this.settle();
       this.pausing = new AbortController();
