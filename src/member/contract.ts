@@ -192,9 +192,9 @@ export interface Health {
   onChange(listener: () => void): () => void;
   /**
    * Fails the waiting requests of the selected callers that certainly have had no effect, and never will: all `linearize`, and each
-   * `propose` that has not left this member or is known to be lost. Their error is `notBegunError`. Other writes keep waiting.
+   * `propose` that has not left this member or is known to be lost. Their error is `error`, or else `notBegunError`. Other writes keep waiting.
    */
-  withdraw(select: (caller: Caller) => boolean): void;
+  withdraw(select: (caller: Caller) => boolean, error?: Error): void;
 }
 
 /** Changes of the members. Any member takes them and brings them to the leader. */

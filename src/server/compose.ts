@@ -78,11 +78,10 @@ export interface RunningServer {
  * (process-life.ts) is for closing the files.
  */
 const servedMsMax = 1_000;
-/**
- * After this time, requests that are not in the log yet are refused, and the clients send them to other members. The
- * other requests need the rest of `servedMsMax`.
- */
-const newRequestsMsMax = 500;
+/** After this time, calls that are not in the log yet are redirected, if their clients repeat them. */
+const redirectAfterMs = 500;
+/** The other calls wait until their connections are about to close. Those that have had no effect are then refused. */
+const refuseAfterMs = servedMsMax - 100;
 /** Time to send the errors of the requests that could not be finished. */
 const closeGraceMs = 100;
 
@@ -155,7 +154,9 @@ async function openAll(
     (inner, instance) => instance.wrapTokens?.(inner, member) ?? inner,
     tokensOf(member),
   );
-  const { router, refuseNewCalls } = opened.add(openRouting(config, member, { ...common, ...dialers }));
+  const { router, redirectCalls } = opened.add(
+    openRouting(config, member, { ...common, ...dialers, tokens }),
+  );
   const peers = peerServices(config, member, { ...context, storeDeps, dialers, tokens, router });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);
   opened.add({ close: dropDataAside(config, { clock, logger, isVoter: () => isVoter(member) }) });
@@ -203,13 +204,14 @@ async function openAll(
     removed: removal.then(() => {
       listeners.drainClients({ graceMs: servedMsMax }).catch(fail);
       // No write can reach the log from here any more. Other members take those that come now.
-      refuseNewCalls();
+      redirectCalls();
+      member.refuseNewRequests();
       // The others have sent the last answers, and end their links.
       clock.after(stretched(limits.peerFarewellMs, config.member), () => member.giveUpRequests());
       return successorOf(member, config.member, { bootstrap, clock });
     }),
     stop: async () => {
-      await sendClientsAway(member, { listeners, clock, refuseNewCalls });
+      await sendClientsAway(member, { listeners, clock, redirectCalls });
       await opened.close();
     },
     abort: async () => {
@@ -229,12 +231,14 @@ async function sendClientsAway(
   {
     listeners,
     clock,
-    refuseNewCalls,
-  }: Pick<Routing, "refuseNewCalls"> & { readonly listeners: Listeners; readonly clock: Clock },
+    redirectCalls,
+  }: Pick<Routing, "redirectCalls"> & { readonly listeners: Listeners; readonly clock: Clock },
 ): Promise<void> {
-  const cancelRefusal = clock.after(newRequestsMsMax, refuseNewCalls);
+  const cancelRedirects = clock.after(redirectAfterMs, redirectCalls);
+  const cancelRefusal = clock.after(refuseAfterMs, () => member.refuseNewRequests());
   // At the same time, so that the other members get the requests that come during the leadership transfer.
   await Promise.all([member.handOver(), listeners.drainClients({ graceMs: servedMsMax })]);
+  cancelRedirects();
   cancelRefusal();
 }
 

@@ -19,7 +19,7 @@ import type { Member, Requests } from "../member/contract.js";
 import type { MemberPorts } from "../member/ports.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
 import type { Endpoint } from "../net/api/http/health.js";
-import type { Detour } from "../net/api/routing/detour.js";
+import type { RoutingPolicy } from "../net/api/routing/policy.js";
 import type { ServiceMethod } from "../net/api/service.js";
 import type { SlowRequests } from "../net/api/slow-requests.js";
 import type { Environment } from "./flags/environment.js";
@@ -104,7 +104,7 @@ export interface ExtensionInstance {
   /** Returns what the client API uses to issue and check tokens. */
   wrapTokens?(tokens: Tokens, member: Member): Tokens;
   /** Sends the calls that this cluster cannot serve to another one. */
-  readonly detour?: Detour;
+  readonly routingPolicy?: RoutingPolicy;
   /** Called for each method of the API. The result replaces it. It may see or refuse the calls: `heard`, net/api/hear.ts. */
   wrapMethod?(method: ServiceMethod, member: Member): ServiceMethod;
   /**

@@ -85,7 +85,9 @@ function verdictFor(client: Client, path: MethodPath, way: Way): Verdict {
   const hears = sample.isStopped ? stoppedText : (sample.fails ?? response);
   if (row === undefined) return { hears };
   const need = needOf(row, row.kind === "bidi" ? undefined : row.decode(encodedRequest(path)));
-  const member = way.forwards?.includes(need) ? "healthy" : way.member;
+  const staysOpen = row.kind === "bidi" || path.endsWith("/Observe");
+  const member =
+    way.forwards?.includes(need) && !(way.member === "degraded" && staysOpen) ? "healthy" : way.member;
   return { hears, visit: { member, path, user: sample.needs === "nothing" ? "nobody" : client } };
 }
 

@@ -1,6 +1,7 @@
 /** Planted bugs about degraded members, used like those of planted-bugs.ts. */
+
+import type { Caller } from "../../src/core/auth/caller.js";
 import type { ReadTable } from "../../src/core/member/reads.js";
-import { decide } from "../../src/net/api/routing/decide.js";
 import type { Sabotage } from "./sabotage.js";
 
 export const plantedAvailabilityBugs = [
@@ -12,6 +13,7 @@ export const plantedAvailabilityBugs = [
   "round-trip-ignored",
   "store-ahead-of-log",
   "proposed-write-redirected",
+  "forwarded-write-repeated",
   "forwarding-loop",
 ] as const;
 
@@ -24,7 +26,7 @@ export const availabilitySabotages: Readonly<
   },
 
   /** A member that cannot serve keeps its calls. */
-  "degradation-ignored": { decide: () => "serve" },
+  "degradation-ignored": { routing: ({ policy }) => void Object.assign(policy, { routes: () => undefined }) },
 
   /** Followers wait for the election timeout although their leader's port is closed. */
   "dead-leader-awaited": {
@@ -80,11 +82,30 @@ export const availabilitySabotages: Readonly<
 
   /** A write is passed on although it may be in the log. */
   "proposed-write-redirected": {
-    decide: (obstacle, call) => decide(obstacle, { ...call, mayHaveEffect: false }),
+    parts: ({ requests }) => {
+      const withdraw = requests.withdraw.bind(requests);
+      const { proposals } = requests as unknown as {
+        proposals: { entries(): Iterable<[number, { term: number; caller: Caller }]> };
+      };
+      requests.withdraw = (select, error) => {
+        for (const [, proposal] of proposals.entries()) if (select(proposal.caller)) proposal.term = 0;
+        withdraw(select, error);
+      };
+    },
+  },
+
+  /** A forwarded write is sent again after its connection broke. */
+  "forwarded-write-repeated": {
+    routing: ({ rows }) => {
+      for (const row of rows) Object.assign(row, { effect: "read" });
+    },
   },
 
   /** A forwarded call is forwarded again. */
   "forwarding-loop": {
-    decide: (obstacle, call) => decide(obstacle, { ...call, isForwarded: false }),
+    routing: ({ policy }) => {
+      const routes = policy.routes.bind(policy);
+      policy.routes = (routed) => routes(Object.assign(routed, { isForwarded: false }));
+    },
   },
 };

@@ -213,6 +213,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "round-trip-ignored": { seeds: 5, foundBy: ["availability"], overrides: distance },
   "store-ahead-of-log": { seeds: 3, foundBy: ["store behind log"], overrides: degraded(3, "stalledLog") },
   "proposed-write-redirected": { seeds: 5, foundBy: ["at most once"], overrides: degraded(3, "deaf") },
+  "forwarded-write-repeated": { seeds: 20, foundBy: ["at most once"], overrides: degraded(3, "stalledLog") },
   "forwarding-loop": { seeds: 100, foundBy: ["one hop"], overrides: degraded(5, "stalledLog") },
   "lease-kept-by-followers": { seeds: 5, foundBy: ["leases", "state machine safety"] },
 };

@@ -133,8 +133,8 @@ class Simulation {
     const availability = new AvailabilityChecks(options, { history, coverage, nowUs: () => scheduler.nowUs });
     this.availability = availability;
     if (options.faults.has("degraded")) {
-      const { decide } = sabotageOf(options.bug);
-      const routing = { availability, decide, network: this.network, leases: leaseChecks };
+      const sabotage = sabotageOf(options.bug);
+      const routing = { availability, sabotage, network: this.network, leases: leaseChecks };
       this.clients.push(new BalancedClient("b", { ...deps, ...routing, processes }));
     }
     this.watchers = Array.from(

@@ -66,6 +66,7 @@ function auditSearch(member: Member, path: string): ServiceMethod {
   return unary(RecordsDefinition, "auditSearch", {
     json: ["audit/search"],
     needs: { voter: false, caller: "admin" },
+    effect: "read",
     logged: "refusals",
     handle: async (request, _caller, call) => {
       // The bytes that are read at once, their text, and the lines that were found.

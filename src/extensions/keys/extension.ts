@@ -34,6 +34,7 @@ function keyListMethod(member: Member): ServiceMethod {
     // It reads local state.
     needs: { voter: false, caller: "its keys" },
     keys: (request) => reading(spanOf(request)),
+    effect: "read",
     logged: "refusals",
     check: ({ order }) => {
       if (orders[order] === undefined) throw new RpcStatus(StatusCode.InvalidArgument, "unknown order");

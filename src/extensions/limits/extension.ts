@@ -56,6 +56,7 @@ function limitSet(member: Member): ServiceMethod {
   return unary(LimitsDefinition, "limitSet", {
     json: ["limits/set"],
     needs: { voter: true, caller: "admin" },
+    effect: "write",
     logged: "each",
     about: limitIn,
     limited: false,
@@ -90,6 +91,7 @@ function limitList(member: Member): ServiceMethod {
   return unary(LimitsDefinition, "limitList", {
     json: ["limits/list"],
     needs: { voter: true, caller: "admin" },
+    effect: "read",
     logged: "refusals",
     limited: false,
     handle: async (_request, caller) => {

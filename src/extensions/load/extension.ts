@@ -48,6 +48,7 @@ function memberLoad(
   return unary(LoadDefinition, "memberLoad", {
     json: ["member/load"],
     needs: { voter: false, caller: "name" },
+    effect: "read",
     logged: "refusals",
     handle: async (_request, caller) => {
       const { sizeBytes, freeBytes } = await disk().catch(() => ({ sizeBytes: 0, freeBytes: 0 }));
@@ -94,6 +95,7 @@ function slowRequests({ member, measured }: MemberExtensionContext): ServiceMeth
   return unary(RecordsDefinition, "slowRequests", {
     json: ["slow-requests"],
     needs: { voter: false, caller: "admin" },
+    effect: "read",
     logged: "refusals",
     handle: async () => ({ header: generatedHeader(member), requests: [...measured.slowest.list()] }),
   });

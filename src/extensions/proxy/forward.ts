@@ -11,6 +11,7 @@ import {
 } from "../../http2/rpc.js";
 import type { ClusterLink } from "../../net/api/routing/cluster-link.js";
 import { isUnavailable, metadataOf, onlyResponse, RelayedCall } from "../../net/api/routing/relay.js";
+import { unaryReads } from "../../net/api/unary-reads.js";
 import { proxyLimits } from "./limits.js";
 
 /** Changes the messages of a method on their way. Errors: RpcStatus for a request that the cluster must not get. */
@@ -20,14 +21,6 @@ export interface Translation {
 }
 
 const asItIs: Translation = { request: (bytes) => bytes, response: (bytes) => bytes };
-
-/** A read that was lost with its connection is sent again. A client must decide that for a write, which may have had its effect. */
-const repeatable: ReadonlySet<MethodPath> = new Set([
-  "/etcdserverpb.KV/Range",
-  "/etcdserverpb.Lease/LeaseTimeToLive",
-  "/etcdserverpb.Lease/LeaseLeases",
-  "/etcdserverpb.Cluster/MemberList",
-]);
 
 export function forwarded(
   { path, kind }: ListedMethod,
@@ -80,7 +73,8 @@ async function forwardOne(forwarding: Forwarding, request: Uint8Array, link: Clu
       const isGone = isUnavailable(error);
       if (isGone || isLate(forwarding.call, startedMs)) link.leave(channel);
       if (!isGone) throw error;
-      const mayRepeat = error instanceof RefusedStatus || repeatable.has(forwarding.path);
+      // A client must decide that for a write, which may have had its effect.
+      const mayRepeat = error instanceof RefusedStatus || unaryReads.has(forwarding.path);
       if (!mayRepeat || attempt === proxyLimits.attemptsMax) throw error;
     }
   }

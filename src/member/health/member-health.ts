@@ -26,8 +26,8 @@ export class MemberHealth implements Health {
     return () => this.listeners.delete(listener);
   }
 
-  withdraw(select: (caller: Caller) => boolean): void {
-    this.deps.requests.withdraw(select);
+  withdraw(select: (caller: Caller) => boolean, error?: Error): void {
+    this.deps.requests.withdraw(select, error);
   }
 
   /** Takes a new verdict, and tells the listeners if it differs from the last. */

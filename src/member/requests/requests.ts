@@ -243,7 +243,7 @@ export class MemberRequests implements Requests {
   }
 
   /** As `Health.withdraw`. Not to be called within a turn before its step "answers", which notes what was proposed. */
-  withdraw(select: (caller: Caller) => boolean): void {
+  withdraw(select: (caller: Caller) => boolean, error: Error = notBegunError()): void {
     const unproposed = [...this.proposals.entries()]
       .filter(([, { term, data, caller }]) => term === 0 && data !== undefined && select(caller))
       .map(([ticket]) => ticket);
@@ -253,10 +253,10 @@ export class MemberRequests implements Requests {
     // The core must not propose what the client sends to another member.
     this.deps.driver.push({ type: "abandon", ids: unproposed.map((ticket) => this.ids.of(ticket)), reads });
     for (const ticket of unproposed) {
-      const proposal = this.proposals.reject(ticket, notBegunError());
+      const proposal = this.proposals.reject(ticket, error);
       if (proposal !== undefined) this.release(proposal);
     }
-    for (const ticket of reads) this.reads.reject(ticket, notBegunError());
+    for (const ticket of reads) this.reads.reject(ticket, error);
   }
 
   /** Gives up all requests. What was proposed may still be applied by the other members. */

@@ -76,7 +76,12 @@ export class ServingStatus {
 }
 
 export function grpcHealthMethods(server: ServingStatus): readonly ServiceMethod[] {
-  const row = { json: [], needs: { voter: true, caller: "nothing" }, logged: "refusals" } as const;
+  const row = {
+    json: [],
+    needs: { voter: true, caller: "nothing" },
+    effect: "read",
+    logged: "refusals",
+  } as const;
   const check = ({ service }: HealthCheckRequest): HealthCheckResponse => {
     if (service !== wholeServer) throw new RpcStatus(StatusCode.NotFound, "unknown service");
     return server.response;

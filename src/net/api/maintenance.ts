@@ -34,12 +34,14 @@ export function maintenanceMethods(member: Member, options: MaintenanceOptions):
     unary(MaintenanceDefinition, "status", {
       json: ["maintenance/status"],
       needs: { voter: false, caller: "name" },
+      effect: "read",
       logged: "refusals",
       handle: () => statusOf(member, options),
     }),
     unary(MaintenanceDefinition, "defragment", {
       json: ["maintenance/defragment"],
       needs: { voter: false, caller: "admin" },
+      effect: "write",
       logged: "each",
       handle: async () => {
         await options.whileDefragmenting(() => member.upkeep.defragment());
@@ -111,8 +113,9 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
 }
 
 function hashMethods(member: Member): readonly ServiceMethod[] {
-  const row: Pick<CallRow<unknown>, "needs" | "logged"> = {
+  const row: Pick<CallRow<unknown>, "needs" | "effect" | "logged"> = {
     needs: { voter: false, caller: "admin" },
+    effect: "read",
     logged: "refusals",
   };
   return [
@@ -148,6 +151,7 @@ function alarmMethod(member: Member): ServiceMethod {
       caller: ({ action }, identity, { auth }) =>
         asksOnly(action) ? checkIdentified(auth, identity) : checkAdmin(auth, identity),
     },
+    effect: ({ action }) => (asksOnly(action) ? "read" : "write"),
     logged: ({ action }) => (asksOnly(action) ? "refusals" : "each"),
     handle: async (request, caller) => {
       const body = AlarmRequest.encode(request).finish();

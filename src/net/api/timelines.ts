@@ -17,6 +17,7 @@ export function timelineMethods(member: Member): readonly ServiceMethod[] {
     unary(TimelinesDefinition, "timelineCheck", {
       json: ["timeline/check"],
       needs: { voter: true, caller: "name" },
+      effect: "read",
       logged: "refusals",
       check: ({ revision }) => {
         if (revision < 0n) throw new RpcStatus(StatusCode.InvalidArgument, "the revision is negative");

@@ -10,7 +10,6 @@ import { type TroubleKind, withTroubles } from "../../net/api/troubles.js";
 import type { Extension, ExtensionInstance, MemberExtensionContext } from "../../server/extension.js";
 import { StandbyCommands } from "./commands.js";
 import { Conditions } from "./conditions.js";
-import { type Forwarding, StandbyDetour } from "./detour.js";
 import { DirectorySource } from "./directory-source.js";
 import { type StandbyPorts, serverPorts } from "./ports.js";
 import { Primary } from "./primary.js";
@@ -19,6 +18,7 @@ import { PrimaryTokens, tokenUserMethod } from "./primary-tokens.js";
 import { Probe } from "./probe.js";
 import { Replicator } from "./replicator.js";
 import { RoleMachine, type Tasks } from "./role-machine.js";
+import { type Forwarding, StandbyPolicy } from "./routing-policy.js";
 import { readStandbySettings, standbyFlags } from "./settings.js";
 import { ClusterSource, type Remembered, type Source, type SourceSettings } from "./source.js";
 import { StandbyStatus, standbyMetrics } from "./status.js";
@@ -52,11 +52,11 @@ export function standbyInstance(
     if (parts?.member !== context.member) parts = partsOf(settings, context, ports);
     return parts;
   };
-  const detour = new StandbyDetour(ports.clock, primarySide?.forwarding);
+  const routingPolicy = new StandbyPolicy(ports.clock, primarySide?.forwarding);
   let ownTokens: Tokens | undefined;
   return {
-    detour,
-    refusal: () => detour.refusal?.message,
+    routingPolicy,
+    refusal: () => routingPolicy.refusal?.message,
     turned: () => {
       parts?.roles.turned();
       parts?.conditions.check();
@@ -74,7 +74,7 @@ export function standbyInstance(
       return new PrimaryTokens(primarySide, {
         own,
         member,
-        issuer: () => detour.tokenIssuer(),
+        issuer: () => routingPolicy.tokenIssuer(),
         clock: ports.clock,
       });
     },
@@ -94,13 +94,13 @@ export function standbyInstance(
     join: (context) => {
       const joined = partsOn(context);
       const { roles, status, switchover, conditions, source } = joined;
-      detour.follow(context.member, roles);
+      routingPolicy.follow(context.member, roles);
       roles.start(tasksOf(joined));
       return {
         refreshMetrics: () => status.showMetrics(context.registry.with(standbyMetrics)),
         close: async () => {
           roles.stop();
-          detour.close();
+          routingPolicy.close();
           switchover.close();
           conditions.close();
           await source.close?.();

@@ -31,10 +31,10 @@ export const standbyLimits = {
    */
   keepAwayMs: 700,
   /**
-   * Attempts in a row of one call of clientv3, before it may get the real error. It makes 100, and pauses between them. They are needed while
-   * it has no connection to the other site yet, or while both sites refuse in a switchover.
+   * A call of clientv3 is redirected for so long before it may get the real error, ms. It may have no connection to the other site yet, or
+   * both sites refuse in a switchover.
    */
-  attemptsHereMax: 40,
+  redirectedMsMax: 1_000,
   /** npm's etcd3 avoids an endpoint for 5 s after three refusals. After a switchover, that endpoint is the primary, so its calls wait. */
   breakerMs: 5_300,
   /** A call waits so long at a fenced primary without a leader, ms: the usual request timeout. */

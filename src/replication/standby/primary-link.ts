@@ -3,10 +3,10 @@ import { parseEndpoint } from "../../client/endpoint.js";
 import { clientLimits } from "../../client/limits.js";
 import { connectOptions, TlsSettings } from "../../client/tls-settings.js";
 import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
-import { ForwardTarget } from "../../net/api/routing/target.js";
+import { Forwarder } from "../../net/api/routing/forwarder.js";
 import type { ExtensionContext } from "../../server/extension.js";
-import type { Forwarding } from "./detour.js";
 import { standbyLimits } from "./limits.js";
+import type { Forwarding } from "./routing-policy.js";
 import type { StandbySettings } from "./settings.js";
 
 /** A member closes a connection that pings more often than every 5 s. */
@@ -34,7 +34,7 @@ export function forwardingOf(
   };
   const options = { byCertificate: checksClients, patienceMs: standbyLimits.forwardPatienceMs };
   return {
-    target: new ForwardTarget(options, { clock, log: logger, connect, introduction: () => ({}) }),
+    target: new Forwarder(options, { clock, log: logger, connect, introduction: () => ({}) }),
     isOn: forwards,
     hasCertificate: tls?.().certPem !== undefined,
     checksClients,

@@ -12,7 +12,7 @@ import { RpcStatus } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { expiryOf } from "../../net/api/auth/jwt.js";
 import type { LoggedIn, Tokens } from "../../net/api/auth/tokens.js";
-import type { ForwardTarget } from "../../net/api/routing/target.js";
+import type { Forwarder } from "../../net/api/routing/forwarder.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import { standbyLimits } from "./limits.js";
 
@@ -28,7 +28,7 @@ interface Session {
 export interface PrimaryTokensDeps {
   readonly own: Tokens;
   readonly member: Pick<Member, "access">;
-  readonly issuer: () => ForwardTarget | undefined;
+  readonly issuer: () => Forwarder | undefined;
   readonly clock: Pick<Clock, "monotonicMs" | "nowMs">;
 }
 
@@ -91,7 +91,7 @@ export class PrimaryTokens implements Tokens {
   }
 
   /** Without an answer the token stays unknown, and its client logs in again. */
-  private async ask(token: string, primary: ForwardTarget): Promise<void> {
+  private async ask(token: string, primary: Forwarder): Promise<void> {
     const { member, clock } = this.deps;
     const { auth } = member.access;
     const { revision } = auth;
@@ -128,6 +128,7 @@ export function tokenUserMethod(member: Member, own: () => Tokens | undefined): 
   return unary(StandbyDefinition, "standbyTokenUser", {
     json: [],
     needs: { voter: false, caller: "nothing" },
+    effect: "read",
     logged: "refusals",
     handle: async ({ token }, caller) => {
       if (own()?.mayComeLater(token)) await member.requests.linearize(caller);

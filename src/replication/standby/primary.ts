@@ -120,6 +120,7 @@ export class Primary {
       json: [],
       needs: { voter: false, caller: "admin" },
       // The standby gets everything, also the hashes of the passwords.
+      effect: "write",
       logged: "each",
       limited: false,
       decode: generatedCodec(requestType, responseType).decode,
@@ -151,6 +152,7 @@ export class Primary {
       path: pathOf(StandbyDefinition, "standbyTake"),
       json: [],
       needs: { voter: false, caller: "admin" },
+      effect: "write",
       logged: "each",
       limited: false,
       ...generatedCodec(requestType, responseType),
@@ -197,6 +199,7 @@ export class Primary {
     return unary(StandbyDefinition, "standbyConfirm", {
       json: [],
       needs: { voter: false, caller: "admin" },
+      effect: "read",
       logged: "refusals",
       limited: false,
       handle: async ({ history, revision, left, standby, divergedRevision }, caller) => {
@@ -227,6 +230,7 @@ export class Primary {
     return unary(StandbyDefinition, "standbyWait", {
       json: ["standby/wait"],
       needs: { voter: false, caller: "name" },
+      effect: "read",
       logged: "refusals",
       handle: async ({ revision, standby }, caller) => {
         const confirmed = await this.confirmations.wait(Number(revision), standby, caller);

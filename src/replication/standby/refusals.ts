@@ -9,12 +9,14 @@ import type { StoreError } from "../../base/etcd/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
 import { isGoClient, noConnection, refused, wantsRedirects } from "../../net/api/routing/clients.js";
-import type { RoutedCall } from "../../net/api/routing/detour.js";
+import type { RoutedCall } from "../../net/api/routing/policy.js";
 import { Retries } from "../../net/api/routing/retries.js";
 import { standbyLimits } from "./limits.js";
 
-/** A login is served here after so many attempts in a row, or in all: its client knows no other site. */
-const loginAttempts = { inRow: 3, all: 12 };
+/** A login that has been coming back for so long is served here, ms: its client knows no other site. */
+const loginMsMax = 200;
+/** What comes sooner after a reset is the same call, ms. */
+const immediateMsMax = 15;
 
 export class Refusals {
   private readonly retries: Retries;
@@ -28,15 +30,14 @@ export class Refusals {
     const { method, call } = routed;
     if (!isGoClient(call) || method.kind === "bidi") return this.ofOpenCall(refusal, routed);
     const attempts = this.retries.note(routed);
-    const { wasRefused } = attempts;
-    attempts.wasRefused = false;
-    // gRPC has repeated the refused call at once, and here again.
-    if (wasRefused && (attempts.isImmediate || method.kind === "serverStream")) return refusal;
-    // A loop of equal calls can have as many attempts in a row. But only a single call comes back at once after it was refused.
-    const isSuspect = call.timeoutMs !== undefined && attempts.inRow > standbyLimits.attemptsHereMax;
+    const { wasReset, ageMs, pauseMs } = attempts;
+    // A loop of equal calls under one deadline can be as old. But only a single call comes back at once after a reset.
+    const isOld = call.timeoutMs !== undefined && ageMs >= standbyLimits.redirectedMsMax;
     // clientv3 never repeats a call with a stream of responses.
-    attempts.wasRefused = !wasRefused && (isSuspect || method.kind === "serverStream");
-    return attempts.wasRefused ? refused(refusal.shown[1]) : noConnection;
+    const isStream = method.kind === "serverStream";
+    attempts.wasReset = !wasReset && (isOld || isStream);
+    if (wasReset && (isStream || (isOld && pauseMs < immediateMsMax))) return refusal;
+    return attempts.wasReset ? refused(refusal.shown[1]) : noConnection;
   }
 
   /** The error that ends a stream, or a call that waits for a lock. */
@@ -52,7 +53,7 @@ export class Refusals {
   /** True if a login of clientv3 keeps coming back. Otherwise it is better off at the primary, which knows no token of a standby. */
   insistsOnLogin(routed: RoutedCall): boolean {
     const attempts = this.retries.note(routed);
-    const insists = attempts.inRow > loginAttempts.inRow || attempts.count > loginAttempts.all;
+    const insists = attempts.ageMs >= loginMsMax;
     if (insists) attempts.restart();
     return insists;
   }

@@ -44,6 +44,7 @@ export class StandbyStatus {
       json: ["standby/status"],
       // The other site asks too, and may have no user here.
       needs: { voter: false, caller: "anyone" },
+      effect: "read",
       logged: "refusals",
       handle: async (_request, { identity }) => {
         const status = this.status();

@@ -5,7 +5,7 @@ import { StandbyTokenUserResponse } from "../../../src/gen/quorate.js";
 import type { Member } from "../../../src/member/contract.js";
 import { JwtTokens, jwtMethods } from "../../../src/net/api/auth/jwt.js";
 import { noTokens } from "../../../src/net/api/auth/tokens.js";
-import type { ForwardTarget } from "../../../src/net/api/routing/target.js";
+import type { Forwarder } from "../../../src/net/api/routing/forwarder.js";
 import { PrimaryTokens } from "../../../src/replication/standby/primary-tokens.js";
 
 test("a signed token of the primary expires at the standby too, and a simple one lasts while it is used", async () => {
@@ -18,7 +18,7 @@ test("a signed token of the primary expires at the standby too, and a simple one
     { clock },
   );
   const channel = { unary: async () => StandbyTokenUserResponse.encode({ name: "app" }).finish() };
-  const primary = { isReachable: () => true, connected: async () => channel } as unknown as ForwardTarget;
+  const primary = { isReachable: () => true, connected: async () => channel } as unknown as Forwarder;
   const auth = { enabled: true, revision: 3, user: () => ({ passwordHash: new Uint8Array(1) }) };
   const member = { access: { auth } } as unknown as Member;
   const tokens = new PrimaryTokens({ ttlMs }, { own: noTokens, member, issuer: () => primary, clock });

@@ -4,7 +4,7 @@ import { utf8Bytes } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
 import { type CallContext, RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { noConnection } from "../../../src/net/api/routing/clients.js";
-import type { RoutedCall } from "../../../src/net/api/routing/detour.js";
+import type { RoutedCall } from "../../../src/net/api/routing/policy.js";
 import { Refusals } from "../../../src/replication/standby/refusals.js";
 import { patientCall } from "../../support/callers.js";
 
@@ -39,7 +39,9 @@ test("etcdctl with one endpoint reads where the primary is in the end, also on a
     const lateMs = attempts > 6 && attempts % 3 === 0 ? 60 : 0;
     answer = refusals.ofNewCall(refusal, put(fromGo(deadlineMs - nowMs + lateMs)));
   }
-  expect([answer, attempts]).toEqual([refusal, 41]);
+  expect(answer).toBe(refusal);
+  expect(attempts).toBeGreaterThan(40);
+  expect(attempts).toBeLessThan(50);
 });
 
 test("a busy program with clientv3 always continues at its next endpoint", () => {
@@ -95,10 +97,10 @@ test("other clients read at once where the primary is, with the code after which
 
 test("a login is sent on, and is served here if its client has no other endpoint", () => {
   const refusals = newRefusals();
-  const answers = Array.from({ length: 8 }, () => {
+  const answers = Array.from({ length: 10 }, () => {
     nowMs += 25;
     return refusals.insistsOnLogin(put(fromGo()));
   });
-  expect(answers.indexOf(true)).toBe(3);
-  expect(answers[4]).toBe(false);
+  expect(answers.indexOf(true)).toBe(8);
+  expect(answers[9]).toBe(false);
 });

@@ -108,7 +108,7 @@ export class MemberServer {
         leaderLoss: new LeaderLoss({ electionMs: 1_000 }, { member: seen, clock }),
       },
     );
-    const router = new Router([instance.detour!], { clock, registry });
+    const router = new Router([instance.routingPolicy!], { clock, registry });
     for (const method of router.routed(declared, services)) this.methods.set(method.path, asStream(method));
   }
 

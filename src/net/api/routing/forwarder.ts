@@ -1,24 +1,27 @@
 /** The members to which this one forwards calls. It connects when the first call needs that. */
 import { emptyBytes } from "../../../base/bytes.js";
+import { failures } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
 import type { CallMetadata, GrpcChannel } from "../../../http2/client.js";
-import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
+import { type CallContext, type ResponseSink, RpcStatus } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { refused } from "./clients.js";
 import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
-import { forwardedMetadata, forwardedPath, greetingPath, isUnvouched } from "./forwarded.js";
+import { forwardedMetadata, forwardedPath, greetingPath } from "./forwarded.js";
 import { isUnavailable, RelayedCall } from "./relay.js";
 
-export interface ForwardTargetOptions {
+export interface ForwarderOptions {
   /** --client-cert-auth */
   readonly byCertificate: boolean;
   /** How long calls wait while the targets refuse them, ms. */
   readonly patienceMs: number;
 }
 
-export interface ForwardTargetDeps extends ClusterLinkDeps {
+export interface ForwarderDeps extends ClusterLinkDeps {
   /** How this member introduces itself at an endpoint. */
   readonly introduction: (endpoint: string) => CallMetadata;
+  /** True if the call has a token that is valid at this member. That counts as a use. Undefined: only the target judges tokens. */
+  readonly useToken?: (call: CallContext) => boolean;
 }
 
 /** A call on its way to a target. */
@@ -28,18 +31,16 @@ export interface Forwarding {
   readonly channel: GrpcChannel;
 }
 
-export class ForwardTarget {
+export class Forwarder {
   /** Undefined while there is no target. */
   private link: ClusterLink | undefined;
-  /** True if a target has refused the greeting for lack of proof, and none has accepted one since. */
-  private lacksProof = false;
   private readonly endpoints = new WeakMap<GrpcChannel, string>();
   /** When the targets began to refuse calls, and when they last did; undefined after a success. */
   private refusals: { readonly firstMs: number; lastMs: number } | undefined;
 
   constructor(
-    private readonly options: ForwardTargetOptions,
-    private readonly deps: ForwardTargetDeps,
+    private readonly options: ForwarderOptions,
+    private readonly deps: ForwarderDeps,
   ) {}
 
   /** The best first. Calls that are under way stay where they are. */
@@ -47,7 +48,6 @@ export class ForwardTarget {
     if (endpoints.length === 0) {
       this.link?.drain();
       this.link = undefined;
-      this.lacksProof = false;
     } else if (this.link === undefined) {
       const options = { first: 0, reconnectPauseMs: limits.forwardConnectMs };
       const connect = (endpoint: string) => this.connect(endpoint);
@@ -58,11 +58,6 @@ export class ForwardTarget {
   /** False if there is no target, or none took the last connection. Another attempt then begins. */
   isReachable(): boolean {
     return this.link?.mayConnect() ?? false;
-  }
-
-  /** True if targets answer, but do not let this member speak for its clients. */
-  get isDistrusted(): boolean {
-    return this.lacksProof && this.link?.mayConnect() === false;
   }
 
   /** Rejects with RefusedStatus if no target is reached in time. */
@@ -80,6 +75,8 @@ export class ForwardTarget {
   ): Promise<Forwarding> {
     const channel = await this.connected();
     if (call.cancelled) throw cancelledStatus();
+    // The token must still be valid here when this member serves again.
+    this.deps.useToken?.(call);
     const metadata = {
       ...forwardedMetadata(call, startedMs, this.options.byCertificate),
       ...this.deps.introduction(this.endpoints.get(channel)!),
@@ -94,6 +91,12 @@ export class ForwardTarget {
       },
     );
     return { relayed, channel };
+  }
+
+  /** True if the target has rejected a token that is valid here. Each member expires a simple token by its own last use of it. */
+  lacksToken(error: unknown, call: CallContext): boolean {
+    const isRejected = error instanceof RpcStatus && error.message === failures.InvalidAuthToken[1];
+    return isRejected && this.deps.useToken?.(call) === true;
   }
 
   /** Notes that a call was refused. Returns true if it is worth another attempt. */
@@ -118,10 +121,8 @@ export class ForwardTarget {
       await channel.unary(forwardedPath(greetingPath), emptyBytes, asking);
     } catch (error) {
       channel.close();
-      this.lacksProof ||= isUnvouched(error);
       throw error;
     }
-    this.lacksProof = false;
     this.endpoints.set(channel, endpoint);
     return channel;
   }

@@ -1,5 +1,5 @@
 /**
- * The detour of a cluster that is not the primary (net/api/routing/detour.ts). Only the primary can answer writes, keep-alives and
+ * The routing policy of a cluster that is not the primary (net/api/routing/policy.ts). Only the primary can answer writes, keep-alives and
  * linearizable reads: with --standby-forward they go there, and otherwise their clients do. A standby serves watches and all other reads.
  *
  * In a switchover, calls that last end, and writes that were on their way are refused when they are applied (core/replication/state.ts).
@@ -13,9 +13,9 @@ import type { CallContext } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { wantsLeader } from "../../net/api/leader-loss.js";
 import { isGoClient, noConnection, wantsRedirects } from "../../net/api/routing/clients.js";
-import type { Need, Obstacle } from "../../net/api/routing/decide.js";
-import type { Detour, RoutedCall } from "../../net/api/routing/detour.js";
-import type { ForwardTarget } from "../../net/api/routing/target.js";
+import type { Forwarder } from "../../net/api/routing/forwarder.js";
+import type { Need } from "../../net/api/routing/needs.js";
+import type { RoutedCall, Routes, RoutingPolicy } from "../../net/api/routing/policy.js";
 import { Waits } from "../../net/api/routing/waits.js";
 import { standbyLimits } from "./limits.js";
 import { Refusals } from "./refusals.js";
@@ -23,7 +23,7 @@ import type { RoleMachine } from "./role-machine.js";
 
 export interface Forwarding {
   /** Leads to the primary while one is known and heard. */
-  readonly target: ForwardTarget;
+  readonly target: Forwarder;
   /** --standby-forward */
   readonly isOn: boolean;
   /** True if this member shows the primary a certificate, which may be all that a client needs there. */
@@ -35,10 +35,10 @@ export interface Forwarding {
 const notForwardedText =
   "the call is not forwarded, because a client without a certificate would get the rights of --standby-cert-file";
 
-export class StandbyDetour implements Detour {
+export class StandbyPolicy implements RoutingPolicy {
   readonly reason = "standby";
-  readonly toleratedMsMax = standbyLimits.primaryAnswerMsMax;
-  readonly target: ForwardTarget | undefined;
+  readonly forwardMsMax = standbyLimits.primaryAnswerMsMax;
+  readonly forwarder: Forwarder | undefined;
   private site: { readonly member: Member; readonly roles: RoleMachine } | undefined;
   private readonly refusals: Refusals;
   private readonly waits: Waits;
@@ -56,7 +56,7 @@ export class StandbyDetour implements Detour {
     private readonly clock: Clock,
     private readonly forwarding: Forwarding | undefined,
   ) {
-    this.target = forwarding?.isOn ? forwarding.target : undefined;
+    this.forwarder = forwarding?.isOn ? forwarding.target : undefined;
     this.refusals = new Refusals(clock);
     this.waits = new Waits(clock);
   }
@@ -85,7 +85,7 @@ export class StandbyDetour implements Detour {
    * The cluster whose tokens are good here: the primary, and for a moment the former one. A client may log in there just before a
    * switchover, and clientv3 ends a watch whose token is refused.
    */
-  tokenIssuer(): ForwardTarget | undefined {
+  tokenIssuer(): Forwarder | undefined {
     const { grace } = this;
     const hasSameUsers = grace?.authRevision === this.site?.member.access.auth.revision;
     if (grace !== undefined && (!hasSameUsers || this.clock.monotonicMs() > grace.untilMs)) {
@@ -95,7 +95,7 @@ export class StandbyDetour implements Detour {
     return this.forwarding?.target;
   }
 
-  obstacle(routed: RoutedCall): Obstacle | undefined {
+  routes(routed: RoutedCall): Routes | undefined {
     const { member, roles } = this.site!;
     const { isReadOnly, isPartial, follows } = member.access.standby;
     if (!isReadOnly && roles.awaited === undefined) return undefined;
@@ -103,14 +103,12 @@ export class StandbyDetour implements Detour {
     if (isPartial) blocks.push("copy");
     // A watch at a cluster that follows nobody would stay silent.
     if (isPartial || !follows || this.hasLostLeader(routed)) blocks.push("updates");
-    const canForward =
-      this.target?.isReachable() === true && !this.wouldGainRights(routed.call) && !isHealthCheck(routed);
-    return { blocks, tolerates: ["preferPrimary"], canForward };
-  }
-
-  /** Matters only for what this cluster can serve too. */
-  followsRedirects({ method, call }: RoutedCall): boolean {
-    return method.path === "/etcdserverpb.Auth/Authenticate" && isGoClient(call) && this.primary().length > 0;
+    if (!blocks.includes(routed.need)) return undefined;
+    const forward =
+      this.forwarder?.isReachable() === true && !this.wouldGainRights(routed.call) && !isHealthCheck(routed);
+    const { method, call, need } = routed;
+    const isGoLogin = method.path === "/etcdserverpb.Auth/Authenticate" && isGoClient(call);
+    return { serve: need === "preferPrimary", forward, redirect: isGoLogin && this.primary().length > 0 };
   }
 
   async redirect(routed: RoutedCall, objection?: string): Promise<"serve" | "again"> {
@@ -130,13 +128,13 @@ export class StandbyDetour implements Detour {
   }
 
   interruption(routed: RoutedCall): unknown {
-    const isBlocked = this.obstacle(routed)?.blocks.includes(routed.need) === true;
+    const isBlocked = this.routes(routed) !== undefined;
     // A member that only asks who the primary is keeps its calls.
     const mustEnd = this.site!.member.access.standby.isReadOnly && isBlocked;
     return mustEnd ? this.errorFor(routed, "ofOpenCall") : undefined;
   }
 
-  recall(routed: RoutedCall): unknown {
+  forwardedInterruption(routed: RoutedCall): unknown {
     const text = "etcdserver: this member no longer forwards to the cluster that had this call";
     return this.refusals.ofOpenCall(new StoreError({ code: "Other", status: "Unavailable", text }), routed);
   }
@@ -211,7 +209,7 @@ export class StandbyDetour implements Detour {
       awayMs: isGoStream ? keepAwayMs : 0,
     });
     const refusal = this.refusal!;
-    const reason = this.target !== undefined && this.wouldGainRights(call) ? notForwardedText : objection;
+    const reason = this.forwarder !== undefined && this.wouldGainRights(call) ? notForwardedText : objection;
     return this.refusals[kind](reason === undefined ? refusal : withReason(refusal, reason), routed);
   }
 
