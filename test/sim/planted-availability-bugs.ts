@@ -8,6 +8,7 @@ export const plantedAvailabilityBugs = [
   "apply-waits-for-own-disk",
   "degradation-ignored",
   "dead-leader-awaited",
+  "silent-drop-not-relayed",
   "writes-resume-during-campaign",
   "overdue-read-answer-discarded",
   "round-trip-ignored",
@@ -68,6 +69,15 @@ export const availabilitySabotages: Readonly<
     parts: ({ peers }) => {
       const about = peers.about.bind(peers);
       peers.about = (id) => ({ ...about(id), roundTripMs: 0 });
+    },
+  },
+
+  /** Only closed connections start a search for a relay, so a link that drops packets silently stays in use. */
+  "silent-drop-not-relayed": {
+    parts: ({ peers }) => {
+      const links = peers as typeof peers & { route(peer: bigint): object };
+      const route = links.route.bind(links);
+      links.route = (peer) => Object.assign(route(peer), { asked() {}, sent() {} });
     },
   },
 

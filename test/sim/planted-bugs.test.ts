@@ -207,6 +207,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "keep-alive-before-checkpoint-is-back": { seeds: 10, foundBy: ["remaining time"], overrides: manyLeases },
   "apply-waits-for-own-disk": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "stalledDisk") },
   "degradation-ignored": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "cutOff") },
+  "silent-drop-not-relayed": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "cutFromLeader") },
   "dead-leader-awaited": { seeds: 5, foundBy: ["availability"], overrides: degraded(3, "killed") },
   "writes-resume-during-campaign": { seeds: 5, foundBy: ["availability"], overrides: distance },
   "overdue-read-answer-discarded": { seeds: 10, first: 3, foundBy: ["availability"], overrides: distance },

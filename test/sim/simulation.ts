@@ -190,7 +190,7 @@ class Simulation {
     for (const client of [...clients, ...watchers, ...leaseClients]) client.start();
     this.checkCountdowns();
     nemesis.start();
-    new Degrader({ ...world, availability: this.availability }).start();
+    new Degrader({ ...world, leases: this.leaseChecks, availability: this.availability }).start();
     new ChangeFaults(world).start();
     void new SlowCatchUp({ ...world, leases: this.leaseChecks }).run();
     void new Firewall({ ...world, leases: this.leaseChecks }).run();

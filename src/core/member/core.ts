@@ -252,6 +252,7 @@ export class MemberCore {
       case "transferLeadership":
         this.leases.handOver();
         raft.transferLeadership(event.target);
+        if (event.isForced) raft.forceTransfer();
         return;
     }
   }

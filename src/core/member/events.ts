@@ -35,7 +35,8 @@ export type CoreEvent =
   | { readonly type: "trim"; readonly archivedIndex: Index }
   | { readonly type: "unreachable"; readonly peer: MemberId }
   | { readonly type: "snapshotSent"; readonly peer: MemberId; readonly arrived: boolean }
-  | { readonly type: "transferLeadership"; readonly target: MemberId }
+  /** `isForced`: the target campaigns without the entries that it lacks. */
+  | { readonly type: "transferLeadership"; readonly target: MemberId; readonly isForced?: true }
   /** The leader has ended: vote for another one without waiting for the election timeout. */
   | { readonly type: "forgetLeader" }
   /** Stand for election now. */

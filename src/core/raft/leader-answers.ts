@@ -75,7 +75,7 @@ function adjustFlow(state: RaftState, progress: Progress, index: number): void {
   }
 }
 
-function sendTimeoutNow(state: RaftState): void {
+export function sendTimeoutNow(state: RaftState): void {
   const to = state.leadership.transferee;
   // The election gets a whole timeout, however long the target took to catch up. An entry appended meanwhile would make it lose.
   if (!state.leadership.isTransfereeAsked) state.timer.electionElapsed = 0;

@@ -75,13 +75,11 @@ function memberLoad(
         busyAddresses: busy.addresses.map(wireName),
         members: member.cluster.members().map(wireMember),
         peerExposure: peerExposure() ?? "",
-        brokenLinks: member.cluster
-          .members()
-          .filter(({ id }) => !member.cluster.about(id).isActive)
-          .map(({ id }) => {
-            const { reason = "", isRefusal = false } = member.cluster.about(id).problem ?? {};
-            return { member: id, reason, isRefusal };
-          }),
+        brokenLinks: member.cluster.members().flatMap(({ id }) => {
+          const { isActive, relay = 0n, problem } = member.cluster.about(id);
+          const { reason = "", isRefusal = false } = problem ?? {};
+          return isActive && relay === 0n ? [] : [{ member: id, reason, isRefusal, relay }];
+        }),
         clocks: member.cluster.members().flatMap(({ id }) => {
           const aheadMs = member.cluster.about(id).clockAheadMs;
           return aheadMs === undefined ? [] : [{ member: id, aheadMs: BigInt(Math.round(aheadMs)) }];
