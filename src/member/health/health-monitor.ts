@@ -164,7 +164,6 @@ export class HealthMonitor {
   }
 
   private writeAgeMs(nowMs: number): number {
-    const batch = this.deps.backlog.writing[0];
-    return batch?.isTimed === true ? nowMs - batch.startedMs : 0;
+    return nowMs - (this.deps.backlog.writing[0]?.startedMs ?? nowMs);
   }
 }
