@@ -118,7 +118,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const warnings = new RaftWarnings(own, context);
   const hashes = new Hashes({ ...context, keeper, requests });
   const checks = new CorruptionChecks(own, { ...context, hashes, requests });
-  const backups = openBackups(identity, ports, { ...context, keeper, requests, cluster });
+  const backups = openBackups(identity, ports, { ...context, keeper, requests, cluster, health });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, keeper, cluster, compactor, hashes, requests, backups });
   const answers = peerAnswers(own, { ...context, leases, decisions, hashes, backups, stores, monitor });

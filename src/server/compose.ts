@@ -8,6 +8,7 @@ import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { nextTurn } from "../base/next-turn.js";
 import { onAbort } from "../base/on-abort.js";
+import { readOrElse } from "../base/one-at-a-time.js";
 import { seededRandom } from "../base/prng.js";
 import type { Clock } from "../core/ports/clock.js";
 import { assembleMember } from "../member/assemble.js";
@@ -26,6 +27,9 @@ import { clientPorts, peerServices } from "./compose-services.js";
 import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
 import { writesSaver } from "./data-dir/diverged-writes-file.js";
 import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
+
+import { LineageFile } from "./data-dir/lineage-file.js";
+
 import { compactionRest, openHeadroom, openStorage } from "./data-dir/open-storage.js";
 import { successorOf } from "./data-dir/removal.js";
 import { dropDataAside } from "./data-dir/set-aside.js";
@@ -41,6 +45,7 @@ import { loadNativeCrc32c } from "./native-crc32c.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
 import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
+import { loadPasswordHasher } from "./password-hasher.js";
 import {
   applyObserver,
   LoggedRequestTimes,
@@ -85,7 +90,7 @@ const refuseAfterMs = servedMsMax - 100;
 /** Time to send the errors of the requests that could not be finished. */
 const closeGraceMs = 100;
 
-/** Time between two looks at the free disk space. They take 0.1 ms. */
+/** Time between two looks at the free disk space. */
 const headroomCheckMs = 500;
 
 /**
@@ -98,7 +103,9 @@ export async function startServer(
   logger: Logger,
   comesAs?: MemberIdentity,
 ): Promise<RunningServer> {
+  // Loading a module blocks, and later its disk may hang.
   offerNativeCrc32c(loadNativeCrc32c);
+  loadPasswordHasher();
   const opened = new OpenedParts();
   try {
     return await openAll(config, opened, { host, logger, comesAs });
@@ -300,7 +307,8 @@ async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMem
   const dialers = peerDialers(config, host, deps);
   const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger }, deps.comesAs);
   const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };
-  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap });
+  const lineage = new LineageFile(config.dataDir, logger);
+  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap, lineage });
   const observer = applyObserver({ slowMs: config.warningApplyMs }, deps);
   const ports = memberPorts(
     config,
@@ -315,11 +323,16 @@ async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMem
   const member = await assembleMember(config.member, ports).catch((error: unknown) => {
     throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
   });
-  headroom.prepare();
-  const stopChecks = clock.every(headroomCheckMs, () => headroom.check());
+  await headroom.prepare();
+  let checked = Promise.resolve();
+  const stopChecks = clock.every(headroomCheckMs, () => {
+    checked = headroom.check();
+  });
   const close = async (): Promise<void> => {
     stopChecks();
     await member.stop();
+    // The caller may remove the directory, or start another member in it.
+    await Promise.all([checked, lineage.saved]);
   };
   return { member, bootstrap, storeDeps, dialers, close };
 }
@@ -343,10 +356,13 @@ function isVoter({ cluster, memberId }: Member): boolean {
 
 /** Says how much free space the file system of a directory has. */
 function diskOf(directory: string): ExtensionContext["disk"] {
-  return async () => {
+  let last = { sizeBytes: 0, freeBytes: 0 };
+  const read = async () => {
     const { totalBytes, freeBytes } = await spaceOf(directory);
-    return { sizeBytes: totalBytes, freeBytes };
+    last = { sizeBytes: totalBytes, freeBytes };
+    return last;
   };
+  return readOrElse(read, () => last);
 }
 
 function knownTo(member: RunningMember): KnownCluster {

@@ -60,7 +60,7 @@ export interface ExtensionContext {
   /** The file system with the member's data. Rejects if the system does not say it. */
   readonly disk: () => Promise<{ readonly sizeBytes: number; readonly freeBytes: number }>;
   /** Why the peer port admits the member's clients; undefined if it does not. */
-  readonly peerExposure: () => string | undefined;
+  readonly peerExposure: () => Promise<string | undefined>;
   /** Turns an error into a status. Stops the member if its data are damaged. */
   readonly mapError: ErrorMapper;
   /** Receives an error after which the member cannot continue. */

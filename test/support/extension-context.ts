@@ -19,7 +19,7 @@ export function testContext(): ExtensionContext {
     logger: silentLogger,
     registry,
     measured: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
-    peerExposure: () => undefined,
+    peerExposure: async () => undefined,
     disk: async () => ({ sizeBytes: 0, freeBytes: 0 }),
     mapError: unexpected,
     fail: unexpected,

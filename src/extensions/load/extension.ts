@@ -74,7 +74,7 @@ function memberLoad(
         busyUsers: busy.users.map(wireName),
         busyAddresses: busy.addresses.map(wireName),
         members: member.cluster.members().map(wireMember),
-        peerExposure: peerExposure() ?? "",
+        peerExposure: (await peerExposure()) ?? "",
         brokenLinks: member.cluster.members().flatMap(({ id }) => {
           const { isActive, relay = 0n, problem } = member.cluster.about(id);
           const { reason = "", isRefusal = false } = problem ?? {};

@@ -33,11 +33,11 @@ export function memberConnector(config: ClusterConfig, log: Logger): MemberConne
     parseEndpointUrl(endpoint, config.usesTls ? "https" : "http");
   for (const endpoint of config.endpoints) urlOf(endpoint);
   return {
-    connect(endpoint) {
+    async connect(endpoint) {
       const url = urlOf(endpoint);
       return connectGrpc({
         ...socketAddress(url),
-        tls: usesTls(url) ? tlsTo(certifiedName(url)) : undefined,
+        tls: usesTls(url) ? await tlsTo(certifiedName(url)) : undefined,
         receiveBytesMax: config.receiveBytesMax,
         connectTimeoutMs: proxyLimits.connectMs,
         keepaliveIntervalMs: config.keepaliveIntervalMs,
@@ -47,7 +47,7 @@ export function memberConnector(config: ClusterConfig, log: Logger): MemberConne
     },
     async page(endpoint, path) {
       const url = urlOf(endpoint);
-      const tls = usesTls(url) ? tlsTo(certifiedName(url)) : undefined;
+      const tls = usesTls(url) ? await tlsTo(certifiedName(url)) : undefined;
       const request = singleRequest(socketAddress(url), tls, { path, timeout: proxyLimits.connectMs });
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         request.on("error", reject).once("response", resolve).end();

@@ -53,6 +53,8 @@ interface BackupsDeps {
   readonly log: ArchivedLog;
   readonly peers: PeerAsker;
   readonly role: () => Site;
+  /** How long this member has had a stalled disk, or has lagged; 0 if neither. */
+  readonly stalledMs: () => number;
   readonly disk: BackupDisk;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
   readonly logger: Logger;
@@ -68,6 +70,8 @@ const answerMsMax = 2_000;
 const stopMsMax = 500;
 /** Entries wait as long for a disk that works. */
 const behindMsMax = 60_000;
+/** After a stall of this length, another member takes over. A shorter one is not worth a snapshot in another directory. */
+const stalledMsMax = 15_000;
 const noAttempt = { startedMs: Number.NEGATIVE_INFINITY, failed: false };
 
 export class Backups implements MemberBackups {
@@ -172,6 +176,7 @@ export class Backups implements MemberBackups {
   }
 
   private get isAble(): boolean {
+    if (this.deps.stalledMs() > stalledMsMax || this.archiver.behindMs > behindMsMax) return false;
     return this.failure === undefined || this.deps.clock.monotonicMs() - this.failure.atMs > retryMs;
   }
 
@@ -260,6 +265,10 @@ export class Backups implements MemberBackups {
     const backup = backupName(name, savedMs);
     const path = join(directory, backup + snapshotEnding);
     try {
+      if (!(await this.savesStill(startedMs))) {
+        this.attempt = noAttempt;
+        return;
+      }
       await this.archiver.begin(
         backup,
         log.idOf(view.applied.index) ?? { ...view.applied, checksum: undefined },
@@ -278,11 +287,18 @@ export class Backups implements MemberBackups {
     }
     this.attempt = { startedMs, failed: false };
     this.savedMs = savedMs;
+    if (!(await this.savesStill(startedMs))) return;
     await removeOld(
       await backupsOf(directory, { clusterId: log.clusterId, name }, clock.nowMs(), disk),
       kept,
       disk,
     );
+  }
+
+  /** A disk may have held this member up since `sinceMs`. If another one has taken over, its files must stay. */
+  private async savesStill(sinceMs: number): Promise<boolean> {
+    if (this.deps.clock.monotonicMs() - sinceMs > stalledMsMax) await this.decide();
+    return this.saves;
   }
 
   private async *untilStop(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
@@ -324,7 +340,14 @@ export function openBackups(
   const role = (): Site => member.core.state.standby;
   const log = archivedLog(member);
   const upkeep = { openStore: () => member.keeper.openView() };
-  return new Backups(options, { clock, logger, upkeep, cluster, peers, role, disk, log });
+  let stalledAtMs: number | undefined;
+  member.health.onChange(() => {
+    const { degradation } = member.health;
+    const isStalled = degradation === "stalledDisk" || degradation === "lagging";
+    stalledAtMs = isStalled ? (stalledAtMs ?? clock.monotonicMs()) : undefined;
+  });
+  const stalledMs = (): number => (stalledAtMs === undefined ? 0 : clock.monotonicMs() - stalledAtMs);
+  return new Backups(options, { clock, logger, upkeep, cluster, peers, role, stalledMs, disk, log });
 }
 
 /** The log of a running member, for the archive. */
@@ -357,7 +380,7 @@ export interface Candidate extends Pick<BackupReport, "saves" | "isAble"> {
 
 /**
  * The member that saves continues, whoever leads, so that one directory has all backups. If there is none, the leader begins.
- * If there are two after a partition, the one with the lower id continues. A member that failed continues only if all have failed.
+ * If there are two after a partition, the one with the lower id continues. A member that failed or stalls continues only if all have failed.
  * `candidates`: all members with --backup-dir that answer, at least one.
  */
 export function chooseSaver(candidates: readonly Candidate[], leader: MemberId): MemberId {

@@ -1,7 +1,7 @@
 /** What a standby needs beside its member: connections to the other site, and files. The simulator has its own of both. */
-import { existsSync } from "node:fs";
-import { rm } from "node:fs/promises";
+import { rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
+import { readOrElse } from "../../base/one-at-a-time.js";
 import { connect, type QuorateClient } from "../../client/client.js";
 import type { ConnectOptions } from "../../client/options.js";
 import { PartLog } from "../../storage/file-parts.js";
@@ -19,7 +19,7 @@ export interface StandbyPorts {
   /** An empty log on disk, for the entries that arrive during a full resync. It does not survive a crash. */
   readonly openLog: () => Promise<KeptLog>;
   /** The path of a file in the data directory; undefined once somebody has removed it. */
-  readonly findFile: (name: string) => string | undefined;
+  readonly findFile: (name: string) => Promise<string | undefined>;
 }
 
 export type KeptLog = Pick<PartLog, "append" | "parts" | typeof Symbol.asyncDispose>;
@@ -31,6 +31,11 @@ export function serverPorts({ connect: options, dataDir, logFile }: StandbySetti
     anonymous: { tls },
     unverified: { tls: () => ({ ...tls?.(), skipVerify: true }) },
   };
+  let path = "";
+  const find = readOrElse(
+    async () => (await stat(path).catch(() => undefined)) && path,
+    () => path,
+  );
   return {
     connect: (endpoints, access = "replication") => connect({ endpoints, ...byAccess[access] }),
     openLog: async () => {
@@ -38,8 +43,8 @@ export function serverPorts({ connect: options, dataDir, logFile }: StandbySetti
       return PartLog.open(logFile);
     },
     findFile: (name) => {
-      const path = resolve(dataDir, name);
-      return existsSync(path) ? path : undefined;
+      path = resolve(dataDir, name);
+      return find();
     },
   };
 }

@@ -1,11 +1,12 @@
 /** The flags of a standby. */
 import { join } from "node:path";
-import { loadPem, readCertificates, readKeyPair } from "../../base/pem.js";
+import { type PemFile, readCertificates, readKeyPair } from "../../base/pem.js";
 import type { AuthOptions, TlsOptions } from "../../client/options.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { dataDirOf } from "../../server/flags/data-dir-flag.js";
 import { type FlagGroup, flag } from "../../server/flags/flag-spec.js";
 import type { FlagValues } from "../../server/flags/flag-values.js";
+import { WatchedFiles } from "../../server/tls/file-watch.js";
 
 export interface StandbySettings {
   /** Client URLs of the primary, or one directory with its backups. Empty without --standby-of. */
@@ -80,7 +81,6 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
     key: values.text("standby-key-file"),
   };
   const hasFiles = Object.values(files).some((path) => path !== "");
-  if (hasFiles) readTls(files);
   return {
     urls,
     dataDir,
@@ -89,21 +89,43 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
     forwards,
     checksClients: values.bool("client-cert-auth"),
     tokenTtlMs: values.number("auth-token-ttl") * 1_000,
-    connect: { auth, tls: hasFiles ? () => readTls(files) : undefined },
+    connect: { auth, tls: hasFiles ? watchTls(files) : undefined },
   };
 }
 
-/** Errors: ConfigError. */
-function readTls(files: { readonly ca: string; readonly cert: string; readonly key: string }): TlsOptions {
-  try {
-    const [ca, cert, key] = [files.ca, files.cert, files.key].map((path) =>
-      path === "" ? undefined : loadPem(path),
-    );
+/**
+ * The client cannot wait for a disk, so each call returns what was read last, and has the files checked for the next one. Errors:
+ * ConfigError.
+ */
+function watchTls(files: {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}): () => TlsOptions {
+  const paths = [files.ca, files.cert, files.key];
+  const parse = (contents: readonly PemFile[]) => {
+    const [ca, cert, key] = paths.map((path) => contents.find(({ name }) => name === path));
     if ((cert === undefined) !== (key === undefined))
       throw new Error("--standby-cert-file and --standby-key-file belong together");
     if (ca !== undefined) readCertificates(ca);
     if (cert !== undefined && key !== undefined) readKeyPair(cert, key);
-    return { caPem: ca?.bytes, certPem: cert?.bytes, keyPem: key?.bytes };
+    const value = { caPem: ca?.bytes, certPem: cert?.bytes, keyPem: key?.bytes };
+    return { value, endMs: Number.POSITIVE_INFINITY };
+  };
+  const watched = new WatchedFiles(
+    paths.filter((path) => path !== ""),
+    parse,
+  );
+  try {
+    let options = watched.load();
+    const refresh = async (): Promise<void> => {
+      // Somebody may just be replacing the files.
+      options = await watched.read().catch(() => options);
+    };
+    return () => {
+      void refresh();
+      return options;
+    };
   } catch (error) {
     throw new ConfigError((error as Error).message);
   }

@@ -36,6 +36,9 @@ export interface StatusDeps extends Pick<StandbyPorts, "findFile"> {
 }
 
 export class StandbyStatus {
+  /** The file of diverged writes at the last look. `path` is undefined once somebody has removed it. */
+  private found: { readonly name: string; readonly path: string | undefined } | undefined;
+
   constructor(private readonly deps: StatusDeps) {}
 
   get method(): ServiceMethod {
@@ -47,6 +50,7 @@ export class StandbyStatus {
       effect: "read",
       logged: "refusals",
       handle: async (_request, { identity }) => {
+        await this.findDivergedWrites();
         const status = this.status();
         const isStranger = member.access.auth.enabled && identity.kind === "anonymous";
         return isStranger ? withoutAddresses(status) : status;
@@ -71,6 +75,7 @@ export class StandbyStatus {
 
   /** For the status of a member. */
   troubles(): readonly TroubleKind[] {
+    void this.findDivergedWrites();
     const { primary, probe, verification } = this.deps;
     const { role, others: endpoints, problem, timeMs, ageMs, givenUp, rivals } = this.status();
     const saved: TroubleKind[] =
@@ -101,10 +106,16 @@ export class StandbyStatus {
     shown.gauge("quorate_standby_failover_risks").set(probe.risks.length);
   }
 
+  private async findDivergedWrites(): Promise<void> {
+    const name = this.deps.member.access.standby.divergedWrites?.file;
+    if (name !== undefined) this.found = { name, path: await this.deps.findFile(name) };
+  }
+
   private status(): StandbyStatusResponse {
-    const { member, clock, primary, replicator, verification, probe, findFile } = this.deps;
+    const { member, clock, primary, replicator, verification, probe } = this.deps;
     const { follows, isDemoted, timelines, others, logPosition, divergedWrites } = member.access.standby;
-    const file = divergedWrites && findFile(divergedWrites.file);
+    const isChecked = this.found?.name === divergedWrites?.file;
+    const file = isChecked ? this.found?.path : divergedWrites?.file;
     return {
       header: generatedHeader(member),
       role: follows ? "standby" : isDemoted ? "handed over" : "active",

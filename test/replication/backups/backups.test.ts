@@ -4,9 +4,10 @@
 
 import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { MemberId } from "../../../src/base/brand.js";
 import { utf8Bytes } from "../../../src/base/bytes.js";
+import { Later } from "../../../src/base/later.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
@@ -24,10 +25,13 @@ let log: ArchivedMember;
 const errors: string[] = [];
 /** Error of the wall clock. */
 let aheadMs = 0;
+/** Members whose data disk hangs. */
+const stalls = new Map<MemberId, { readonly sinceMs: number; readonly end: Later<void> }>();
 beforeEach(async () => {
   directory = await makeTempDir("backups");
   log = await ArchivedMember.start(directory.path);
   errors.length = 0;
+  stalls.clear();
   aheadMs = 0;
 });
 
@@ -43,7 +47,13 @@ function start(id: MemberId, options: { readonly of: readonly MemberId[]; readon
   const backups = new Backups(
     { directory: options.path ?? directory.path, intervalMs: hourMs, kept: 2, name: `a/${id}` },
     {
-      upkeep: log,
+      upkeep: {
+        openStore: async () => {
+          await stalls.get(id)?.end;
+          return log.openStore();
+        },
+      },
+      stalledMs: () => log.nowMs - (stalls.get(id)?.sinceMs ?? log.nowMs),
       role: () => log.state.standby,
       disk: localDisk,
       cluster: { leader: options.of.at(-1)!, members: () => members },
@@ -246,6 +256,34 @@ describe("of three members", () => {
     put();
     await end(1n);
     expect(await filesIn(directory.path, ".db")).toHaveLength(1);
+    for (const revision of [2, 3, 4]) expect(await revisionAt(revision)).toBe(revision);
+  });
+
+  test("another takes over from a member that stalls before a snapshot, which saves none when it wakes", async () => {
+    for (const id of of) start(id, { of });
+    await lookTwice();
+    put();
+    await running.get(3n)!.beforeLogCompaction(log.applied);
+    const stall = { sinceMs: log.nowMs + hourMs + 10_000, end: new Later<void>() };
+    log.nowMs = stall.sinceMs;
+    stalls.set(3n, stall);
+    const asked = vi.spyOn(stall.end, "then");
+    const hanging = running.get(3n)!.look();
+    await expect.poll(() => asked).toHaveBeenCalled();
+    log.nowMs += 5_000;
+    await lookTwice();
+    expect(running.get(1n)!.report().saves).toBe(false);
+    log.nowMs += 15_000;
+    await lookTwice();
+    expect(running.get(1n)!.report().saves).toBe(true);
+    put();
+    stalls.clear();
+    stall.end.resolve();
+    await hanging;
+    expect([...running.values()].map((backups) => backups.report().saves)).toEqual([true, false, false]);
+    put();
+    for (const id of of) await end(id);
+    expect(await filesIn(directory.path, ".db")).toHaveLength(2);
     for (const revision of [2, 3, 4]) expect(await revisionAt(revision)).toBe(revision);
   });
 

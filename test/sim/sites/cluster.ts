@@ -203,7 +203,7 @@ export class SimulatedCluster {
       connect: (endpoints: readonly string[]) =>
         new QuorateClient(new SimulatedConnection(endpoints, seat, wires())),
       openLog: async () => new SimulatedKeptLog(),
-      findFile: (file: string) => (process.machine.disk.files.names.has(file) ? file : undefined),
+      findFile: async (file: string) => (process.machine.disk.files.names.has(file) ? file : undefined),
     };
     const { standbyOf, options } = this;
     const server = new MemberServer(process, {
