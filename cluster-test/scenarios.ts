@@ -19,6 +19,7 @@ import { kubeDay, kubeFailover, kubernetes } from "./kubernetes/scenarios.js";
 import { runLeaseMass } from "./lease-mass.js";
 import { mix } from "./mix/scenario.js";
 import { type MixedReport, runMixed } from "./mixed.js";
+import { neverWorse } from "./never-worse/scenario.js";
 import { buildRelease, findCommit, lastReleaseCommit } from "./old-release.js";
 import { plantedBugs } from "./planted/hunt.js";
 import { runReboots } from "./reboots.js";
@@ -334,6 +335,7 @@ export const scenarios: readonly Scenario[] = [
   damages,
   deadFollower,
   degraded,
+  neverWorse,
   fullDisk,
   replaceMany,
   repair,
