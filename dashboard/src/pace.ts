@@ -27,7 +27,6 @@ interface JsonLoad {
     readonly member: string;
     readonly reason?: string;
     readonly is_refusal?: boolean;
-    readonly relay?: string;
   }[];
 }
 
@@ -58,9 +57,9 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
     clocks: new Map(load.clocks?.map(({ member, ahead_ms = 0 }) => [member, Number(ahead_ms)])),
     peerExposure: load.peer_exposure || undefined,
     brokenLinks: new Map(
-      load.broken_links?.map(({ member, reason = "", is_refusal: isRefusal = false, relay = 0 }) => [
+      load.broken_links?.map(({ member, reason = "", is_refusal: isRefusal = false }) => [
         member,
-        { reason, isRefusal, relay: BigInt(relay) },
+        { reason, isRefusal },
       ]),
     ),
     callers: [

@@ -219,8 +219,6 @@ export interface BrokenLink {
   reason: string;
   /** The other member is there, and the two do not belong together. */
   isRefusal: boolean;
-  /** The member that relays the messages meanwhile; 0 for none. */
-  relay: bigint;
 }
 
 export interface ComparedClock {
@@ -2180,7 +2178,7 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
 };
 
 function createBaseBrokenLink(): BrokenLink {
-  return { member: 0n, reason: "", isRefusal: false, relay: 0n };
+  return { member: 0n, reason: "", isRefusal: false };
 }
 
 export const BrokenLink: MessageFns<BrokenLink> = {
@@ -2196,12 +2194,6 @@ export const BrokenLink: MessageFns<BrokenLink> = {
     }
     if (message.isRefusal !== false) {
       writer.uint32(24).bool(message.isRefusal);
-    }
-    if (message.relay !== 0n) {
-      if (BigInt.asUintN(64, message.relay) !== message.relay) {
-        throw new globalThis.Error("value provided for field message.relay of type uint64 too large");
-      }
-      writer.uint32(32).uint64(message.relay);
     }
     return writer;
   },
@@ -2241,14 +2233,6 @@ export const BrokenLink: MessageFns<BrokenLink> = {
             }
 
             message.isRefusal = reader.bool();
-            continue;
-          }
-          case 4: {
-            if (tag !== 32) {
-              break;
-            }
-
-            message.relay = reader.uint64() as bigint;
             continue;
           }
         }

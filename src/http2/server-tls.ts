@@ -34,11 +34,8 @@ export class ServerTls {
   /** Resolves to the secure connection, or to undefined if it was refused or closed. */
   async accept(socket: Socket): Promise<TLSSocket | undefined> {
     const { requestCert, refreshed, admit } = this.options;
-    // A client may reset the connection meanwhile. That is no error of the server.
-    socket.on("error", () => {});
-    const fresh = await refreshed();
+    const fresh = refreshed();
     if (fresh !== undefined) this.credentials = credentialsOf(fresh);
-    if (socket.destroyed) return undefined;
     const { secureContext, trusted } = this.credentials;
     // A closed socket has no address.
     const address = formatRemoteAddress(socket);

@@ -47,14 +47,9 @@ export function memberPorts(
     backups: instances.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
     memoryShortage: () => heap?.shortage,
     founders: (own) => bootstrap.founders(own),
-    peers: (identity, { feedsEtcd, timers, ...asked }) =>
+    peers: (identity, { feedsEtcd, ...asked }) =>
       new PeerLinks(
-        {
-          ...identity,
-          urls: urlTexts(config.advertisePeerUrls),
-          relays: config.member.degradedMitigation,
-          timers,
-        },
+        { ...identity, urls: urlTexts(config.advertisePeerUrls) },
         {
           connect: dialers.connect,
           openOther: (link) =>

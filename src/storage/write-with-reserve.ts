@@ -3,8 +3,9 @@
  * and a write.
  */
 
-/** See `DiskHeadroom.giveUp`. */
-export type ReleaseReserve = () => Promise<boolean> | boolean;
+import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
+
+export type ReleaseReserve = DiskHeadroom["giveUp"];
 
 /** `write` must be repeatable: a failed one has changed nothing but its own place. */
 export async function writeWithReserve<Result>(
@@ -15,7 +16,7 @@ export async function writeWithReserve<Result>(
     try {
       return await write();
     } catch (error) {
-      if (!isDiskFull(error) || !(await releaseReserve())) throw error;
+      if (!isDiskFull(error) || !releaseReserve()) throw error;
     }
   }
 }

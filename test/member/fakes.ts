@@ -35,5 +35,3 @@ export function fakeDriver(push: (event: CoreEvent) => unknown = () => {}): Fake
   };
   return driver as FakeDriver;
 }
-
-export const defaultTimers = { heartbeatMs: 100, electionTicks: 10 };

@@ -55,7 +55,7 @@ function start(quotaBytes: number, { autoDisarm = true } = {}): () => void {
   return keepQuotaAlarm(options, {
     core: {
       state: {
-        replication: { isReadOnly: false },
+        standby: { isClosed: false },
         alarms: { list: () => raised },
         membership: { member: (id: bigint) => (id === removed ? undefined : {}) },
       },

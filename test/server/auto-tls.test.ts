@@ -102,8 +102,7 @@ test("certificates in the flags take precedence, with a warning", async () => {
   ]);
   expect(withAutoTls(config, log)).toEqual(config);
   expect(
-    (await dialTls({ ...config.peerTls, certFile: "", keyFile: "" }, config.tlsPolicy, log)("m2"))
-      .rejectUnauthorized,
+    dialTls({ ...config.peerTls, certFile: "", keyFile: "" }, config.tlsPolicy, log)("m2").rejectUnauthorized,
   ).toBe(true);
 });
 
@@ -125,7 +124,7 @@ test("members with self-signed certificates accept each other, even if other fla
   const running = await startServer({ tls, endpoint: "peer" }, log);
   try {
     const channel = await openChannel(`127.0.0.1:${running.port}`, {
-      tls: await dialTls(m2.peerTls, m2.tlsPolicy, log)("127.0.0.1"),
+      tls: dialTls(m2.peerTls, m2.tlsPolicy, log)("127.0.0.1"),
     });
     const hello = Buffer.from("hello");
     const answer = await channel.unary("/test.Test/Echo", hello, noDeadline);

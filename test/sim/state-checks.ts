@@ -85,7 +85,6 @@ export class StateChecks {
     const floors = new WeakMap<Uint8Array, number>();
     const begin = reads.begin.bind(reads);
     reads.begin = () => {
-      if (reads.asking.length > 0) coverage.hit("read/repeated");
       const context = begin();
       floors.set(context, history.lastIndex);
       return context;
@@ -118,6 +117,11 @@ export class StateChecks {
       },
       configurable: true,
     });
+    const forgetQuestion = reads.forgetQuestion.bind(reads);
+    reads.forgetQuestion = () => {
+      if (reads.asking !== undefined) coverage.hit("read/repeated");
+      forgetQuestion();
+    };
   }
 
   private countCompactions(store: RevisionStore): void {
@@ -218,10 +222,11 @@ function checkNoCorruption(process: Process, outcome: ApplyResult | StoreError):
 
 /** The private members of the read table that are observed here. */
 interface ReadTableInside {
-  readonly asking: readonly unknown[];
+  readonly asking: unknown;
   readonly confirmed: readonly { readonly context: Uint8Array; readonly index: number }[];
   begin(): Uint8Array;
   confirm(context: Uint8Array, index: number, term: number): void;
+  forgetQuestion(): void;
 }
 
 export function outcomeText(outcome: ApplyResult | StoreError): string {

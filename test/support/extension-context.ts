@@ -1,4 +1,4 @@
-/** For tests of extensions without a member, and of everything that extensions add. */
+/** For tests of extras without a member, and of everything that extras add. */
 import { type MetricCatalogue, metricCatalogue } from "../../src/base/etcd/metric-catalogue.js";
 import { MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../src/base/logger.js";
@@ -19,14 +19,14 @@ export function testContext(): ExtensionContext {
     logger: silentLogger,
     registry,
     measured: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
-    peerExposure: async () => undefined,
+    peerExposure: () => undefined,
     disk: async () => ({ sizeBytes: 0, freeBytes: 0 }),
     mapError: unexpected,
     fail: unexpected,
   };
 }
 
-/** The metrics of a member with all extensions. */
+/** The metrics of a member with all extras. */
 export const everyMetric: MetricCatalogue = Object.assign(
   {},
   metricCatalogue,

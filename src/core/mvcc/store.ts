@@ -131,7 +131,7 @@ export class MvccStore {
     check: (plan: TxnPlan) => void = () => {},
     isAwaited = true,
   ): Steps<TxnResult> {
-    const plan = yield* planTxn(this, request, true);
+    const plan = yield* planTxn(this, request);
     checkPlan(this, plan);
     check(plan);
     return yield* this.inSteps((transaction) =>
@@ -148,7 +148,7 @@ export class MvccStore {
     const view = { index, log, leased, counts, held, revision, compactedRevision, gaps };
     const hold = held.hold(revision);
     try {
-      const plan = yield* this.whileHeld(hold, planTxn(view, request, false));
+      const plan = yield* this.whileHeld(hold, planTxn(view, request));
       checkPlan(this, plan);
       if (revision !== this.currentRevision || areLong(this, rangesOf(plan), revision)) {
         counts.ranges += plan.ops.length;

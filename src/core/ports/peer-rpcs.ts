@@ -106,9 +106,9 @@ export interface ClusterDirectory {
   readonly members: readonly MemberRecord[];
   /** The cluster version that the answering member can work at: "3.7.0". */
   readonly release: string;
-  /** See `Replication.isSettled`. */
+  /** See `Standby.isSettled`. */
   readonly isSettled: boolean;
-  /** See `Replication.switchedTo`. */
+  /** See `Standby.switchedTo`. */
   readonly switchedTo: string;
   /** Undefined if the answering member has no --backup-dir. */
   readonly backups: BackupReport | undefined;

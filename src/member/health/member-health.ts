@@ -1,5 +1,4 @@
 /** The health of this member and its peers, as the services see it (`Health` in contract.ts). */
-import { assert } from "../../base/assert.js";
 import type { MemberId } from "../../base/brand.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { type Degradation, servesDespite } from "../../core/health/degradation.js";
@@ -26,16 +25,12 @@ export class MemberHealth implements Health {
     return () => this.listeners.delete(listener);
   }
 
-  withdraw(select: (caller: Caller) => boolean, error?: Error): void {
-    this.deps.requests.withdraw(select, error);
+  withdraw(select: (caller: Caller) => boolean): void {
+    this.deps.requests.withdraw(select);
   }
 
   /** Takes a new verdict, and tells the listeners if it differs from the last. */
   update(degradation: Degradation | undefined, healthyPeers: readonly MemberId[]): void {
-    assert(
-      degradation !== undefined || healthyPeers.length === 0,
-      "only a degraded member names healthy peers",
-    );
     const before = this.healthyPeers;
     const hasSamePeers =
       before.length === healthyPeers.length && before.every((id, at) => id === healthyPeers[at]);

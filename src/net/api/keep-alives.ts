@@ -16,9 +16,10 @@ import { decodeLeaseId, encodeLeaseId } from "../../core/apply/lease-requests.js
 import type { Caller } from "../../core/auth/caller.js";
 import type { KeptSeconds } from "../../core/lease/renewal.js";
 import { headerBytes } from "../../core/mvcc/encode.js";
-import type { RequestStream, RequestTaker, ResponseSink } from "../../http2/rpc.js";
+import type { RequestStream, ResponseSink } from "../../http2/rpc.js";
 import type { HeaderFields, Member } from "../../member/contract.js";
 import type { CallRow } from "./call-row.js";
+import type { Handover, MovableTaker } from "./routing/streams.js";
 import type { Admit, BidiService } from "./service.js";
 
 type Renewing = Pick<Member, "header" | "leases">;
@@ -36,7 +37,6 @@ export function keepAliveMethod(
     json: ["lease/keepalive"],
     needs,
     limited: false, // A refused renewal would end the lease.
-    effect: "read",
     logged: "refusals",
     decode: decodeLeaseId,
     decodeInPlace: decodeLeaseId,
@@ -76,11 +76,13 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
   }
 }
 
-class KeepAlives implements RequestTaker<LeaseId> {
+class KeepAlives implements MovableTaker<LeaseId> {
   /** The answers that are not sent yet. */
   private first: KeptAlive | undefined;
   private last: KeptAlive | undefined;
   private count = 0;
+  /** The request that waits for `admit`. */
+  private unadmitted: LeaseId | undefined;
   /** True while no answer may be sent: the client is behind, or an answer has failed. */
   private isHalted = false;
   private wake: (() => void) | undefined;
@@ -106,7 +108,13 @@ class KeepAlives implements RequestTaker<LeaseId> {
 
   take(id: LeaseId): Promise<void> | undefined {
     const caller = this.admit(id);
-    return caller instanceof Promise ? caller.then((late) => this.renew(id, late)) : this.renew(id, caller);
+    if (!(caller instanceof Promise)) return this.renew(id, caller);
+    this.unadmitted = id;
+    return caller.then((late) => {
+      if (this.unadmitted === undefined) return undefined;
+      this.unadmitted = undefined;
+      return this.renew(id, late);
+    });
   }
 
   private renew(id: LeaseId, caller: Caller): Promise<void> | undefined {
@@ -126,6 +134,18 @@ class KeepAlives implements RequestTaker<LeaseId> {
     }
     const { keepAlivesPerStreamMax } = limits;
     return this.count < keepAlivesPerStreamMax ? undefined : this.fewerThan(keepAlivesPerStreamMax);
+  }
+
+  /** A lease may be renewed twice, so the other member gets every request that has no answer yet. */
+  handOver(): Handover<LeaseId> {
+    const requests: LeaseId[] = [];
+    for (let answer = this.first; answer !== undefined; answer = answer.next) requests.push(answer.id);
+    if (this.unadmitted !== undefined) requests.push(this.unadmitted);
+    this.unadmitted = undefined;
+    this.first = undefined;
+    this.count = 0;
+    this.wake?.();
+    return { requests, isNews: () => true };
   }
 
   /** Sends the known answers up to the first that is missing. */

@@ -155,7 +155,6 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
       caller: ({ message }, identity, { keys }) => keys.checkPut(identity, message),
     },
     keys: ({ message }) => changing(oneKey(message.key)),
-    effect: "write",
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
     keep: copier(decodePutRequest),
@@ -180,7 +179,6 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
       caller: ({ message }, identity, { keys }) => keys.checkDeleteRange(identity, message),
     },
     keys: ({ message }) => changing(message),
-    effect: "write",
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
     keep: copier(decodeDeleteRangeRequest),
@@ -252,7 +250,6 @@ function txnMethod(
       },
     },
     keys: ({ message }) => ("compares" in message ? keysIn(message) : reading()),
-    effect: ({ message }) => (message instanceof StoreError || !isTxnReadOnly(message) ? "write" : "read"),
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
     keep,
@@ -317,7 +314,6 @@ function compactMethod(member: Member): UnaryService<Received<CompactionRequest>
     path: "/etcdserverpb.KV/Compact",
     json: ["kv/compaction"],
     needs: { voter: true, caller: "admin" },
-    effect: "write",
     logged: "each",
     about: ({ message }) => ({ revision: String(message.revision) }),
     decode: keepBytes(decodeCompactionRequest),

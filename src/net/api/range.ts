@@ -209,10 +209,9 @@ async function answerLater(
 }
 
 /** Of both calls that read a range. */
-export const rangeRow: Pick<CallRow<Received<RangeRequest>>, "needs" | "keys" | "effect" | "logged"> = {
+export const rangeRow: Pick<CallRow<Received<RangeRequest>>, "needs" | "keys" | "logged"> = {
   needs: { voter: ({ message }) => !message.serializable, caller: "its keys" },
   keys: ({ message }) => reading(message),
-  effect: "read",
   logged: "refusals",
 };
 

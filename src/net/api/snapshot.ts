@@ -41,7 +41,6 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     json: ["maintenance/snapshot"],
     needs: { voter: false, caller: "admin" },
     // It changes nothing, but the client gets everything, also the hashes of the passwords.
-    effect: "read",
     logged: "each",
     decode: generatedCodec(SnapshotRequest, SnapshotResponse).decode,
     encode: encodeResponse,

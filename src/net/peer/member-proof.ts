@@ -70,17 +70,15 @@ function keyOf({ publicKey }: X509Certificate): Buffer {
 }
 
 /** Anybody may call it: a public key is no secret. */
-export function callerKeyMethod(
-  own: () => Promise<X509Certificate | undefined>,
-): UnaryMethod<Uint8Array, Uint8Array> {
+export function callerKeyMethod(own: () => X509Certificate | undefined): UnaryMethod<Uint8Array, Uint8Array> {
   return {
     kind: "unary",
     path: callerKeyPath,
     decode: (bytes) => bytes,
     encode: (bytes) => bytes,
     requestBytesMax: limits.peerRpcBytesMax,
-    handle: async () => {
-      const certificate = await own();
+    handle: () => {
+      const certificate = own();
       return CallerKeyResponse.encode({ key: certificate ? keyOf(certificate) : emptyBytes }).finish();
     },
   };

@@ -16,7 +16,7 @@ import { chunkParts, readChunk } from "./reply.js";
 export const snapshotPath = pathOf(PeersDefinition, "image");
 
 export interface SnapshotSending {
-  readonly channel: Pick<GrpcChannel, "openStream">;
+  readonly channel: GrpcChannel;
   readonly metadata: CallMetadata;
   readonly clock: Pick<Clock, "after">;
   readonly sent: Counter;

@@ -1,0 +1,42 @@
+/**
+ * To which history each write belongs. A client cannot know it, because an answer may come late, when its cluster has begun another
+ * history already. So the members are watched: a write belongs to the history that their store names when they apply it.
+ */
+import { newTimeline } from "../../../src/core/timeline/history.js";
+import type { StoreHistory } from "../../../src/gen/quorate.js";
+
+/** Keys with this prefix are the marks that writes leave, one for each (chronicle.ts). */
+export const markPrefix = "w/";
+const markIn = /w\/(\w+\.\d+)/;
+/** A cluster has no name for its history before the first standby comes. */
+const unnamed = "";
+
+export class Origins {
+  private readonly byTag = new Map<string, string>();
+  private readonly seen = new Set<string>();
+  private firstId: string | undefined;
+  /** Called once for each history that begins with a promotion. `histories` ends with it. */
+  began: (histories: readonly StoreHistory[]) => void = () => {};
+
+  /** A member of a cluster that takes writes has applied an entry. */
+  applied(text: string, histories: readonly StoreHistory[]): void {
+    const newest = histories.at(-1);
+    if (newest !== undefined && !this.seen.has(newest.id)) {
+      this.seen.add(newest.id);
+      this.firstId ??= newest.id;
+      if (histories.length > 1) this.began(histories);
+    }
+    const tag = markIn.exec(text)?.[1];
+    if (tag !== undefined && !this.byTag.has(tag)) this.byTag.set(tag, newest?.id ?? unnamed);
+  }
+
+  /** The timelines of a store from before the first one had an id. */
+  get first(): readonly StoreHistory[] {
+    return [newTimeline(this.firstId ?? unnamed)];
+  }
+
+  /** The id of the history in which this write was applied first. */
+  historyOf(tag: string): string {
+    return this.byTag.get(tag) || (this.firstId ?? unnamed);
+  }
+}
