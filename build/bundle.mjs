@@ -101,7 +101,7 @@ async function bundleCommands() {
 async function bundleServer() {
   for (const [entry, file] of [
     ["server/process/start-bundle", "main"],
-    ["extras/dns/dns-worker", "dns-worker"],
+    ["extensions/dns/dns-worker", "dns-worker"],
   ]) {
     await build({
       ...common,

@@ -56,6 +56,12 @@ export class Certificates {
     return { caPem: this.caPem, certPem: this.client.cert, keyPem: this.client.key };
   }
 
+  /** The same with a common name, which the members take for the name of the user. */
+  forUser(name: string): Certificates["forClient"] {
+    const { cert, key } = this.authority.issue(name, forClients);
+    return { caPem: this.caPem, certPem: cert, keyPem: key };
+  }
+
   /** Gives a member a certificate with a new key. Without `lifeMs` it outlives the run. */
   renew(member: MemberPlan, lifeMs?: number): Promise<void> {
     return this.renewals.take(async () => {

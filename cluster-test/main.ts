@@ -12,6 +12,8 @@
  * `--into <directory>`, each register, set and workload has a file there.
  * `npm run cluster-test -- degraded [--faults slow-disk,cut-off-leader] [--seconds <n>] [--programs quorate,etcd,<commit>]` prints what
  * clients feel while a member is degraded. Variants: `--secure` (TLS and users), `--members 5`, `--one-endpoint`, `--client go|json|quorate`.
+ * `npm run cluster-test -- never-worse [rounds] [--seed <n>] [--faults cut,killed-leader] [--seconds <n>] [--link-delay-ms <n>]` compares
+ * what clients lose with quorate, without its mitigation, and with etcd. Variants: `--login passwords|certificates`, `--programs <commit or path>`.
  * With `--plant <bug>`, the members have a bug (planted/bugs.ts), which the scenario should find.
  * `npm run cluster-test -- planted-bugs [--bugs <name>,<name>]` shows that mix finds such bugs.
  * `npm run cluster-test -- list` lists the scenarios.
@@ -40,6 +42,7 @@ const { positionals, values } = parseArgs({
     seconds: { type: "string" },
     programs: { type: "string" },
     client: { type: "string" },
+    login: { type: "string" },
     secure: { type: "boolean", default: false },
     "one-endpoint": { type: "boolean", default: false },
     bugs: { type: "string" },
@@ -77,6 +80,7 @@ if (wanted === "list") {
     seconds: positive("--seconds", values.seconds),
     programs: values.programs?.split(","),
     client: values.client,
+    login: values.login,
     secure: values.secure,
     oneEndpoint: values["one-endpoint"],
     bugs: values.bugs?.split(","),

@@ -3,7 +3,7 @@
  * the group has slots, and each machine has its turn.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { airlockKey, parseAirlock } from "../src/extras/reboots/rules/semaphore.js";
+import { airlockKey, parseAirlock } from "../src/extensions/reboots/rules/semaphore.js";
 import { rebootOnce } from "../test/support/fleet-lock-client.js";
 import type { ServerBinary } from "../test/support/server-binary.js";
 import { loopback, Victims } from "./victims.js";

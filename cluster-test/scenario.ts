@@ -15,14 +15,16 @@ export interface ScenarioContext {
   readonly seed: number | undefined;
   /** Kinds of faults, by name. Undefined: all. */
   readonly faults: readonly string[] | undefined;
-  /** For `mix`: the one-way delay of all links between members. */
+  /** For `mix` and `never-worse`: the one-way delay of all links between members. */
   readonly linkDelayMs: number | undefined;
-  /** For `degraded`. Undefined: the default of the scenario. */
+  /** For `degraded` and `never-worse`. Undefined: the default of the scenario. */
   readonly seconds: number | undefined;
   readonly programs: readonly string[] | undefined;
   readonly client: string | undefined;
   readonly secure: boolean;
   readonly oneEndpoint: boolean;
+  /** For `never-worse`: how clients authenticate. Undefined: each way in turn. */
+  readonly login: string | undefined;
   /** For `planted-bugs`: those to look for. Undefined: all. */
   readonly bugs: readonly string[] | undefined;
   /** A saved plan, to be run instead of one that is drawn. */

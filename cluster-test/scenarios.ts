@@ -19,6 +19,7 @@ import { kubeDay, kubeFailover, kubernetes } from "./kubernetes/scenarios.js";
 import { runLeaseMass } from "./lease-mass.js";
 import { mix } from "./mix/scenario.js";
 import { type MixedReport, runMixed } from "./mixed.js";
+import { neverWorse } from "./never-worse/scenario.js";
 import { buildRelease, findCommit, lastReleaseCommit } from "./old-release.js";
 import { plantedBugs } from "./planted/hunt.js";
 import { runReboots } from "./reboots.js";
@@ -30,7 +31,7 @@ import type { Scenario } from "./scenario.js";
 import { runStandby } from "./standby.js";
 import { runStandbyCrashes } from "./standby-crashes.js";
 import { runStandbyFar } from "./standby-far.js";
-import { runStandbyLine } from "./standby-line.js";
+import { runStandbyLine } from "./standby-link.js";
 import { EtcdctlLoad, GoClientLoad, OwnClientLoad } from "./steady-load.js";
 import { runStayingTakeover, runTakeover, type TakeoverReport } from "./takeover.js";
 import { runUpgrade, type UpgradeReport } from "./upgrade.js";
@@ -334,6 +335,7 @@ export const scenarios: readonly Scenario[] = [
   damages,
   deadFollower,
   degraded,
+  neverWorse,
   fullDisk,
   replaceMany,
   repair,

@@ -1,6 +1,6 @@
 /**
  * A standby is killed at one step after the other: while it takes its first image of the store, between the image and the log, while it
- * follows, in a promotion, right after it, and on the way back. Started again, it must end with the store of the other cluster.
+ * follows, in a promotion, right after it, and on the failback. Started again, it must end with the store of the other cluster.
  *
  * Each step of a standby is a write to its log. So it is killed at the first of these writes, at the second, and so on.
  */
@@ -57,7 +57,7 @@ export async function runStandbyCrashes(
 }
 
 /** A cluster of one member. */
-interface Place {
+interface Site {
   readonly plan: MemberPlan;
   readonly client: QuorateClient;
   readonly failpoints: RemoteFailpoints;
@@ -65,7 +65,7 @@ interface Place {
 }
 
 class CrashRun {
-  private places: readonly Place[] = [];
+  private sites: readonly Site[] = [];
   private readonly died = { inImage: 0, later: 0, inPromotion: 0, onTheWayBack: 0 };
   private count = 0;
 
@@ -77,13 +77,13 @@ class CrashRun {
 
   async run(): Promise<StandbyCrashesReport> {
     const { saves, log } = this.options;
-    this.places = await Promise.all(
+    this.sites = await Promise.all(
       this.plan.members.map(async (plan) => {
         const client = connect({ endpoints: [clientEndpoint(plan)] });
         return { plan, client, failpoints: await RemoteFailpoints.choosePort(), running: undefined };
       }),
     );
-    const [active, standby] = this.places as [Place, Place];
+    const [active, standby] = this.sites as [Site, Site];
     await this.start(active);
     await this.fill(active);
     for (const save of saves) {
@@ -97,7 +97,7 @@ class CrashRun {
     }
     for (const [at, save] of saves.entries()) {
       await this.promote(standby, active, { write: 1 + (at % 2), afterLastWrite: false });
-      // The promotion was a mistake: the old cluster still takes writes, and drops them when it follows the new one.
+      // The promotion was a mistake: the old cluster still accepts writes, and drops them when it follows the new one.
       for (let more = 0; more < 5; more++) await this.put(active);
       await active.running!.process.kill();
       await this.dieAt(save, active, standby);
@@ -115,12 +115,12 @@ class CrashRun {
   }
 
   async destroy(): Promise<void> {
-    await Promise.all(this.places.map(({ running }) => running?.process.kill()));
-    await Promise.all(this.places.map(({ client }) => client.close()));
+    await Promise.all(this.sites.map(({ running }) => running?.process.kill()));
+    await Promise.all(this.sites.map(({ client }) => client.close()));
     await this.plan.directory.remove();
   }
 
-  private async fill({ client }: Place): Promise<void> {
+  private async fill({ client }: Site): Promise<void> {
     const { ID: lease } = await client.leases.grant(6_000);
     for (let at = 0; at < keys; at++)
       await client.kv.put(`key/${at % 30}`, `${at}`.padEnd(valueBytes, "x"), at % 3 === 0 ? { lease } : {});
@@ -131,67 +131,67 @@ class CrashRun {
   }
 
   /** Returns the key. */
-  private async put({ client }: Place): Promise<string> {
+  private async put({ client }: Site): Promise<string> {
     const key = `later/${this.count++}`;
     await client.kv.put(key, "1");
     return key;
   }
 
-  private async start(place: Place, followed?: Place, env: Record<string, string> = {}): Promise<void> {
-    const { plan, failpoints } = place;
+  private async start(site: Site, followed?: Site, env: Record<string, string> = {}): Promise<void> {
+    const { plan, failpoints } = site;
     const args = [
       ...memberArgs(this.binary, plan, [plan]),
       ...(followed === undefined ? [] : ["--standby-of", clientUrl(followed.plan)]),
     ];
     const process = new TestProcess(this.binary.path, args, { env: { ...failpoints.env, ...env } });
-    place.running = new RunningMember(plan, process);
-    if (Object.keys(env).length === 0) await place.running.ready();
+    site.running = new RunningMember(plan, process);
+    if (Object.keys(env).length === 0) await site.running.ready();
   }
 
   /** Starts a standby that is killed after `save` writes to its log. */
-  private async dieAt(save: number, place: Place, followed: Place): Promise<void> {
+  private async dieAt(save: number, site: Site, followed: Site): Promise<void> {
     const name: FailpointName = save % 2 === 0 ? "raftBeforeSave" : "raftAfterSave";
-    await this.start(place, followed, { GOFAIL_FAILPOINTS: `${name}=${save}*off->panic` });
-    const { process } = place.running!;
+    await this.start(site, followed, { GOFAIL_FAILPOINTS: `${name}=${save}*off->panic` });
+    const { process } = site.running!;
     const death = within(patienceMs(0), `the death at write ${save}`, process.exited);
     while (process.running) await Promise.race([death, this.put(followed).then(() => delay(restMs))]);
     await death;
   }
 
-  private async followAgain(place: Place, followed: Place): Promise<void> {
-    await this.start(place, followed);
-    await caughtUp(place.client);
-    await compare(place, followed);
+  private async followAgain(site: Site, followed: Site): Promise<void> {
+    await this.start(site, followed);
+    await caughtUp(site.client);
+    await compare(site, followed);
   }
 
   /** Promotes a standby that is killed at a write to its log after the command, and once more after its promotion. */
   private async promote(
-    place: Place,
-    followed: Place,
+    site: Site,
+    followed: Site,
     { write, afterLastWrite }: { readonly write: number; readonly afterLastWrite: boolean },
   ): Promise<void> {
-    const { client, failpoints } = place;
+    const { client, failpoints } = site;
     const last = await this.put(followed);
     await caughtUp(client);
     await failpoints.crashAt(write % 2 === 0 ? "raftBeforeSave" : "raftAfterSave", write);
     await client.standby.promote({ afterLastWrite }).catch(() => undefined);
-    await within(patienceMs(0), "the death in a promotion", place.running!.process.exited);
+    await within(patienceMs(0), "the death in a promotion", site.running!.process.exited);
     this.died.inPromotion++;
-    await this.start(place, followed);
+    await this.start(site, followed);
     const { role } = await client.standby.status();
     if (role === "standby") await client.standby.promote({ afterLastWrite });
-    await place.running!.process.kill();
-    await this.start(place, followed);
+    await site.running!.process.kill();
+    await this.start(site, followed);
     // In its first seconds, it asks whether another cluster has taken its place meanwhile.
     const { kvs } = await accepted(() => client.kv.get(last));
     if (kvs.length === 0) throw new Error(`${last} is lost after a promotion`);
-    await this.put(place);
+    await this.put(site);
   }
 }
 
-async function compare(...places: readonly Place[]): Promise<void> {
+async function compare(...sites: readonly Site[]): Promise<void> {
   const [a, b] = await Promise.all(
-    places.map(async ({ client }) => {
+    sites.map(async ({ client }) => {
       const { hash, hashRevision, compactRevision } = await client.maintenance.hashKv();
       const { leases } = await client.leases.list();
       const { users } = await client.auth.userList();

@@ -1,5 +1,5 @@
 /**
- * What a standby costs and how fast it takes over, over a line of 80 ms (there and back). The figures of docs/recover/standby.md come from here, on a
+ * What a standby costs and how fast it takes over, over a link of 80 ms (there and back). The figures of docs/recover/standby.md come from here, on a
  * quiet machine.
  */
 import { setTimeout as delay } from "node:timers/promises";
@@ -15,7 +15,7 @@ export interface StandbyFarReport {
   /** Puts a second at half load, without and with a standby. */
   readonly aloneRate: number;
   readonly followedRate: number;
-  /** Longest time without a write for a client with both places in its list, ms. */
+  /** Longest time without a write for a client with both sites in its list, ms. */
   readonly plannedGapMs: number;
   /** From the command to the first write after a loss, ms. */
   readonly promotionMs: number;
@@ -32,9 +32,9 @@ export async function runStandbyFar(
   const { members, directory } = await planCluster(2);
   const [near, far] = [members[0]!, members[1]!];
   const [port] = await freePorts(1);
-  const line = await startLateLink(port!, near.clientPort, oneWayMs);
+  const link = await startLateLink(port!, near.clientPort, oneWayMs);
   const url = `http://127.0.0.1:${port}`;
-  // The standby reaches the first cluster only through the line.
+  // The standby reaches the primary only through the link.
   const advertised = ["--advertise-client-urls", url];
   const running = [startMember(binary, near, { members: [near], extraArgs: advertised })];
   const [a, b] = [near, far].map((member) => connect({ endpoints: [clientEndpoint(member)] }));
@@ -63,7 +63,7 @@ export async function runStandbyFar(
   } finally {
     await Promise.all([a!.close(), b!.close()]);
     await Promise.all(running.map(({ process }) => process.kill()));
-    await line.stop();
+    await link.stop();
     await directory.remove();
   }
 }

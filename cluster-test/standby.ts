@@ -1,5 +1,5 @@
 /**
- * A cluster of three with a standby of three, under load. Members of both are killed, then the whole first place is lost and the standby
+ * A cluster of three with a standby of three, under load. Members of both are killed, then the whole primary is lost and the standby
  * takes over. What it had not got yet is counted. Then the old members come back and follow, and take over again without a loss.
  */
 
@@ -32,7 +32,7 @@ export interface StandbyReport {
   /** Age of the standby's state under load, without faults, ms. */
   readonly ageP50Ms: number;
   readonly ageP99Ms: number;
-  /** Acknowledged puts that the standby did not have when the first place was lost. */
+  /** Acknowledged puts that the standby did not have when the primary was lost. */
   readonly lost: number;
   /** From the command to the first write. */
   readonly promotionMs: number;
@@ -53,15 +53,15 @@ export async function runStandby(binary: ServerBinary, options: StandbyOptions):
   }
 }
 
-/** One of the two places. */
-interface Place {
+/** One of the two sites. */
+interface Site {
   readonly plans: readonly MemberPlan[];
   readonly client: QuorateClient;
   running: RunningMember[];
 }
 
 class StandbyRun {
-  private readonly places: readonly [Place, Place];
+  private readonly sites: readonly [Site, Site];
   private writers: Writers | undefined;
 
   constructor(
@@ -69,15 +69,15 @@ class StandbyRun {
     private readonly plan: ClusterPlan,
     private readonly options: StandbyOptions,
   ) {
-    const placeOf = (plans: readonly MemberPlan[]): Place => {
+    const siteOf = (plans: readonly MemberPlan[]): Site => {
       return { plans, client: connect({ endpoints: plans.map(clientEndpoint) }), running: [] };
     };
-    this.places = [placeOf(plan.members.slice(0, members)), placeOf(plan.members.slice(members))];
+    this.sites = [siteOf(plan.members.slice(0, members)), siteOf(plan.members.slice(members))];
   }
 
   async run(): Promise<StandbyReport> {
     const { putsBetween, log } = this.options;
-    const [first, second] = this.places;
+    const [first, second] = this.sites;
     await this.start(first);
     await this.start(second, first);
     const writers = this.write(first);
@@ -89,16 +89,16 @@ class StandbyRun {
       ((writers.acknowledged.length - before) * 1_000) / (Date.now() - startedMs),
     );
     log(`${putsPerSecond} puts a second, ${ages.length} looks at the standby`);
-    for (const [place, other] of [
+    for (const [site, other] of [
       [first, undefined],
       [second, first],
     ] as const) {
-      await this.restartOne(place, other);
+      await this.restartOne(site, other);
       await writers.acknowledge(putsBetween);
     }
     await caughtUp(second.client);
 
-    log("the first place is lost");
+    log("the primary is lost");
     await Promise.all(first.running.map(({ process }) => process.kill()));
     const promotionMs = await timeOf(async () => {
       await second.client.standby.promote();
@@ -115,7 +115,7 @@ class StandbyRun {
     const plannedMs = await timeOf(() => first.client.standby.promote({ afterLastWrite: true }));
     await later.stop();
     const lostLater = await this.lostOf(later.acknowledged, first);
-    if (lostLater > 0) throw new Error(`a planned change has lost ${lostLater} puts`);
+    if (lostLater > 0) throw new Error(`a switchover has lost ${lostLater} puts`);
     await this.compare();
     const puts = writers.acknowledged.length + later.acknowledged.length;
     const [ageP50Ms, ageP99Ms] = [0.5, 0.99].map((part) => ages[Math.floor(part * ages.length)]!);
@@ -123,40 +123,40 @@ class StandbyRun {
   }
 
   async destroy(): Promise<void> {
-    await Promise.all(this.places.flatMap(({ running }) => running.map(({ process }) => process.kill())));
+    await Promise.all(this.sites.flatMap(({ running }) => running.map(({ process }) => process.kill())));
     await this.writers?.stop();
-    await Promise.all(this.places.map(({ client }) => client.close()));
+    await Promise.all(this.sites.map(({ client }) => client.close()));
     await this.plan.directory.remove();
   }
 
-  private write({ plans }: Place): Writers {
+  private write({ plans }: Site): Writers {
     const { writers: count, restMs } = this.options;
     this.writers = new Writers({ endpoints: plans.map(clientEndpoint) }, { count, valueBytes: 256, restMs });
     return this.writers;
   }
 
-  private async start(place: Place, followed?: Place): Promise<void> {
-    place.running = place.plans.map((plan) => this.startOne(plan, place, followed));
-    await Promise.all(place.running.map((member) => member.ready()));
+  private async start(site: Site, followed?: Site): Promise<void> {
+    site.running = site.plans.map((plan) => this.startOne(plan, site, followed));
+    await Promise.all(site.running.map((member) => member.ready()));
   }
 
-  private startOne(plan: MemberPlan, { plans }: Place, followed: Place | undefined): RunningMember {
+  private startOne(plan: MemberPlan, { plans }: Site, followed: Site | undefined): RunningMember {
     const extraArgs = followed === undefined ? [] : ["--standby-of", followed.plans.map(clientUrl).join()];
     return startMember(this.binary, plan, { members: plans, extraArgs });
   }
 
   /** Kills the leader, because it has the most to do, and starts it again. */
-  private async restartOne(place: Place, followed: Place | undefined): Promise<void> {
-    const { leader } = await place.client.maintenance.status();
-    const { members: known } = await place.client.cluster.memberList();
+  private async restartOne(site: Site, followed: Site | undefined): Promise<void> {
+    const { leader } = await site.client.maintenance.status();
+    const { members: known } = await site.client.cluster.memberList();
     const name = known.find(({ ID }) => ID === leader)?.name;
-    const at = place.plans.findIndex((plan) => plan.name === name);
-    await place.running[at]!.process.kill();
-    place.running[at] = this.startOne(place.plans[at]!, place, followed);
-    await place.running[at]!.ready();
+    const at = site.plans.findIndex((plan) => plan.name === name);
+    await site.running[at]!.process.kill();
+    site.running[at] = this.startOne(site.plans[at]!, site, followed);
+    await site.running[at]!.ready();
   }
 
-  private async agesDuring({ client }: Place, work: Promise<void>): Promise<readonly number[]> {
+  private async agesDuring({ client }: Site, work: Promise<void>): Promise<readonly number[]> {
     const ages: number[] = [];
     let isOver = false;
     const over = work.finally(() => {
@@ -171,7 +171,7 @@ class StandbyRun {
   }
 
   /** Those that are there must be there in the order of their revisions: nothing is lost before something that is there. */
-  private async lostOf(puts: readonly Acknowledged[], { client }: Place): Promise<number> {
+  private async lostOf(puts: readonly Acknowledged[], { client }: Site): Promise<number> {
     const { kvs } = await client.kv.get("writer/", { prefix: true });
     const found = new Map(
       kvs.map(({ key, value }) => [Buffer.from(key).toString(), Buffer.from(value).toString()]),
@@ -184,10 +184,10 @@ class StandbyRun {
     return lost.length;
   }
 
-  /** All members of the place that has taken over last are equal. */
+  /** All members of the site that has taken over last are equal. */
   private async compare(): Promise<void> {
     const hashes = new Set<number>();
-    for (const plan of this.places[0].plans) {
+    for (const plan of this.sites[0].plans) {
       await using client = connect({ endpoints: [clientEndpoint(plan)] });
       await client.kv.get("a");
       hashes.add((await client.maintenance.hashKv()).hash);

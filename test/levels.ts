@@ -21,7 +21,7 @@ const firstWithProcesses = [
   "cluster/mix-checkers.test.ts",
   "embedded/server-flags.test.ts",
   "examples/manual.test.ts",
-  "extras/audit/audit.test.ts",
+  "extensions/audit/audit.test.ts",
   "http2/web-socket.test.ts",
   "net/api/json/gateway.test.ts",
   "net/api/service.test.ts",

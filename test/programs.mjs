@@ -8,6 +8,7 @@ const programs = [
   { name: "chromium", packages: "chromium" },
   { name: "openssl", packages: "openssl" },
   { name: "python3", packages: "python3 python3-venv", test: "python3 -c 'import ensurepip, venv'" },
+  { name: "nginx", packages: "nginx" },
   { name: "fish", packages: "fish" },
   { name: "zsh", packages: "zsh" },
 ];

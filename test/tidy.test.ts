@@ -20,7 +20,8 @@ const layers = [
   "net",
   "client",
   "server",
-  "extras",
+  "replication",
+  "extensions",
   "embedded",
   "cli",
 ];
@@ -34,13 +35,16 @@ const forbidden: Readonly<Record<string, readonly string[]>> = {
   "src/core/auth/": ["src/core/(?!auth/)"],
   "src/core/membership/": ["src/core/(?!membership/)"],
   "src/core/mvcc/": ["src/core/(?!mvcc/)"],
-  "src/extras/reboots/rules/": ["src/(?!base/|extras/reboots/)"],
-  "src/extras/proxy/": ["src/(?:core|member|storage)/"],
+  "src/extensions/reboots/rules/": ["src/(?!base/|extensions/reboots/)"],
+  "src/extensions/proxy/": ["src/(?:core|member|storage)/"],
   "src/client/": ["src/(?:core|member|storage|net)/"],
   "src/net/api/": ["src/net/(?!api/)"],
   "src/net/peer/": ["src/net/(?!peer/)"],
   "src/net/etcd-peer/": ["src/net/api/"],
 };
+
+/** A member runs without these. */
+const optionalLayers = ["replication", "extensions"];
 
 /** Extensions are optional: beside the commands, only these lists know them. */
 const knowExtensions = ["src/server/extensions.ts", "src/server/programs.ts"];
@@ -69,13 +73,13 @@ const needDate = ["src/client/tls-settings.ts"];
 
 /** Only these rename files or directories, each for its reason. All others write with `storage/replace-file.ts`. */
 const renamers: Readonly<Record<string, string>> = {
-  "src/extras/audit/audit-file.ts": "gives a full log another name",
+  "src/extensions/audit/audit-file.ts": "gives a full log another name",
   "src/server/log/log-rotation.ts": "gives a full log another name",
   "src/storage/directory.ts": "renames durably, for all",
   "src/storage/replace-file.ts": "renames durably, for callers that cannot wait",
 };
 
-const pureFolders = ["src/core/", "src/extras/reboots/rules/"];
+const pureFolders = ["src/core/", "src/extensions/reboots/rules/"];
 /** Interfaces of disk, network and clock. They have no code, but their methods return promises. */
 const interfaces = "src/core/ports/";
 
@@ -144,7 +148,7 @@ describe("layers", () => {
         .flatMap(([, patterns]) => patterns.map((pattern) => new RegExp(`^${pattern}`)));
       for (const imported of importsOf(file)) {
         const isBelow = layers.indexOf(layerOf(imported)) > layers.indexOf(layerOf(file));
-        const isExtension = layerOf(imported) === "extras" && knowExtensions.includes(file);
+        const isExtension = optionalLayers.includes(layerOf(imported)) && knowExtensions.includes(file);
         if ((isBelow && !isExtension) || hidden.some((pattern) => pattern.test(imported)))
           broken.push(`${file} imports ${imported}`);
       }
@@ -153,13 +157,33 @@ describe("layers", () => {
   });
 
   test("only the files on the list know an extension by name, and no extension knows another", () => {
-    const extensionOf = (file: string): string | undefined => /^src\/extras\/[^/]+/.exec(file)?.[0];
+    const extensionOf = (file: string): string | undefined =>
+      /^src\/(?:replication|extensions\/[^/]+)/.exec(file)?.[0];
     const knowing = sources.filter(
       (file) =>
-        layers.indexOf(layerOf(file)) <= layers.indexOf("extras") &&
+        layers.indexOf(layerOf(file)) <= layers.indexOf("extensions") &&
         importsOf(file).some((imported) => ![undefined, extensionOf(file)].includes(extensionOf(imported))),
     );
     expect(knowing).toEqual(knowExtensions);
+  });
+
+  test("the layers below replication know it by one interface, and few of their files name the standby", () => {
+    const below = sources.filter((file) =>
+      /^src\/(?:core\/(?!replication\/)|member\/|storage\/|net\/)/.test(file),
+    );
+    const knowRoles = below.filter((file) =>
+      importsOf(file).some((imported) =>
+        /^src\/core\/replication\/(?:state|role|role-changes)\.js$/.test(imported),
+      ),
+    );
+    // One builds the state, and one passes it on to src/replication. All others have core/replication/contract.ts.
+    expect(knowRoles).toEqual(["src/core/member/replicated-state.ts", "src/member/contract.ts"]);
+    expect(below.filter((file) => /\.standby\b/.test(code(file)))).toEqual([
+      "src/core/member/replicated-state.ts",
+      "src/member/local-access.ts",
+    ]);
+    // The others have it in a comment, or in the name of a log entry, a bucket or a status, which is stored or sent.
+    expect(below.filter((file) => /standby/i.test(read(file))).length).toBeLessThanOrEqual(21);
   });
 
   test("what the last release needs stands in folders that only their neighbours know", () => {
@@ -211,11 +235,11 @@ describe("layers", () => {
 });
 
 /**
- * A bound that load, a client or an operator can reach stands in `base/limits.ts`, with its reason. `http2`, the client and the extras
+ * A bound that load, a client or an operator can reach stands in `base/limits.ts`, with its reason. `http2`, the client, replication and the extensions
  * work without a member, so they have a `limits.ts` each. Any other constant is a detail of its own layer.
  */
 describe("limits", () => {
-  const ownLimits = /^src\/(?:http2|client|extras\/[^/]+)\//;
+  const ownLimits = /^src\/(?:http2|client|(?:replication|extensions)\/[^/]+)\//;
   const identifiers = new Map(
     sources.map((file) => [file, new Set(code(file).match(/\w+/g) ?? [])] as const),
   );

@@ -1,11 +1,11 @@
 /** Measures one row on a new cluster. */
-import { clientEndpoint } from "../../test/support/cluster.js";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import type { Access } from "../access.js";
-import { Links, memberRelaysOption } from "../mix/links.js";
+import type { Links } from "../mix/links.js";
 import { Users } from "../mix/users.js";
 import { ofOneMember } from "../mix/workload.js";
-import { type Ground, loopback, Victims } from "../victims.js";
+import { startBehindRelays } from "../relayed-cluster.js";
+import { loopback, Victims } from "../victims.js";
 import type { ClientLibrary } from "./clients.js";
 import { type Figures, summarize } from "./figures.js";
 import { runOpenLoop } from "./open-loop.js";
@@ -82,38 +82,19 @@ async function startCluster(binary: ServerBinary, row: Row, variant: Variant): P
   const users = variant.secure ? await Users.prepare("simple") : undefined;
   let links: Links | undefined;
   let victims: Victims | undefined;
-  const relayed: Parameters<typeof Victims.start>[1]["ground"] = async ({ members }): Promise<Ground> => {
-    const opened = binary.ours
-      ? await Links.open(members)
-      : await Links.openShared(members, (member) => victims?.process(members.indexOf(member)).pid);
-    links = opened;
-    return {
-      endpoint: clientEndpoint,
-      command: (member, path, args) => [
-        ...[
-          "env",
-          `NODE_OPTIONS=${memberRelaysOption}`,
-          `QUORATE_RELAYS=${opened.relaysOf(members.indexOf(member))}`,
-        ],
-        ...[path, ...args],
-      ],
-      remove: async () => opened.close(),
-    };
-  };
   const dispose = async (): Promise<void> => {
     await victims?.destroy();
     await users?.remove();
   };
   try {
-    const behindRelays = row.needs === "relays";
-    victims = await Victims.start(binary, {
+    const options = {
       count: variant.members,
       withTls: variant.secure,
       // Tokens live as long as they do by default.
       extraArgs: users === undefined ? [] : [...users.args, "--auth-token-ttl=300"],
-      behindRelays,
-      ground: behindRelays ? relayed : loopback,
-    });
+    };
+    if (row.needs === "relays") ({ victims, links } = await startBehindRelays(binary, options));
+    else victims = await Victims.start(binary, { ...options, ground: loopback });
     await users?.add(victims, [user]);
   } catch (error) {
     await dispose();

@@ -1,18 +1,15 @@
 /** `npm run cluster-test -- degraded`: what clients feel while a minority of the members is degraded, beside etcd. */
 import { alignedLines } from "../../src/cli/printers/rows.js";
-import type { Missing, ServerBinary } from "../../test/support/server-binary.js";
-import { etcdOf } from "../../test/tools/go-tools.js";
 import { straceRefusal } from "../degradations.js";
 import { GoClients } from "../mix/go-client.js";
-import { buildRelease, findCommit, type OldRelease } from "../old-release.js";
+import type { OldRelease } from "../old-release.js";
+import { ours, serverOf } from "../programs.js";
 import type { Scenario, ScenarioContext } from "../scenario.js";
 import { type ClientKind, clientKinds, goLibrary, jsonLibrary, ownLibrary } from "./clients.js";
 import { describeFigures, feltMs, missesOf } from "./figures.js";
 import { measure, type Variant } from "./measure.js";
 import { type Row, rowsNamed, scaled, type Target, targetSeconds } from "./rows.js";
 
-/** The program under test. Only its figures are judged. */
-const ours = "quorate";
 /** A healthy cluster on a quiet machine stays well below this share of felt requests. */
 const noisyPercent = 5;
 
@@ -52,13 +49,6 @@ export const degraded: Scenario = {
     }
   },
 };
-
-/** `program` is "quorate", "etcd", or a commit of this repository. */
-async function serverOf(program: string, own: ServerBinary): Promise<OldRelease | Missing> {
-  const found = program === ours ? own : program === "etcd" ? await etcdOf("3.7") : findCommit(program);
-  if ("missing" in found) return found;
-  return "hash" in found ? buildRelease(found.hash) : { binary: found, remove: async () => {} };
-}
 
 type ClientRow = Row & { readonly client: ClientKind };
 

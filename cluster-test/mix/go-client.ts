@@ -1,11 +1,10 @@
 /** Go's clientv3, through the program test/compat/go/kv. */
 import { spawnSync } from "node:child_process";
-import { Agent } from "node:http";
 import { text } from "node:stream/consumers";
 import { goProgram } from "../../test/compat/prepare.js";
-import { TestProcess } from "../../test/support/child-process.js";
-import { jsonLines, openPost, postJson } from "../../test/support/http-post.js";
-import { type Access, credentialsOf } from "../access.js";
+import { jsonLines } from "../../test/support/http-post.js";
+import type { Access } from "../access.js";
+import { ClientProgram } from "../client-program.js";
 import { recordedValue } from "../recorded.js";
 import type { RecordedAnswer, RecordedEvent, RecordedPair } from "../watch-checker.js";
 import type { KvAnswer, KvClient, KvRequest } from "./kv-client.js";
@@ -19,23 +18,16 @@ type GoWatchAnswer = Omit<RecordedAnswer, "events" | "fragment"> & {
   }[];
 };
 
-const stopGraceMs = 1_000;
 /** The program ends a call itself. This is for its answer. */
 const answerMs = 1_000;
 
 export class GoClients {
-  private readonly agent = new Agent({ keepAlive: true });
-
-  private constructor(
-    private readonly program: TestProcess,
-    private readonly address: string,
-  ) {}
+  private constructor(private readonly program: ClientProgram) {}
 
   /** Returns undefined if Go is not installed. */
   static async start(): Promise<GoClients | undefined> {
     if (spawnSync("go", ["version"]).status !== 0) return undefined;
-    const program = new TestProcess(await goProgram("kv"), []);
-    return new GoClients(program, await program.stdout.waitFor("its address", () => true));
+    return new GoClients(await ClientProgram.start(await goProgram("kv"), []));
   }
 
   open(access: Access): KvClient {
@@ -55,8 +47,7 @@ export class GoClients {
     },
     signal: AbortSignal,
   ): AsyncGenerator<RecordedAnswer, void, undefined> {
-    const body = JSON.stringify({ ...request, ...reach(access), kind: "watch" });
-    const response = await openPost(`http://${this.address}/`, body, { signal });
+    const response = await this.program.send(access, { ...request, kind: "watch" }, signal);
     // Without a log-in there is no watch.
     if (response.statusCode !== 200) response.destroy();
     else for await (const line of jsonLines(response)) yield answerOf(line as GoWatchAnswer);
@@ -67,35 +58,28 @@ export class GoClients {
     access: Access,
     ttlSeconds: number,
   ): Promise<AsyncDisposable & { readonly lost: AbortSignal }> {
-    const body = JSON.stringify({ ...reach(access), kind: "lease", ttlSeconds, timeoutMs: callMs });
-    const response = await openPost(`http://${this.address}/`, body);
+    const response = await this.program.send(access, { kind: "lease", ttlSeconds, timeoutMs: callMs });
     if (response.statusCode !== 200) throw new Error(`no lease was granted: ${await text(response)}`);
     const lost = new AbortController();
     response.once("close", () => lost.abort()).resume();
     return { lost: lost.signal, [Symbol.asyncDispose]: async () => void response.destroy() };
   }
 
-  async stop(): Promise<void> {
-    this.agent.destroy();
-    await this.program.stop(stopGraceMs);
+  stop(): Promise<void> {
+    return this.program.stop();
   }
 
   private async ask(access: Access, request: KvRequest, timeoutMs: number): Promise<Outcome<KvAnswer>> {
     const signal = AbortSignal.timeout(timeoutMs + answerMs);
-    const whole = { ...request, ...reach(access), timeoutMs };
     try {
-      const { body } = await postJson(`http://${this.address}/`, whole, { signal, agent: this.agent });
-      return { kind: "done", answer: body as KvAnswer };
-    } catch (error) {
+      const response = await this.program.send(access, { ...request, timeoutMs }, signal);
+      return { kind: "done", answer: JSON.parse(await text(response)) as KvAnswer };
+    } catch {
       // A call that failed has an answer that is not JSON.
-      if (this.program.running) return { kind: "unknown" };
-      throw new Error(`the Go client has ended:\n${this.program.stderr.tail(20)}`, { cause: error });
+      this.program.requireRunning();
+      return { kind: "unknown" };
     }
   }
-}
-
-function reach(access: Access): object {
-  return { endpoints: access.endpoints, credentials: credentialsOf(access) };
 }
 
 function answerOf({ events, ...answer }: GoWatchAnswer): RecordedAnswer {

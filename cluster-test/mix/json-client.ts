@@ -1,7 +1,8 @@
 /** The JSON API, as scripts use it. */
-import { Agent } from "node:http";
+import { Agent, type IncomingMessage } from "node:http";
 import { Agent as SecureAgent } from "node:https";
-import { postJson } from "../../test/support/http-post.js";
+import { text } from "node:stream/consumers";
+import { openPost } from "../../test/support/http-post.js";
 import { type Access, credentialsOf } from "../access.js";
 import type { KvAnswer, KvClient, KvRequest } from "./kv-client.js";
 import { callMs, type Outcome } from "./workload.js";
@@ -45,6 +46,14 @@ export class JsonKvClient implements KvClient {
     return { kind: "unknown" };
   }
 
+  /** Any other request. Resolves with the head of a response with status 200, and rejects otherwise. */
+  async open(path: string, body: object, signal: AbortSignal): Promise<IncomingMessage> {
+    if (this.access.auth !== undefined) this.token ??= await this.logIn(signal);
+    const response = await this.send(path, body, signal);
+    if (response.statusCode !== 200) throw new Error(`${response.statusCode} ${await text(response)}`);
+    return response;
+  }
+
   /** Resolves when the member has refused a request for an unknown path, which needs no login, disk or peer; or after `callMs`. */
   async ping(): Promise<void> {
     await this.post("ping", {}, AbortSignal.timeout(callMs)).catch(() => undefined);
@@ -60,16 +69,21 @@ export class JsonKvClient implements KvClient {
     return (body as { readonly token?: string }).token;
   }
 
-  private post(
+  private async post(
     path: string,
     body: object,
     signal: AbortSignal,
   ): Promise<{ readonly status: number; readonly body: unknown }> {
+    const response = await this.send(path, body, signal);
+    return { status: response.statusCode ?? 0, body: JSON.parse(await text(response)) };
+  }
+
+  private send(path: string, body: object, signal: AbortSignal): Promise<IncomingMessage> {
     const { caPem, certPem, keyPem } = credentialsOf(this.access);
     const pem = caPem === "" ? undefined : { ca: caPem, cert: certPem, key: keyPem };
     const headers = this.token === undefined ? {} : { authorization: this.token };
     const url = `${pem === undefined ? "http" : "https"}://${this.access.endpoints[0]}/v3/${path}`;
-    return postJson(url, body, { pem, headers, signal, agent: this.agent });
+    return openPost(url, JSON.stringify(body), { pem, headers, signal, agent: this.agent });
   }
 }
 
@@ -120,10 +134,10 @@ function endOfPrefix(prefix: string): string {
   return prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
 }
 
-function base64(text: string): string {
-  return Buffer.from(text).toString("base64");
+export function base64(plain: string): string {
+  return Buffer.from(plain).toString("base64");
 }
 
-function fromBase64(text: string): string {
-  return Buffer.from(text, "base64").toString();
+function fromBase64(encoded: string): string {
+  return Buffer.from(encoded, "base64").toString();
 }

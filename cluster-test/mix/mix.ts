@@ -18,7 +18,7 @@ import { HistoryFile } from "./history-file.js";
 import { type FaultSpan, Nemesis } from "./nemesis.js";
 import { describeCluster, describeFault, type MixPlan } from "./plan.js";
 import { renderReport } from "./report.js";
-import { argsToFollow, StandbyFailure, StandbyPlace } from "./standby-place.js";
+import { argsToFollow, StandbyFailure, StandbySite } from "./standby-site.js";
 import { Users } from "./users.js";
 import { requestBytesMax } from "./watches.js";
 import { callMs } from "./workload.js";
@@ -113,7 +113,7 @@ async function runWith(
     }));
   const { auth } = victims.access;
   if (auth !== undefined) second?.victims.logInAs(auth);
-  const run = new MixRun(field, second && new StandbyPlace(standby, second, victims), options);
+  const run = new MixRun(field, second && new StandbySite(standby, second, victims), options);
   try {
     return await run.run();
   } catch (error) {
@@ -168,7 +168,7 @@ class MixRun {
 
   constructor(
     private readonly field: Field,
-    private readonly standby: StandbyPlace | undefined,
+    private readonly standby: StandbySite | undefined,
     private readonly options: MixOptions,
   ) {
     this.victims = field.victims;

@@ -1,8 +1,8 @@
 /**
- * A client reads at the standby all the time, the keys of one workload after the other. The first cluster must have had the same at that
+ * A client reads at the standby all the time, the keys of one workload after the other. The primary must have had the same at that
  * revision, and the revisions never go back, unless the standby has lost its disk.
  *
- * The first cluster is often out of order just when a read is of interest. So the reads wait in a queue, and a second client compares them.
+ * The primary is often out of order just when a read is of interest. So the reads wait in a queue, and a second client compares them.
  */
 import { GrpcCode, isClientError, type QuorateClient } from "../../src/client/index.js";
 import type { Access } from "../access.js";
@@ -18,7 +18,7 @@ export interface StandbyRead extends Timed {
   readonly revision: number;
   /** The standby may have lost its disk since the read before this one. */
   readonly isAfterLoss: boolean;
-  /** What the first cluster says. Undefined: it has not answered, or has compacted the revision. */
+  /** What the primary says. Undefined: it has not answered, or has compacted the revision. */
   verdict?: "equal" | { readonly wrong: string };
 }
 
@@ -51,7 +51,7 @@ export class StandbyReads implements Workload {
   }
 
   async check(client: QuorateClient | undefined): Promise<readonly Breach[]> {
-    // The client of a chapter is one of the first cluster.
+    // The client of a chapter is one of the primary.
     if (client !== undefined) await this.compareAll(client);
     return checkStandbyReads(this.operations);
   }
@@ -113,7 +113,7 @@ export function checkStandbyReads(reads: readonly StandbyRead[]): readonly Breac
   for (const [at, read] of reads.entries()) {
     const { prefix, revision, verdict, isAfterLoss } = read;
     if (typeof verdict === "object") {
-      const what = `${prefix} at revision ${revision} is not as in the first cluster: ${verdict.wrong}`;
+      const what = `${prefix} at revision ${revision} is not as in the primary: ${verdict.wrong}`;
       breaches.push({ what, operations: [read] });
     }
     const before = reads[at - 1];

@@ -1,5 +1,5 @@
 /** The audit logs of all members as one list. Each member searches its own. */
-import type { AuditLine, KeysText, KeyText } from "../../src/extras/audit/line.js";
+import type { AuditLine, KeysText, KeyText } from "../../src/extensions/audit/line.js";
 import { toBase64 } from "./bytes.js";
 import { loadCluster } from "./cluster.js";
 import { Code, call, GatewayError } from "./gateway.js";

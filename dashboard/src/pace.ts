@@ -27,6 +27,7 @@ interface JsonLoad {
     readonly member: string;
     readonly reason?: string;
     readonly is_refusal?: boolean;
+    readonly relay?: string;
   }[];
 }
 
@@ -57,9 +58,9 @@ export async function workOf(id: string, options: CallOptions): Promise<MemberWo
     clocks: new Map(load.clocks?.map(({ member, ahead_ms = 0 }) => [member, Number(ahead_ms)])),
     peerExposure: load.peer_exposure || undefined,
     brokenLinks: new Map(
-      load.broken_links?.map(({ member, reason = "", is_refusal: isRefusal = false }) => [
+      load.broken_links?.map(({ member, reason = "", is_refusal: isRefusal = false, relay = 0 }) => [
         member,
-        { reason, isRefusal },
+        { reason, isRefusal, relay: BigInt(relay) },
       ]),
     ),
     callers: [

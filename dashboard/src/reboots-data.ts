@@ -1,17 +1,17 @@
 /** Groups of machines that reboot one after the other, by the rules of `quorate reboot`. */
-import { changeStore, type RebootStore } from "../../src/extras/reboots/reboot-store.js";
-import { changeSettings, deleteGroup } from "../../src/extras/reboots/rules/change-settings.js";
+import { changeStore, type RebootStore } from "../../src/extensions/reboots/reboot-store.js";
+import { changeSettings, deleteGroup } from "../../src/extensions/reboots/rules/change-settings.js";
 import {
   type Group,
   type GroupSettings,
   type Pair,
   readGroup,
   readGroups,
-} from "../../src/extras/reboots/rules/group.js";
-import { machinesPrefix } from "../../src/extras/reboots/rules/quorum.js";
-import { airlockFolder, airlockPrefix } from "../../src/extras/reboots/rules/semaphore.js";
-import { returnSlot, type Surroundings } from "../../src/extras/reboots/rules/slots.js";
-import { type MachineStatus, machinesOf } from "../../src/extras/reboots/rules/status.js";
+} from "../../src/extensions/reboots/rules/group.js";
+import { machinesPrefix } from "../../src/extensions/reboots/rules/quorum.js";
+import { airlockFolder, airlockPrefix } from "../../src/extensions/reboots/rules/semaphore.js";
+import { returnSlot, type Surroundings } from "../../src/extensions/reboots/rules/slots.js";
+import { type MachineStatus, machinesOf } from "../../src/extensions/reboots/rules/status.js";
 import { prefixEnd, readableText, toBase64, utf8 } from "./bytes.js";
 import { loadCluster } from "./cluster.js";
 import { call } from "./gateway.js";

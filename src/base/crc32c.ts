@@ -13,8 +13,6 @@ const polynomial = 0x82f63b78;
 const moduleBytesMin = 64;
 /** Shorter input is faster in WebAssembly. */
 const nativeBytesMin = 1024;
-/** Loading native code takes 2 to 4 ms, which it saves in about so many bytes. A member with little data never loads it. */
-const loadingPaysBytes = 4 * 1024 * 1024;
 const stepBytes = 16;
 /** Signed, because V8 would handle unsigned values above 2^31 as floating-point numbers in the loop below. */
 const tables = new Int32Array(slices * 256);
@@ -70,19 +68,10 @@ function compile(): Compiled {
 export type NativeCrc32c = (bytes: Uint8Array, previous: number) => number;
 
 let native: NativeCrc32c | undefined;
-let loadNative: (() => NativeCrc32c | undefined) | undefined;
-let longInputBytes = 0;
 
-/** `load` is called when loading pays, at most once. It returns undefined if this platform has no native code. */
+/** `load` returns undefined if this platform has no native code. */
 export function offerNativeCrc32c(load: () => NativeCrc32c | undefined): void {
-  loadNative ??= load;
-}
-
-function loadIfItPays(bytes: number): void {
-  longInputBytes += bytes;
-  if (longInputBytes < loadingPaysBytes || loadNative === undefined) return;
-  native = loadNative();
-  loadNative = () => undefined;
+  native ??= load();
 }
 
 /**
@@ -90,10 +79,8 @@ function loadIfItPays(bytes: number): void {
  * none: `crc32c(b, crc32c(a)) === crc32c(ab)`.
  */
 export function crc32c(bytes: Uint8Array, previous = 0, start = 0, end = bytes.length): number {
-  if (end - start >= nativeBytesMin) {
-    if (native !== undefined) return native(bytes.subarray(start, end), previous);
-    loadIfItPays(end - start);
-  }
+  if (end - start >= nativeBytesMin && native !== undefined)
+    return native(bytes.subarray(start, end), previous);
   let crc = ~previous;
   let at = start;
   if (end - start >= moduleBytesMin) {

@@ -353,8 +353,6 @@ export const limits = {
   forwardGreetingMs: 3_000,
   /** Redirected calls whose attempts are counted: those of a quarter of a second at 64,000 a second. About 300 bytes each. */
   redirectedCallsMax: 16_384,
-  /** Those among them that differ only in their deadline. Each attempt searches them. */
-  redirectedAlikeMax: 64,
 
   /** Time between two measurements of the round trip to each member, ms; etcd's. */
   peerProbeMs: 5_000,

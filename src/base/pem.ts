@@ -4,6 +4,7 @@
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { fileErrorText } from "./file-error.js";
 import { toUtf8 } from "./given-text.js";
 
@@ -31,8 +32,21 @@ export function loadPem(path: string): PemFile {
   try {
     return { name: path, bytes: readFileSync(path) };
   } catch (error) {
-    throw new Error(`open ${path}: ${fileErrorText(error)}`);
+    throw openError(path, error);
   }
+}
+
+/** The same without blocking the event loop. */
+export async function loadPemInPool(path: string): Promise<PemFile> {
+  try {
+    return { name: path, bytes: await readFile(path) };
+  } catch (error) {
+    throw openError(path, error);
+  }
+}
+
+function openError(path: string, error: unknown): Error {
+  return new Error(`open ${path}: ${fileErrorText(error)}`);
 }
 
 /** Like Go, this skips blocks that are cut off or not in base64. */

@@ -3,12 +3,12 @@
 import { type FlagSpec, switchFlag } from "../base/go/flags.js";
 import { shell } from "../base/printed-text.js";
 import { compare, del, GrpcCode, isClientError, put, type QuorateClient } from "../client/index.js";
-import { readMachineIds } from "../extras/reboots/machine-ids.js";
-import { ConflictError, changeStore, type RebootStore } from "../extras/reboots/reboot-store.js";
-import { defaultGroup, type Group, type Pair, readGroup } from "../extras/reboots/rules/group.js";
-import { machinesPrefix, type Voter } from "../extras/reboots/rules/quorum.js";
-import { airlockPrefix, RebootDataError } from "../extras/reboots/rules/semaphore.js";
-import type { Change, Surroundings } from "../extras/reboots/rules/slots.js";
+import { readMachineIds } from "../extensions/reboots/machine-ids.js";
+import { ConflictError, changeStore, type RebootStore } from "../extensions/reboots/reboot-store.js";
+import { defaultGroup, type Group, type Pair, readGroup } from "../extensions/reboots/rules/group.js";
+import { machinesPrefix, type Voter } from "../extensions/reboots/rules/quorum.js";
+import { airlockPrefix, RebootDataError } from "../extensions/reboots/rules/semaphore.js";
+import type { Change, Surroundings } from "../extensions/reboots/rules/slots.js";
 import type { CommandContext } from "./command.js";
 import { badArguments, CliFailure, ExitCode } from "./failure.js";
 

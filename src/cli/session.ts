@@ -200,7 +200,7 @@ async function readEndpoints(flags: FlagValues, host: CliHost): Promise<readonly
     const endpoints = flags.strings("endpoints").map((endpoint) => endpoint.trim());
     return endpoints.filter((endpoint) => endpoint !== "");
   }
-  const { endpointsOf, findEndpoints } = await import("../extras/proxy/endpoints.js");
+  const { endpointsOf, findEndpoints } = await import("../extensions/proxy/endpoints.js");
   try {
     return await findEndpoints(endpointsOf(flags), host, silentLogger);
   } catch (error) {

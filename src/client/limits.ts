@@ -68,8 +68,8 @@ export const clientLimits = {
   clientLiveCheckMs: 3_000,
   /** Longest pause, in ms, before a live copy that lost its watch tries again. */
   clientLivePauseMsMax: 5_000,
-  /** Queues in which a session names its key as Go does. It must remember these names. */
-  clientPlainSeatNamesMax: 64,
+  /** Names of released locks that a session remembers, to release them again after a failover or a restore. About 150 bytes each. */
+  clientReleasedLockNamesMax: 10_000,
   /** Deletions of keys that no task wants, which a session sends at once. */
   clientStrayDeletesMax: 32,
   /** A request is executed or dropped within so many ms after all members have answered a later one. Their own limit is 7 s. */

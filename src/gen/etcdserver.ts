@@ -431,7 +431,7 @@ export interface StatusResponse {
   backup:
     | BackupInfo
     | undefined;
-  /** The last of `errors` are these in words, in the same order. */
+  /** The last of `errors` are these in words, in the same order. Only the first can lack words: a degraded member that serves. */
   troubles: Trouble[];
 }
 

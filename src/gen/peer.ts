@@ -36,6 +36,15 @@ export interface Accepted {
   lineage: string;
   /** Its feature version (src/core/apply/own-requests.ts). */
   level: number;
+  /** It relays calls, and accepts relayed ones. */
+  relays: boolean;
+}
+
+export interface Relayed {
+}
+
+export interface Padding {
+  padding: Uint8Array;
 }
 
 export interface Chunk {
@@ -168,7 +177,7 @@ export interface MembersResponse {
   backups?:
     | BackupReport
     | undefined;
-  /** See Standby.isSettled in src/core/apply/standby.ts. */
+  /** See Replication.isSettled in src/core/replication/contract.ts. */
   isSettled: boolean;
   /** The last store that has replaced another one there. See Standby.switchedTo. */
   switchedTo: string;
@@ -241,7 +250,7 @@ export const Reply: MessageFns<Reply> = {
 };
 
 function createBaseAccepted(): Accepted {
-  return { lineage: "", level: 0 };
+  return { lineage: "", level: 0, relays: false };
 }
 
 export const Accepted: MessageFns<Accepted> = {
@@ -251,6 +260,9 @@ export const Accepted: MessageFns<Accepted> = {
     }
     if (message.level !== 0) {
       writer.uint32(16).uint32(message.level);
+    }
+    if (message.relays !== false) {
+      writer.uint32(24).bool(message.relays);
     }
     return writer;
   },
@@ -282,6 +294,95 @@ export const Accepted: MessageFns<Accepted> = {
             }
 
             message.level = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.relays = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRelayed(): Relayed {
+  return {};
+}
+
+export const Relayed: MessageFns<Relayed> = {
+  encode(_: Relayed, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Relayed {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRelayed();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBasePadding(): Padding {
+  return { padding: new Uint8Array(0) };
+}
+
+export const Padding: MessageFns<Padding> = {
+  encode(message: Padding, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.padding.length !== 0) {
+      writer.uint32(10).bytes(message.padding);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Padding {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePadding();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.padding = reader.bytes();
             continue;
           }
         }
@@ -1653,6 +1754,27 @@ export const PeersDefinition = {
       requestStream: true,
       responseType: HeldBlocks as typeof HeldBlocks,
       responseStream: true,
+      options: {},
+    },
+    /**
+     * Passes another call of this service on to a member that the caller cannot reach. The metadata name that member and the call, and
+     * the messages are those of that call. Only for members whose `Accepted` has `relays`, like `Echo`.
+     */
+    relay: {
+      name: "Relay",
+      requestType: Relayed as typeof Relayed,
+      requestStream: true,
+      responseType: Relayed as typeof Relayed,
+      responseStream: true,
+      options: {},
+    },
+    /** Probes a route. */
+    echo: {
+      name: "Echo",
+      requestType: Padding as typeof Padding,
+      requestStream: false,
+      responseType: Padding as typeof Padding,
+      responseStream: false,
       options: {},
     },
     renewLeases: {

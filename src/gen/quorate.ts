@@ -219,6 +219,8 @@ export interface BrokenLink {
   reason: string;
   /** The other member is there, and the two do not belong together. */
   isRefusal: boolean;
+  /** The member that relays the messages meanwhile; 0 for none. */
+  relay: bigint;
 }
 
 export interface ComparedClock {
@@ -2178,7 +2180,7 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
 };
 
 function createBaseBrokenLink(): BrokenLink {
-  return { member: 0n, reason: "", isRefusal: false };
+  return { member: 0n, reason: "", isRefusal: false, relay: 0n };
 }
 
 export const BrokenLink: MessageFns<BrokenLink> = {
@@ -2194,6 +2196,12 @@ export const BrokenLink: MessageFns<BrokenLink> = {
     }
     if (message.isRefusal !== false) {
       writer.uint32(24).bool(message.isRefusal);
+    }
+    if (message.relay !== 0n) {
+      if (BigInt.asUintN(64, message.relay) !== message.relay) {
+        throw new globalThis.Error("value provided for field message.relay of type uint64 too large");
+      }
+      writer.uint32(32).uint64(message.relay);
     }
     return writer;
   },
@@ -2233,6 +2241,14 @@ export const BrokenLink: MessageFns<BrokenLink> = {
             }
 
             message.isRefusal = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.relay = reader.uint64() as bigint;
             continue;
           }
         }

@@ -47,9 +47,9 @@ export interface TlsListenOptions extends SecureContextOptions {
   /** Also serve clients without TLS, on the same address. */
   readonly alsoPlain: boolean;
   /**
-   * Called before each connection. Returns the options above that changed since the last one; undefined if none did.
+   * Called before each connection. Resolves to the options above that changed since the last one; undefined if none did.
    */
-  readonly refreshed: () => SecureContextOptions | undefined;
+  readonly refreshed: () => Promise<SecureContextOptions | undefined>;
   /**
    * Called for each client with a trusted certificate, which has the rest of the chain as its `issuerCertificate`. If it rejects with an Error, the connection is closed and the error's text is
    * logged.

@@ -34,8 +34,11 @@ export class ServerTls {
   /** Resolves to the secure connection, or to undefined if it was refused or closed. */
   async accept(socket: Socket): Promise<TLSSocket | undefined> {
     const { requestCert, refreshed, admit } = this.options;
-    const fresh = refreshed();
+    // A client may reset the connection meanwhile. That is no error of the server.
+    socket.on("error", () => {});
+    const fresh = await refreshed();
     if (fresh !== undefined) this.credentials = credentialsOf(fresh);
+    if (socket.destroyed) return undefined;
     const { secureContext, trusted } = this.credentials;
     // A closed socket has no address.
     const address = formatRemoteAddress(socket);

@@ -21,6 +21,7 @@ import { LeaderWatch } from "./cluster/leader-watch.js";
 import { LearnerPlans, planIntervalMs } from "./cluster/learner-plans.js";
 import { MemberChanges } from "./cluster/member-changes.js";
 import { MemberPrograms, programsIntervalMs } from "./cluster/member-programs.js";
+import { replaceStalledLeader } from "./cluster/stalled-leader.js";
 import type { MemberPeers, PartContext } from "./context.js";
 import { CorruptionChecks } from "./corruption/corruption-checks.js";
 import { Hashes } from "./corruption/hash.js";
@@ -28,7 +29,6 @@ import { Driver } from "./driver.js";
 import { ApplyPause, withFailpoints } from "./failpoints.js";
 import { HealthMonitor } from "./health/health-monitor.js";
 import { MemberHealth } from "./health/member-health.js";
-import { PeerProbes } from "./health/peer-probes.js";
 import { LeaseRouter } from "./leases/lease-router.js";
 import { LocalAccess } from "./local-access.js";
 import { LocalKeys } from "./local-keys.js";
@@ -77,7 +77,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const driver = new Driver(own, { core, clock, fail });
   applyPause.onEnd(() => driver.schedule());
   driver.onTick((nowMs) => sessions.tick(nowMs));
-  const peers = connect(loaded, ports, { core, driver });
+  const peers = connect(options, loaded, ports, { core, driver });
   const context = { ...ports, ...observer, core, driver, log, peers };
 
   // The store and the log.
@@ -110,15 +110,15 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // Degraded and dead members.
   const health = new MemberHealth(own, { requests });
-  const probes = new PeerProbes({ timeoutMs: electionMs }, context);
-  const monitor = new HealthMonitor(own, { ...context, health, probes, backlog, output, requests, cluster });
+  const monitor = new HealthMonitor(own, { ...context, health, backlog, output, requests, cluster });
   const election = new EarlyElection(own, context);
+  replaceStalledLeader(own, context);
 
   // Upkeep.
   const warnings = new RaftWarnings(own, context);
   const hashes = new Hashes({ ...context, keeper, requests });
   const checks = new CorruptionChecks(own, { ...context, hashes, requests });
-  const backups = openBackups(identity, ports, { ...context, keeper, requests, cluster });
+  const backups = openBackups(identity, ports, { ...context, keeper, requests, cluster, health });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, keeper, cluster, compactor, hashes, requests, backups });
   const answers = peerAnswers(own, { ...context, leases, decisions, hashes, backups, stores, monitor });
@@ -155,11 +155,13 @@ function stateBuilder(
 }
 
 function connect<Peers extends MemberPeers>(
+  timers: AssembleOptions,
   { identity, acquaintances }: Pick<OpenedLog, "identity" | "acquaintances">,
   ports: MemberPorts<Peers>,
   { core, driver }: PartContext<"core" | "driver">,
 ): Peers {
-  return ports.peers(identity, {
+  const peers = ports.peers(identity, {
+    timers,
     isRemoved: (id) => core.state.membership.isRemoved(id),
     member: (id) => core.state.membership.member(id),
     acquaintances,
@@ -174,6 +176,8 @@ function connect<Peers extends MemberPeers>(
       removed: ports.removed,
     },
   });
+  driver.onTick((nowMs) => peers.tick(nowMs));
+  return peers;
 }
 
 /** Keeps a link to each member that the log names. */

@@ -10,7 +10,6 @@ import type { AlarmRecord } from "../core/apply/alarms.js";
 import type { KeyAccess } from "../core/apply/key-access.js";
 import type { RequestField } from "../core/apply/raft-request.js";
 import type { ResultOf } from "../core/apply/result.js";
-import type { Standby } from "../core/apply/standby.js";
 import type { UsageLimits } from "../core/apply/usage-limits.js";
 import type { AuthStore } from "../core/auth/auth-store.js";
 import type { Caller } from "../core/auth/caller.js";
@@ -31,7 +30,8 @@ import type { BackupStatus } from "../core/ports/backups.js";
 import type { LeaseTimes } from "../core/ports/peer-rpcs.js";
 import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
-import type { History } from "../core/timeline/history.js";
+import type { ReplicationState } from "../core/replication/state.js";
+import type { History } from "../core/replication/timelines.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
 export interface HeaderFields {
@@ -107,7 +107,7 @@ export interface Access {
   readonly auth: AuthStore;
   readonly keys: KeyAccess;
   readonly usage: UsageLimits;
-  readonly standby: Standby;
+  readonly standby: ReplicationState;
   readonly sessions: Pick<SessionTable, "use">;
   /** Index of the last applied entry. */
   readonly applied: Index;
@@ -167,7 +167,7 @@ export interface Cluster {
   /** True while this member has no vote. */
   readonly isLearner: boolean;
   members(): readonly MemberRecord[];
-  /** True if this member or another one that answers is settled (`Standby.isSettled`). */
+  /** True if this member or another one that answers is settled (`Replication.isSettled`). */
   isSettled(): Promise<boolean>;
   /** What this member knows about a member and the link to it. */
   about(id: MemberId): PeerState;
@@ -192,9 +192,9 @@ export interface Health {
   onChange(listener: () => void): () => void;
   /**
    * Fails the waiting requests of the selected callers that certainly have had no effect, and never will: all `linearize`, and each
-   * `propose` that has not left this member or is known to be lost. Their error is `notBegunError`. Other writes keep waiting.
+   * `propose` that has not left this member or is known to be lost. Their error is `error`, or else `notBegunError`. Other writes keep waiting.
    */
-  withdraw(select: (caller: Caller) => boolean): void;
+  withdraw(select: (caller: Caller) => boolean, error?: Error): void;
 }
 
 /** Changes of the members. Any member takes them and brings them to the leader. */
@@ -252,7 +252,7 @@ export interface Stores {
   offer(id: string): Promise<void>;
 }
 
-/** The timelines of the store (core/timeline/history.ts). */
+/** The timelines of the store (core/replication/timelines.ts). */
 export interface Timelines {
   /** As this member has applied it. */
   readonly history: History;

@@ -13,10 +13,10 @@ import type { Message } from "../core/raft/message.js";
 export interface Batch {
   readonly appends: readonly PendingAppend[];
   readonly entryCount: number;
-  /** When its write began, on the monotonic clock. */
-  readonly startedMs: number;
-  /** True if its duration is that of one sync. A snapshot takes longer, and a commit index needs none. */
-  readonly isTimed: boolean;
+  /** When its write began, on the monotonic clock. Undefined while its snapshot is installed, which takes long on any disk. */
+  startedMs: number | undefined;
+  /** True if its duration is that of one sync. A commit index needs none. */
+  readonly isOneSync: boolean;
   isDurable: boolean;
 }
 
@@ -56,8 +56,10 @@ export class LogBacklog {
     );
     const entryCount = appends.reduce((sum, { append }) => sum + append.entries.length, 0);
     this.waitingEntries -= entryCount;
-    const isTimed = appends[0]!.snapshot === undefined && appends.some(({ mustSync }) => mustSync);
-    const batch = { appends, entryCount, startedMs: nowMs, isTimed, isDurable: false };
+    const isSnapshot = appends[0]!.snapshot !== undefined;
+    const isOneSync = !isSnapshot && appends.some(({ mustSync }) => mustSync);
+    const startedMs = isSnapshot ? undefined : nowMs;
+    const batch = { appends, entryCount, startedMs, isOneSync, isDurable: false };
     this.writing.push(batch);
     return batch;
   }

@@ -48,6 +48,9 @@ import type { MemberTimelines } from "./timelines.js";
 import type { Compactor } from "./upkeep/compactor.js";
 import type { RaftWarnings } from "./upkeep/raft-warnings.js";
 
+/** The process must be gone 1.5 s after SIGTERM. A successor that was asked to campaign by then needs this member no more. */
+const handOverMsMax = 1_000;
+
 /** What a member consists of: for metrics, for the transport between members, and for the checks of the simulator. */
 export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly core: MemberCore;
@@ -169,7 +172,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   /** Hands leadership over if this member has it. It still serves requests, as a follower, until `stop`. */
   async handOver(): Promise<void> {
     this.deps.publisher.stop();
-    await this.parts.cluster.handOver();
+    await this.parts.cluster.handOver(undefined, handOverMsMax);
   }
 
   /** As `MemberRequests.refuseNew`. */

@@ -43,8 +43,8 @@ export function peerAnswers(
         clusterVersion: membership.clusterVersion,
         members: membership.members(),
         release: offeredVersion(clusterVersion, membership),
-        isSettled: core.state.standby.isSettled,
-        switchedTo: core.state.standby.switchedTo,
+        isSettled: core.state.replication.isSettled,
+        switchedTo: core.state.replication.switchedTo,
         backups: backups.report(),
       };
     },

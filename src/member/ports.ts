@@ -1,6 +1,7 @@
 /** What a member needs around it. A server gives it disks, sockets and clocks; the simulator gives it its own. */
 
 import type { MemberId } from "../base/brand.js";
+import type { RouteTimers } from "../core/health/peer-route.js";
 import type { Effects } from "../core/member/events.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
 import type { Acquaintances } from "../core/membership/lineage.js";
@@ -25,6 +26,7 @@ export interface OpenedLog {
 
 /** What the links report to this member, and what they ask it. */
 export interface PeerDeps {
+  readonly timers: RouteTimers;
   readonly events: Pick<PeerEvents, "message" | "unreachable" | "gone" | "removed">;
   readonly isRemoved: (member: MemberId) => boolean;
   /** What the log says about a member. */
@@ -41,7 +43,7 @@ export interface PeerDeps {
 /** What the backups read of their member. */
 export interface SavedMember
   extends MemberIdentity,
-    Pick<MemberParts, "core" | "keeper" | "requests" | "cluster" | "peers"> {}
+    Pick<MemberParts, "core" | "keeper" | "requests" | "cluster" | "peers" | "health"> {}
 
 /** Sees what a member does and changes nothing: metrics of a server, checks of the simulator. */
 export interface MemberObserver extends Meters {

@@ -104,7 +104,7 @@ export class RaftOutput {
       }
     };
     try {
-      const writing = this.write(batch.appends);
+      const writing = this.write(batch);
       // Defer: observers must see this turn before its consequences. Where each write leads to the next one, as when many
       // leases end, other events come in between.
       if (writing === undefined) (options.isNext === true ? setImmediate : queueMicrotask)(written);
@@ -154,9 +154,11 @@ export class RaftOutput {
   }
 
   /** Makes a batch durable. Without a promise it is durable on return. */
-  private write(batch: readonly PendingAppend[]): Promise<void> | undefined {
-    const snapshot = batch[0]!.snapshot;
-    return snapshot === undefined ? this.save(batch) : this.saveSnapshot(batch, snapshot.metadata.index);
+  private write(batch: Batch): Promise<void> | undefined {
+    const snapshot = batch.appends[0]!.snapshot;
+    return snapshot === undefined
+      ? this.save(batch.appends)
+      : this.saveSnapshot(batch, snapshot.metadata.index);
   }
 
   private save(batch: readonly PendingAppend[]): Promise<void> | undefined {
@@ -169,10 +171,11 @@ export class RaftOutput {
     );
   }
 
-  private async saveSnapshot(batch: readonly PendingAppend[], index: Index): Promise<void> {
+  private async saveSnapshot(batch: Batch, index: Index): Promise<void> {
     await this.deps.snapshots.install(index);
-    await this.save(batch);
-    this.answer(batch);
+    batch.startedMs = this.deps.clock.monotonicMs();
+    await this.save(batch.appends);
+    this.answer(batch.appends);
     await this.deps.log.release();
   }
 
@@ -180,10 +183,10 @@ export class RaftOutput {
    * The oldest batch is durable. If there is work for a turn, it runs at once, so that entries which the write made committed are
    * answered without another round of the event loop.
    */
-  private endWrite({ appends, isTimed, startedMs }: Batch): void {
+  private endWrite({ appends, isOneSync, startedMs }: Batch): void {
     const { backlog, clock } = this.deps;
     assert(backlog.writing[0]?.appends === appends, "responses leave in the order of their writes");
-    if (isTimed) {
+    if (isOneSync && startedMs !== undefined) {
       const nowMs = clock.monotonicMs();
       for (const listener of this.syncListeners) listener(nowMs - startedMs, nowMs);
     }

@@ -241,9 +241,12 @@ export class StoreKeeper {
   private startFlush(): Promise<void> {
     this.ticksPending = 0;
     // Not even the reserve suffices. The log has the changes, and callers wait for a flush that a later heartbeat starts.
-    if (!this.deps.headroom.fits(copiesWritten * this.current.pendingBytes, "used")) return Promise.resolve();
-    const flush = this.deps.headroom
-      .lend(() => this.current.flush((index) => this.deps.backlog.whenDurable(index)))
+    const { headroom, backlog } = this.deps;
+    const fits = (): boolean => headroom.fits(copiesWritten * this.current.pendingBytes, "used");
+    if (!fits()) return Promise.resolve();
+    const flush = headroom
+      // `lend` has measured again.
+      .lend(() => (fits() ? this.current.flush((index) => backlog.whenDurable(index)) : Promise.resolve()))
       .finally(() => {
         this.flushing = undefined;
       });

@@ -1,5 +1,5 @@
 /**
- * Another store replaces the one in use: that of the cluster which a standby follows from now on (core/apply/standby.ts).
+ * Another store replaces the one in use: that of the cluster which a standby follows from now on (core/replication/state.ts).
  *
  * 1. The leader makes the new store beside the old one, and sends it to the others (`offer`). All serve the old one meanwhile.
  * 2. When a majority has it, one entry of the log switches all members. A member that lacks the store then asks the others for it.
@@ -10,9 +10,6 @@
 import type { MemberId } from "../base/brand.js";
 import { utf8Bytes } from "../base/bytes.js";
 import { StoreError } from "../base/etcd/errors.js";
-import type { Replacement } from "../core/apply/standby.js";
-import { standbyKey } from "../core/apply/standby-record.js";
-import { takenPrefixes } from "../core/apply/taken-store.js";
 import {
   finishedCompactionKey,
   revisionKey,
@@ -20,15 +17,17 @@ import {
 } from "../core/member/replicated-state.js";
 import type { RevisionStore, StoreSnapshot } from "../core/ports/revision-store.js";
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
-import { commonPosition, positionOf, writesAfter } from "../core/timeline/history.js";
-import type { GivenUpWrites } from "../gen/quorate.js";
+import type { Replacement } from "../core/replication/contract.js";
+import { replicatedPrefixes } from "../core/replication/incremental-resync.js";
+import { replicationKey, type SavedWrites } from "../core/replication/record.js";
+import { commonPosition, positionOf, writesAfter } from "../core/replication/timelines.js";
 import { askOthers } from "./ask-others.js";
 import type { PartContext } from "./context.js";
 import type { Stores } from "./contract.js";
 import { DivergedWrites } from "./diverged-writes.js";
 import { pause } from "./pause.js";
 import { type RepeatedTask, repeat } from "./repeat.js";
-import type { Settings } from "./settings.js";
+import { type Settings, stretched, type Timers } from "./settings.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 const caller = "member/switch-store";
@@ -45,7 +44,7 @@ const ofKeys: ReadonlySet<string> = new Set([
   revisionKey,
   scheduledCompactionKey,
   finishedCompactionKey,
-  standbyKey,
+  replicationKey,
 ]);
 
 export class StoreSwitch implements Stores {
@@ -57,14 +56,14 @@ export class StoreSwitch implements Stores {
   private tidying: RepeatedTask | undefined;
 
   constructor(
-    private readonly options: Settings<"memberId">,
+    private readonly options: Settings<"memberId"> & Timers,
     private readonly deps: PartContext<
       "core" | "driver" | "peers" | "nextStores" | "saveWrites" | "clock" | "logger" | "fail"
     > & { readonly keeper: StoreKeeper },
   ) {
     deps.driver.on("behind", ({ replacement }) => {
       if (replacement !== undefined) this.switchTo(replacement);
-      if (deps.core.state.standby.switchedTo === this.tidied || this.isClosed) return;
+      if (deps.core.state.replication.switchedTo === this.tidied || this.isClosed) return;
       this.tidying ??= repeat(tidyIntervalMs, () => this.tidy(), deps);
     });
   }
@@ -120,10 +119,10 @@ export class StoreSwitch implements Stores {
   /** Removes next stores once all members have switched. One that is away may need them when it comes back. */
   private async tidy(): Promise<void> {
     const { core, peers, nextStores } = this.deps;
-    const { switchedTo, replacement } = core.state.standby;
+    const { switchedTo, replacement } = core.state.replication;
     if (switchedTo === this.tidied || replacement !== undefined) return;
     const own = { memberId: this.options.memberId, members: core.state.membership.members(), peers };
-    const answers = await askOthers("describe", undefined, answerMsMax, own);
+    const answers = await askOthers("describe", undefined, stretched(answerMsMax, this.options), own);
     if (answers.some(({ answer }) => answer === "silent" || answer.switchedTo !== switchedTo)) return;
     await nextStores.removeUpTo(switchedTo);
     this.tidied = switchedTo;
@@ -171,19 +170,19 @@ export class StoreSwitch implements Stores {
     if (core.state !== state) return snapshot.discard();
     logger.info(caller, "switching to the resynced store", { id });
     await keeper.install(snapshot, (replaced) => core.replace(replaced));
-    state.standby.replacement = undefined;
+    state.replication.replacement = undefined;
   }
 
   /** Gives the new store the records of this cluster, at its position in the log. */
   private async adapt(
     store: RevisionStore,
     replacement: Replacement,
-    givenUp: GivenUpWrites | undefined,
+    diverged: SavedWrites | undefined,
   ): Promise<void> {
     const { core, keeper } = this.deps;
     const old = keeper.store;
     for (const [key, value] of old.listState("")) if (!isOfKeys(key)) store.setState(key, value);
-    store.setState(standbyKey, core.state.standby.recordAfter(replacement, givenUp));
+    store.setState(replicationKey, core.state.replication.recordAfter(replacement, diverged));
     store.seal(old.durableApplied);
     await store.flush();
   }
@@ -192,10 +191,10 @@ export class StoreSwitch implements Stores {
   private async saveOwnWrites(
     replacement: Replacement,
     next: RevisionStore,
-  ): Promise<GivenUpWrites | undefined> {
+  ): Promise<SavedWrites | undefined> {
     const { core, keeper, saveWrites, clock, logger } = this.deps;
-    const { mvcc, standby } = core.state;
-    const history = { timelines: standby.histories, revision: mvcc.revision };
+    const { mvcc, replication } = core.state;
+    const history = { timelines: replication.timelines, revision: mvcc.revision };
     const { timeline, revision: last } = positionOf(history);
     const others = replacement === "empty" ? [] : replacement.head.histories;
     const shared = commonPosition(history, others);
@@ -222,7 +221,7 @@ export class StoreSwitch implements Stores {
     for (const member of core.state.membership.members()) {
       if (member.id === memberId) continue;
       const isSent = await peers
-        .ask(member.id, "nextStore", { id, member: memberId }, answerMsMax)
+        .ask(member.id, "nextStore", { id, member: memberId }, stretched(answerMsMax, this.options))
         .catch(() => false);
       if (isSent) break;
     }
@@ -236,5 +235,5 @@ async function sealEmpty(store: RevisionStore): Promise<void> {
 }
 
 function isOfKeys(key: string): boolean {
-  return ofKeys.has(key) || takenPrefixes.some((prefix) => key.startsWith(prefix));
+  return ofKeys.has(key) || replicatedPrefixes.some((prefix) => key.startsWith(prefix));
 }

@@ -6,10 +6,9 @@
  */
 import { StoreError } from "../base/etcd/errors.js";
 import type { Random } from "../base/prng.js";
-import { RequestField } from "../core/apply/raft-request.js";
 import { ownServer } from "../core/auth/caller.js";
-import { type History, isNamed } from "../core/timeline/history.js";
-import { StandbyEntry } from "../gen/quorate.js";
+import { namingRequest } from "../core/replication/store-entries.js";
+import { type History, isNamed } from "../core/replication/timelines.js";
 import type { PartContext } from "./context.js";
 import type { Requests, Timelines } from "./contract.js";
 
@@ -20,8 +19,8 @@ export class MemberTimelines implements Timelines {
   constructor(private readonly deps: PartContext<"core" | "random"> & { readonly requests: Requests }) {}
 
   get history(): History {
-    const { standby, mvcc } = this.deps.core.state;
-    return { timelines: standby.histories, revision: mvcc.revision };
+    const { replication, mvcc } = this.deps.core.state;
+    return { timelines: replication.timelines, revision: mvcc.revision };
   }
 
   /** Call it once after a start. Where it fails, the last member to start names the timeline, or the first call that needs it. */
@@ -40,18 +39,17 @@ export class MemberTimelines implements Timelines {
     await this.naming;
   }
 
-  /** A standby gets its timelines from the primary, and an empty store may still become one. etcd does not know the entry. */
+  /** A read-only cluster gets its timelines from the primary, and an empty store may still follow one. etcd does not know the entry. */
   private get canName(): boolean {
-    const { standby, membership } = this.deps.core.state;
+    const { replication, membership } = this.deps.core.state;
     const { timelines, revision } = this.history;
-    return !standby.isClosed && !membership.hasEtcd && (revision > 1 || timelines.length > 0);
+    return !replication.isReadOnly && !membership.hasEtcd && (revision > 1 || timelines.length > 0);
   }
 
   private async propose(): Promise<void> {
-    const value = { history: randomId(this.deps.random), endpoints: [] };
-    const body = StandbyEntry.encode({ step: { $case: "came", value } }).finish();
+    const { field, body } = namingRequest(randomId(this.deps.random));
     try {
-      await this.deps.requests.propose(RequestField.Standby, body, ownServer);
+      await this.deps.requests.propose(field, body, ownServer);
     } catch (error) {
       // A member that is down may not know the entry.
       if (!(error instanceof StoreError) || error.shown[0] !== "FailedPrecondition") throw error;

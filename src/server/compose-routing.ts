@@ -7,13 +7,14 @@ import { noMember } from "../core/raft/message.js";
 import type { CallContext } from "../http2/rpc.js";
 import type { Member } from "../member/contract.js";
 import type { RunningMember } from "../member/member.js";
-import { tokenOf } from "../net/api/auth/identification.js";
+import { tokenOf, useToken } from "../net/api/auth/identification.js";
+import type { Tokens } from "../net/api/auth/tokens.js";
 import { reportDegradation } from "../net/api/degradation.js";
-import { DegradedDetour } from "../net/api/routing/degraded.js";
+import { DegradedPolicy } from "../net/api/routing/degraded.js";
 import { ForwardedCall, namesClient, unvouched } from "../net/api/routing/forwarded.js";
+import { Forwarder } from "../net/api/routing/forwarder.js";
 import { type AdmitForwarded, Router } from "../net/api/routing/router.js";
-import { StoppingDetour } from "../net/api/routing/stopping.js";
-import { ForwardTarget } from "../net/api/routing/target.js";
+import { StoppingPolicy } from "../net/api/routing/stopping.js";
 import type { ServiceMethod } from "../net/api/service.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import { type AdmissionDeps, admit } from "../net/peer/admission.js";
@@ -33,12 +34,13 @@ interface RoutingDeps {
   readonly registry: MetricRegistry;
   readonly instances: readonly ExtensionInstance[];
   readonly connect: ConnectPeer;
+  readonly tokens: Tokens;
 }
 
 export interface Routing {
   readonly router: Router;
-  /** From now on, sends all calls that need the cluster to other members, also those that wait and have had no effect. */
-  refuseNewCalls(): void;
+  /** From now on, redirects the calls whose clients repeat them, also those that wait and have had no effect. */
+  redirectCalls(): void;
   close(): void;
 }
 
@@ -51,11 +53,12 @@ export function openRouting(
   const { clusterId, memberId, health } = member;
   const urlsOf = (id: bigint) => peerUrlsOf(member, id);
   // The peer port, because there a member is known as one, and may speak for its clients.
-  const target = new ForwardTarget(
+  const forwarder = new Forwarder(
     { byCertificate: config.clientTls.clientCertAuth, patienceMs: 0 },
     {
       clock,
       log: logger,
+      useToken: (call) => useToken(call, deps.tokens),
       connect: (id) => connectToAny(urlsOf(BigInt(id)), deps.connect),
       introduction: (id) =>
         introductionMetadata({
@@ -67,17 +70,16 @@ export function openRouting(
         }),
     },
   );
-  const times = { electionMs: config.electionMs, requestTimeoutMs: config.member.requestTimeoutMs };
   const refusesCalls = (): boolean => member.cluster.isLearner || member.parts.keeper.apart !== undefined;
-  const degraded = new DegradedDetour(times, { health, refusesCalls, clock, target });
+  const degraded = new DegradedPolicy(config.member, { health, refusesCalls, clock, forwarder });
   const stopReports = reportDegradation(health, deps);
-  const stopping = new StoppingDetour();
+  const stopping = new StoppingPolicy(health);
   return {
-    router: new Router([stopping, ...instances.flatMap(({ detour }) => detour ?? []), degraded], deps),
-    refuseNewCalls: () => {
-      stopping.begin();
-      member.refuseNewRequests();
-    },
+    router: new Router(
+      [stopping, ...instances.flatMap(({ routingPolicy }) => routingPolicy ?? []), degraded],
+      deps,
+    ),
+    redirectCalls: () => stopping.begin(),
     close: () => {
       stopReports();
       degraded.close();

@@ -8,13 +8,14 @@ import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { nextTurn } from "../base/next-turn.js";
 import { onAbort } from "../base/on-abort.js";
+import { readOrElse } from "../base/one-at-a-time.js";
 import { seededRandom } from "../base/prng.js";
 import type { Clock } from "../core/ports/clock.js";
 import { assembleMember } from "../member/assemble.js";
 import type { Member } from "../member/contract.js";
 import { formatId } from "../member/ids.js";
 import type { RunningMember } from "../member/member.js";
-import type { MemberIdentity } from "../member/settings.js";
+import { type MemberIdentity, stretched } from "../member/settings.js";
 import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
@@ -24,8 +25,11 @@ import { Bootstrap } from "./bootstrap/bootstrap.js";
 import { openRouting, type Routing } from "./compose-routing.js";
 import { clientPorts, peerServices } from "./compose-services.js";
 import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
+import { writesSaver } from "./data-dir/diverged-writes-file.js";
 import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
-import { writesSaver } from "./data-dir/given-up-file.js";
+
+import { LineageFile } from "./data-dir/lineage-file.js";
+
 import { compactionRest, openHeadroom, openStorage } from "./data-dir/open-storage.js";
 import { successorOf } from "./data-dir/removal.js";
 import { dropDataAside } from "./data-dir/set-aside.js";
@@ -41,6 +45,7 @@ import { loadNativeCrc32c } from "./native-crc32c.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
 import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
+import { loadPasswordHasher } from "./password-hasher.js";
 import {
   applyObserver,
   LoggedRequestTimes,
@@ -78,15 +83,14 @@ export interface RunningServer {
  * (process-life.ts) is for closing the files.
  */
 const servedMsMax = 1_000;
-/**
- * After this time, requests that are not in the log yet are refused, and the clients send them to other members. The
- * other requests need the rest of `servedMsMax`.
- */
-const newRequestsMsMax = 500;
+/** After this time, calls that are not in the log yet are redirected, if their clients repeat them. */
+const redirectAfterMs = 500;
+/** The other calls wait until their connections are about to close. Those that have had no effect are then refused. */
+const refuseAfterMs = servedMsMax - 100;
 /** Time to send the errors of the requests that could not be finished. */
 const closeGraceMs = 100;
 
-/** Time between two looks at the free disk space. They take 0.1 ms. */
+/** Time between two looks at the free disk space. */
 const headroomCheckMs = 500;
 
 /**
@@ -99,7 +103,9 @@ export async function startServer(
   logger: Logger,
   comesAs?: MemberIdentity,
 ): Promise<RunningServer> {
+  // Loading a module blocks, and later its disk may hang.
   offerNativeCrc32c(loadNativeCrc32c);
+  loadPasswordHasher();
   const opened = new OpenedParts();
   try {
     return await openAll(config, opened, { host, logger, comesAs });
@@ -155,7 +161,9 @@ async function openAll(
     (inner, instance) => instance.wrapTokens?.(inner, member) ?? inner,
     tokensOf(member),
   );
-  const { router, refuseNewCalls } = opened.add(openRouting(config, member, { ...common, ...dialers }));
+  const { router, redirectCalls } = opened.add(
+    openRouting(config, member, { ...common, ...dialers, tokens }),
+  );
   const peers = peerServices(config, member, { ...context, storeDeps, dialers, tokens, router });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);
   opened.add({ close: dropDataAside(config, { clock, logger, isVoter: () => isVoter(member) }) });
@@ -203,13 +211,14 @@ async function openAll(
     removed: removal.then(() => {
       listeners.drainClients({ graceMs: servedMsMax }).catch(fail);
       // No write can reach the log from here any more. Other members take those that come now.
-      refuseNewCalls();
+      redirectCalls();
+      member.refuseNewRequests();
       // The others have sent the last answers, and end their links.
-      clock.after(limits.peerFarewellMs, () => member.giveUpRequests());
-      return successorOf(member, { bootstrap, clock });
+      clock.after(stretched(limits.peerFarewellMs, config.member), () => member.giveUpRequests());
+      return successorOf(member, config.member, { bootstrap, clock });
     }),
     stop: async () => {
-      await sendClientsAway(member, { listeners, clock, refuseNewCalls });
+      await sendClientsAway(member, { listeners, clock, redirectCalls });
       await opened.close();
     },
     abort: async () => {
@@ -229,12 +238,14 @@ async function sendClientsAway(
   {
     listeners,
     clock,
-    refuseNewCalls,
-  }: Pick<Routing, "refuseNewCalls"> & { readonly listeners: Listeners; readonly clock: Clock },
+    redirectCalls,
+  }: Pick<Routing, "redirectCalls"> & { readonly listeners: Listeners; readonly clock: Clock },
 ): Promise<void> {
-  const cancelRefusal = clock.after(newRequestsMsMax, refuseNewCalls);
+  const cancelRedirects = clock.after(redirectAfterMs, redirectCalls);
+  const cancelRefusal = clock.after(refuseAfterMs, () => member.refuseNewRequests());
   // At the same time, so that the other members get the requests that come during the leadership transfer.
   await Promise.all([member.handOver(), listeners.drainClients({ graceMs: servedMsMax })]);
+  cancelRedirects();
   cancelRefusal();
 }
 
@@ -296,7 +307,8 @@ async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMem
   const dialers = peerDialers(config, host, deps);
   const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger }, deps.comesAs);
   const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };
-  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap });
+  const lineage = new LineageFile(config.dataDir, logger);
+  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap, lineage });
   const observer = applyObserver({ slowMs: config.warningApplyMs }, deps);
   const ports = memberPorts(
     config,
@@ -311,11 +323,16 @@ async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMem
   const member = await assembleMember(config.member, ports).catch((error: unknown) => {
     throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
   });
-  headroom.prepare();
-  const stopChecks = clock.every(headroomCheckMs, () => headroom.check());
+  await headroom.prepare();
+  let checked = Promise.resolve();
+  const stopChecks = clock.every(headroomCheckMs, () => {
+    checked = headroom.check();
+  });
   const close = async (): Promise<void> => {
     stopChecks();
     await member.stop();
+    // The caller may remove the directory, or start another member in it.
+    await Promise.all([checked, lineage.saved]);
   };
   return { member, bootstrap, storeDeps, dialers, close };
 }
@@ -339,10 +356,13 @@ function isVoter({ cluster, memberId }: Member): boolean {
 
 /** Says how much free space the file system of a directory has. */
 function diskOf(directory: string): ExtensionContext["disk"] {
-  return async () => {
+  let last = { sizeBytes: 0, freeBytes: 0 };
+  const read = async () => {
     const { totalBytes, freeBytes } = await spaceOf(directory);
-    return { sizeBytes: totalBytes, freeBytes };
+    last = { sizeBytes: totalBytes, freeBytes };
+    return last;
   };
+  return readOrElse(read, () => last);
 }
 
 function knownTo(member: RunningMember): KnownCluster {

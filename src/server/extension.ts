@@ -1,5 +1,5 @@
 /**
- * Whatever etcd does not have is an extension, with a folder of its own in src/extras/. The rest of the code does not know its
+ * Whatever etcd does not have is an extension, with a folder of its own in src/extensions/. The rest of the code does not know its
  * name. extensions.ts lists them all, and a member works without any of them.
  *
  * A member goes through three steps with each extension: `configure` reads its flags, `open` comes before the member opens its data, and
@@ -19,7 +19,7 @@ import type { Member, Requests } from "../member/contract.js";
 import type { MemberPorts } from "../member/ports.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
 import type { Endpoint } from "../net/api/http/health.js";
-import type { Detour } from "../net/api/routing/detour.js";
+import type { RoutingPolicy } from "../net/api/routing/policy.js";
 import type { ServiceMethod } from "../net/api/service.js";
 import type { SlowRequests } from "../net/api/slow-requests.js";
 import type { Environment } from "./flags/environment.js";
@@ -60,7 +60,7 @@ export interface ExtensionContext {
   /** The file system with the member's data. Rejects if the system does not say it. */
   readonly disk: () => Promise<{ readonly sizeBytes: number; readonly freeBytes: number }>;
   /** Why the peer port admits the member's clients; undefined if it does not. */
-  readonly peerExposure: () => string | undefined;
+  readonly peerExposure: () => Promise<string | undefined>;
   /** Turns an error into a status. Stops the member if its data are damaged. */
   readonly mapError: ErrorMapper;
   /** Receives an error after which the member cannot continue. */
@@ -104,7 +104,7 @@ export interface ExtensionInstance {
   /** Returns what the client API uses to issue and check tokens. */
   wrapTokens?(tokens: Tokens, member: Member): Tokens;
   /** Sends the calls that this cluster cannot serve to another one. */
-  readonly detour?: Detour;
+  readonly routingPolicy?: RoutingPolicy;
   /** Called for each method of the API. The result replaces it. It may see or refuse the calls: `heard`, net/api/hear.ts. */
   wrapMethod?(method: ServiceMethod, member: Member): ServiceMethod;
   /**

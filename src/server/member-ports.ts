@@ -47,9 +47,14 @@ export function memberPorts(
     backups: instances.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
     memoryShortage: () => heap?.shortage,
     founders: (own) => bootstrap.founders(own),
-    peers: (identity, { feedsEtcd, ...asked }) =>
+    peers: (identity, { feedsEtcd, timers, ...asked }) =>
       new PeerLinks(
-        { ...identity, urls: urlTexts(config.advertisePeerUrls) },
+        {
+          ...identity,
+          urls: urlTexts(config.advertisePeerUrls),
+          relays: config.member.degradedMitigation,
+          timers,
+        },
         {
           connect: dialers.connect,
           openOther: (link) =>

@@ -10,14 +10,27 @@ const saltLength = 29;
 /** The default of --bcrypt-cost. */
 const costOfEtcd = 10;
 
+let loaded: typeof import("bcrypt") | undefined;
+
+function library(): typeof import("bcrypt") {
+  loaded ??= createRequire(import.meta.filename)("bcrypt") as typeof import("bcrypt");
+  return loaded;
+}
+
+/** A member without users works without the package, so only a hash reports that it is missing. */
+export function loadPasswordHasher(): void {
+  try {
+    library();
+  } catch {}
+}
+
 export const passwordHasher: PasswordHasher = {
   // One core is left for requests, and half of the pool for the disk.
   threads: Math.max(1, Math.min(availableParallelism() - 1, Math.floor(poolThreads / 2))),
 
   /** The hashes are the same as etcd's. */
   async hash(password: string, salt: string | number): Promise<string> {
-    // A member without users never loads it.
-    const { default: bcrypt } = await import("bcrypt");
+    const bcrypt = library();
     // etcd writes the version "2a". The newer "2b" means the same for passwords of this length.
     if (typeof salt === "number") return bcrypt.hash(password, bcrypt.genSaltSync(salt, "a"));
     // Other programs also write "2y", which the package does not know.
@@ -28,6 +41,6 @@ export const passwordHasher: PasswordHasher = {
 
 /** Holds up the member for about 50 ms. */
 export function hashAtOnce(password: string): string {
-  const bcrypt = createRequire(import.meta.filename)("bcrypt") as typeof import("bcrypt");
+  const bcrypt = library();
   return bcrypt.hashSync(password, bcrypt.genSaltSync(costOfEtcd, "a"));
 }

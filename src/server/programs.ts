@@ -11,11 +11,11 @@ export const programs: readonly Program[] = [
   {
     name: "gateway",
     help: "Run a TCP proxy in front of the members.",
-    run: async (args) => (await import("../extras/proxy/gateway.js")).runGateway(args),
+    run: async (args) => (await import("../extensions/proxy/gateway.js")).runGateway(args),
   },
   {
     name: "grpc-proxy",
     help: "Run a gRPC proxy that forwards calls and coalesces watches.",
-    run: async (args) => (await import("../extras/proxy/run-proxy.js")).runProxy(args),
+    run: async (args) => (await import("../extensions/proxy/run-proxy.js")).runProxy(args),
   },
 ];

@@ -19,13 +19,16 @@ export function makeDirectory(directory: string): void {
   syncDirectoryNow(dirname(path));
 }
 
-/** As `makeDirectory` in a parent that exists, without blocking the event loop. */
+/** As `makeDirectory`, without blocking the event loop. */
 export async function makeSubdirectory(directory: string): Promise<void> {
   try {
     await mkdir(directory, { mode: directoryMode });
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "EEXIST") return;
-    throw error;
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "EEXIST") return;
+    if (code !== "ENOENT") throw error;
+    await makeSubdirectory(dirname(directory));
+    await mkdir(directory, { mode: directoryMode, recursive: true });
   }
   await syncDirectory(dirname(directory));
 }

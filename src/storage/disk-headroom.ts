@@ -8,28 +8,26 @@
  * log get this space when the rest does not suffice. The file grows again when they are done and there is free space.
  *
  * Clients can add no data once the margin is touched, and can again when twice the margin is free.
+ *
+ * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
+import { oneAtATime } from "../base/one-at-a-time.js";
 import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
 import type { Space } from "./disk-space.js";
 
 /** The files that matter here (reserve-file.ts). Tests use a simulated disk. */
 export interface ReserveDisk {
-  space(): Space;
+  space(): Promise<Space>;
   readonly reservedBytes: number;
-  /** Adds to the reserve. Throws if the system refuses. */
-  reserve(bytes: number): void;
+  /** Adds to the reserve. Rejects if the system refuses. */
+  reserve(bytes: number): Promise<void>;
   /** Frees so much of the reserve, from its end. */
-  release(bytes: number): void;
+  release(bytes: number): Promise<void>;
   /** Bytes that a compaction may write before it frees any: at most limits.diskMergeBytesMax. */
-  mergeBytes(): number;
-  logBytes(): number;
-}
-
-interface Measured extends Space {
-  /** The size that the reserve should have. */
-  readonly wantedBytes: number;
+  mergeBytes(): Promise<number>;
+  logBytes(): Promise<number>;
 }
 
 const caller = "storage/disk-headroom";
@@ -50,57 +48,83 @@ const changedPart = 1 / 8;
 export class ReservedHeadroom implements DiskHeadroom {
   logIsLarge = false;
   private reason: string | undefined;
-  /** Bytes that clients can add before the next look at the disk. The first request causes one. */
-  private leftBytes = -1;
+  /** The last measurement. `reservedBytes` is the size of the reserve at that time. */
+  private space = {
+    freeBytes: Number.POSITIVE_INFINITY,
+    totalBytes: Number.POSITIVE_INFINITY,
+    reservedBytes: 0,
+  };
+  /** `wantedBytes` is the size that the reserve should have. */
+  private files = { wantedBytes: limits.diskReserveBytesMin, logBytes: 0 };
+  /** What clients will write for the requests that were accepted since the last measurement began. */
+  private acceptedBytes = 0;
   private loans = 0;
   private checksToRest = 0;
   /** The free space at the last check; undefined if the member has written since, or the reserve may still grow. */
   private settledBytes: number | undefined;
+  /** The end of the queue of `inTurn`. */
+  private queue: Promise<unknown> = Promise.resolve();
 
   constructor(
     private readonly disk: ReserveDisk,
     private readonly logger: Logger,
   ) {}
 
-  /** Makes the least reserve at once. To be called before the member serves clients, because the start may have used it. */
-  prepare(): void {
+  /** Makes the least reserve. To be called before the member serves clients, because the start may have used it. */
+  prepare(): Promise<void> {
     this.checksToRest = 0;
-    this.check();
+    return this.check();
   }
 
-  /** Looks at the disk, and lets the reserve grow. To be called now and then. */
-  check(): void {
-    if (this.isAsBefore()) return;
-    const measured = this.look();
-    if (--this.checksToRest >= 0 || this.loans > 0) return;
-    const isComplete = !this.growReserve(measured);
-    if (isComplete && this.reason === undefined) this.settledBytes = measured.freeBytes;
-  }
+  /** Measures the disk, and lets the reserve grow. To be called now and then. */
+  readonly check = oneAtATime(async () => {
+    if (await this.isAsBefore()) return;
+    await this.measureFiles();
+    await this.inTurn(async () => {
+      await this.look();
+      if (--this.checksToRest >= 0 || this.loans > 0) return;
+      if (await this.growReserve()) await this.look();
+      else if (this.reason === undefined && this.acceptedBytes === 0)
+        this.settledBytes = this.space.freeBytes;
+    });
+  });
 
   /** True if the member has written nothing since the last check, and other programs little. */
-  private isAsBefore(): boolean {
+  private async isAsBefore(): Promise<boolean> {
     if (this.settledBytes === undefined) return false;
-    return Math.abs(this.disk.space().freeBytes - this.settledBytes) < this.leftBytes * changedPart;
+    await this.measureSpace();
+    const changedBytes = Math.abs(this.space.freeBytes - (this.settledBytes ?? Number.NaN));
+    return changedBytes < (this.roomBytes - marginOf(this.space.totalBytes)) * changedPart;
   }
 
   shortage(bytes: number): string | undefined {
     this.settledBytes = undefined;
-    const writtenBytes = copiesWritten * bytes;
-    // While there is a shortage, only `check` looks: refused requests must cost little.
-    if (writtenBytes > this.leftBytes && this.reason === undefined) this.look(writtenBytes);
-    this.leftBytes -= writtenBytes;
+    // While there is a shortage, only `check` measures: refused requests must cost little.
+    if (this.reason !== undefined) return this.reason;
+    const leftBytes = this.roomBytes - marginOf(this.space.totalBytes);
+    // One request may reach into the margin, because space may have been freed since the measurement.
+    const bytesMax = this.acceptedBytes > leftBytes ? leftBytes : this.roomBytes;
+    this.acceptedBytes += copiesWritten * bytes;
+    if (this.acceptedBytes > bytesMax) this.judge();
+    // Early enough that the next measurement comes before the rest is used up.
+    else if (2 * this.acceptedBytes > leftBytes) void this.measureSpace();
     return this.reason;
+  }
+
+  async measure(): Promise<void> {
+    await this.measureSpace();
+    // Usually there is enough, however large the store is.
+    if (this.reason === undefined && this.space.freeBytes >= plentyBytes) return;
+    await this.measureFiles();
+    await this.measureSpace();
   }
 
   async lend<Result>(work: () => Promise<Result>): Promise<Result> {
     this.loans++;
     this.settledBytes = undefined;
-    // Usually there is enough, however large the store is.
-    if (this.reason !== undefined || this.disk.space().freeBytes < plentyBytes) {
-      const { freeBytes, wantedBytes } = this.look();
-      if (this.disk.reservedBytes > 0 && freeBytes < wantedBytes) this.release(this.disk.reservedBytes);
-    }
     try {
+      await this.measure();
+      if (this.isTight) await this.inTurn(() => this.release(this.disk.reservedBytes));
       return await work();
     } finally {
       this.loans--;
@@ -108,75 +132,93 @@ export class ReservedHeadroom implements DiskHeadroom {
   }
 
   fits(bytes: number, reserve: "kept" | "used"): boolean {
-    const { freeBytes } = this.disk.space();
+    const { freeBytes, reservedBytes } = this.space;
     if (reserve === "kept") return freeBytes >= limits.diskReserveBytesMin + bytes;
-    return freeBytes + this.disk.reservedBytes >= mib + bytes;
+    return freeBytes + reservedBytes >= mib + bytes;
   }
 
   get isTight(): boolean {
-    return this.disk.space().freeBytes < this.wantedBytes();
+    return this.space.freeBytes < this.files.wantedBytes;
   }
 
-  giveUp(): boolean {
-    const { reservedBytes } = this.disk;
-    if (reservedBytes === 0) return false;
-    this.release(Math.max(Math.ceil(reservedBytes * givenPart), mib));
-    const fields = { "reserve-bytes": this.disk.reservedBytes };
-    this.logger.warn(caller, "the disk is full; a part of the reserve was freed for a write", fields);
-    // Clients must not use it up before the next check.
-    this.look();
-    return this.disk.reservedBytes < reservedBytes;
+  giveUp(): Promise<boolean> {
+    return this.inTurn(async () => {
+      const { reservedBytes } = this.disk;
+      if (reservedBytes === 0) return false;
+      await this.release(Math.max(Math.ceil(reservedBytes * givenPart), mib));
+      const fields = { "reserve-bytes": this.disk.reservedBytes };
+      this.logger.warn(caller, "the disk is full; a part of the reserve was freed for a write", fields);
+      return this.disk.reservedBytes < reservedBytes;
+    });
   }
 
-  private release(bytes: number): void {
-    this.disk.release(bytes);
+  /** Changes of the reserve and measurements of the free space run one after the other, so that they add up. */
+  private inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
+    const result = this.queue.then(task);
+    this.queue = result.catch(() => {});
+    return result;
+  }
+
+  private async release(bytes: number): Promise<void> {
+    if (bytes === 0) return;
+    await this.disk.release(bytes);
     this.settledBytes = undefined;
     this.checksToRest = restChecks;
+    // Clients must not use it up before the next check.
+    await this.look();
   }
 
-  /** `writtenBytes` are about to be written. Returns what it measured, because that takes a look at each file of the store. */
-  private look(writtenBytes = 0): Measured {
-    const { disk } = this;
-    const { freeBytes, totalBytes } = disk.space();
+  private readonly measureSpace = oneAtATime(() => this.inTurn(() => this.look()));
+
+  /** Takes a look at each file of the store, so the free space does not wait for it. */
+  private readonly measureFiles = oneAtATime(async () => {
+    const wantedBytes = limits.diskReserveBytesMin + (await this.disk.mergeBytes());
+    this.files = { wantedBytes, logBytes: await this.disk.logBytes() };
+  });
+
+  private async look(): Promise<void> {
+    const { acceptedBytes } = this;
+    this.space = { ...(await this.disk.space()), reservedBytes: this.disk.reservedBytes };
+    this.acceptedBytes -= acceptedBytes;
+    this.judge();
+  }
+
+  /** The free space if the reserve had its size. */
+  private get roomBytes(): number {
+    return this.space.freeBytes + this.space.reservedBytes - this.files.wantedBytes;
+  }
+
+  private judge(): void {
+    const { freeBytes, totalBytes, reservedBytes } = this.space;
+    const { wantedBytes, logBytes } = this.files;
     const marginBytes = marginOf(totalBytes);
-    const wantedBytes = this.wantedBytes();
-    const roomBytes = freeBytes + disk.reservedBytes - wantedBytes - writtenBytes;
-    const logBytes = disk.logBytes();
+    const roomBytes = this.roomBytes - this.acceptedBytes;
     this.logIsLarge = logBytes > limits.walSegmentBytes && roomBytes < logBytes;
     const wasShort = this.reason !== undefined;
     const isShort = roomBytes < (wasShort ? 2 * marginBytes : marginBytes);
-    this.leftBytes = roomBytes + writtenBytes - marginBytes;
-    this.reason = isShort
-      ? shortageText(freeBytes + disk.reservedBytes, wantedBytes + marginBytes)
-      : undefined;
-    const measured = { freeBytes, totalBytes, wantedBytes };
-    if (isShort === wasShort) return measured;
-    const fields = { "free-bytes": freeBytes, "reserve-bytes": disk.reservedBytes, "disk-bytes": totalBytes };
+    this.reason = isShort ? shortageText(freeBytes + reservedBytes, wantedBytes + marginBytes) : undefined;
+    if (isShort === wasShort) return;
+    const fields = { "free-bytes": freeBytes, "reserve-bytes": reservedBytes, "disk-bytes": totalBytes };
     if (isShort) this.logger.warn(caller, "the disk is nearly full; refusing requests that add data", fields);
     else this.logger.info(caller, "the disk has free space again; accepting requests that add data", fields);
-    return measured;
   }
 
   /** False if the reserve is as large as it can be. */
-  private growReserve({ freeBytes, totalBytes, wantedBytes }: Measured): boolean {
-    const { disk } = this;
+  private async growReserve(): Promise<boolean> {
+    const { freeBytes, totalBytes, reservedBytes } = this.space;
     // The least reserve is made at once and takes all that is left, because another program may fill the disk.
-    const urgentBytes = Math.min(limits.diskReserveBytesMin - disk.reservedBytes, freeBytes);
+    const urgentBytes = Math.min(limits.diskReserveBytesMin - reservedBytes, freeBytes);
     const spareBytes = freeBytes - marginOf(totalBytes) / 2;
-    const missingBytes = wantedBytes - disk.reservedBytes;
+    const missingBytes = this.files.wantedBytes - reservedBytes;
     const stepBytes = Math.min(missingBytes, spareBytes, limits.diskReserveStepBytes);
     const bytes = Math.floor(Math.max(urgentBytes, stepBytes));
     if (bytes < mib) return false;
     try {
-      disk.reserve(bytes);
+      await this.disk.reserve(bytes);
     } catch (error) {
       this.logger.warn(caller, "failed to reserve disk space", { error });
     }
     return true;
-  }
-
-  private wantedBytes(): number {
-    return limits.diskReserveBytesMin + this.disk.mergeBytes();
   }
 }
 

@@ -6,8 +6,8 @@
  * Node.js shows `frsize` since release 24.24. For older ones, the program `stat` is asked once for each directory, where the two
  * sizes can differ.
  */
-import { execFile, execFileSync } from "node:child_process";
-import { type StatsFs, statfsSync } from "node:fs";
+import { execFile } from "node:child_process";
+import type { StatsFs } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { promisify } from "node:util";
 
@@ -34,22 +34,6 @@ export async function spaceOf(directory: string): Promise<Space> {
   if (mustAsk(figures) && !known.has(key)) {
     const answer = promisify(execFile)("stat", questionFor(directory), { timeout: answerMsMax });
     note(key, (await answer.catch(() => ({ stdout: "" }))).stdout);
-  }
-  return spaceIn(figures, known.get(key));
-}
-
-/** For callers that cannot wait. Errors: those of the system. */
-export function spaceOfNow(directory: string): Space {
-  const figures = statfsSync(directory);
-  const key = keyOf(directory, figures);
-  if (mustAsk(figures) && !known.has(key)) {
-    let answer = "";
-    try {
-      answer = execFileSync("stat", questionFor(directory), {
-        ...{ timeout: answerMsMax, encoding: "utf8", stdio: ["ignore", "pipe", "ignore"] },
-      });
-    } catch {}
-    note(key, answer);
   }
   return spaceIn(figures, known.get(key));
 }

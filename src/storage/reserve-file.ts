@@ -1,11 +1,12 @@
 /** The headroom on a real disk (disk-headroom.ts): its free space, the file `<data-dir>/member/reserve`, and what may grow. */
 import { randomFillSync } from "node:crypto";
-import { appendFileSync, readdirSync, rmSync, statSync, truncateSync } from "node:fs";
+import { statSync } from "node:fs";
+import { appendFile, readdir, rm, stat, truncate } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { allocateBytes } from "../base/bytes.js";
 import { limits } from "../base/limits.js";
 import type { ReserveDisk } from "./disk-headroom.js";
-import { type Space, spaceOfNow } from "./disk-space.js";
+import { type Space, spaceOf } from "./disk-space.js";
 import { sortedSegments } from "./wal/segment-name.js";
 
 export interface ReservePaths {
@@ -21,7 +22,11 @@ export class ReserveFile implements ReserveDisk {
 
   constructor(private readonly paths: ReservePaths) {
     this.path = join(dirname(paths.storeDir), "reserve");
-    this.sizeBytes = sizeOf(this.path);
+    try {
+      this.sizeBytes = statSync(this.path).size;
+    } catch {
+      this.sizeBytes = 0;
+    }
   }
 
   get reservedBytes(): number {
@@ -29,61 +34,67 @@ export class ReserveFile implements ReserveDisk {
   }
 
   /** The figures of the fuller disk, if the Raft log is on another one. */
-  space(): Space {
+  async space(): Promise<Space> {
     const { storeDir, walDir } = this.paths;
-    const [store, log] = [spaceAt(storeDir), spaceAt(walDir)];
+    const [store, log] = [await spaceAt(storeDir), await spaceAt(walDir)];
     return log.freeBytes < store.freeBytes ? log : store;
   }
 
-  reserve(bytes: number): void {
+  async reserve(bytes: number): Promise<void> {
     // A file system that compresses would store zeros without space.
     const noise = randomFillSync(allocateBytes(bytes));
     try {
-      appendFileSync(this.path, noise, { mode: 0o600 });
+      await appendFile(this.path, noise, { mode: 0o600 });
     } finally {
-      this.sizeBytes = sizeOf(this.path);
+      this.sizeBytes = await sizeOf(this.path);
     }
   }
 
   /** A refusal leaves the file as it is, because the write that needs the space reports the reason. */
-  release(bytes: number): void {
+  async release(bytes: number): Promise<void> {
     try {
-      if (bytes < this.sizeBytes) truncateSync(this.path, this.sizeBytes - bytes);
-      else rmSync(this.path, { force: true });
+      if (bytes < this.sizeBytes) await truncate(this.path, this.sizeBytes - bytes);
+      else await rm(this.path, { force: true });
     } catch {}
-    this.sizeBytes = sizeOf(this.path);
+    this.sizeBytes = await sizeOf(this.path);
   }
 
-  mergeBytes(): number {
+  /** One file after the other, so that a disk that hangs keeps one thread. */
+  async mergeBytes(): Promise<number> {
     const { storeDir } = this.paths;
     let bytes = 0;
-    for (const database of namesIn(storeDir)) {
+    for (const database of await namesIn(storeDir)) {
       const directory = join(storeDir, database);
-      bytes += moveBytes(join(directory, "blocks"));
-      for (const name of namesIn(directory)) {
-        if (/\.(ldb|log)$/.test(name)) bytes += sizeOf(join(directory, name));
+      bytes += await moveBytes(join(directory, "blocks"));
+      for (const name of await namesIn(directory)) {
+        if (/\.(ldb|log)$/.test(name)) bytes += await sizeOf(join(directory, name));
         if (bytes >= limits.diskMergeBytesMax) return limits.diskMergeBytesMax;
       }
     }
     return Math.min(bytes, limits.diskMergeBytesMax);
   }
 
-  logBytes(): number {
-    return sortedSegments(namesIn(this.paths.walDir)).length * limits.walSegmentBytes;
+  async logBytes(): Promise<number> {
+    return sortedSegments(await namesIn(this.paths.walDir)).length * limits.walSegmentBytes;
   }
 }
 
 /** The blocks of a file move before the file is removed, and one file is emptied after the other. */
-function moveBytes(directory: string): number {
-  return Math.max(0, ...namesIn(directory).map((name) => sizeOf(join(directory, name))));
+async function moveBytes(directory: string): Promise<number> {
+  let bytes = 0;
+  for (const name of await namesIn(directory)) {
+    bytes = Math.max(bytes, await sizeOf(join(directory, name)));
+    if (bytes >= limits.diskMergeBytesMax) break;
+  }
+  return bytes;
 }
 
 const unknownSpace: Space = { freeBytes: Number.POSITIVE_INFINITY, totalBytes: Number.POSITIVE_INFINITY };
 
 /** Of the nearest parent that exists, because a new member has no directories yet. */
-function spaceAt(path: string): Space {
+async function spaceAt(path: string): Promise<Space> {
   try {
-    const space = spaceOfNow(path);
+    const space = await spaceOf(path);
     return space.totalBytes === 0 ? unknownSpace : space;
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === "ENOENT" ? spaceAt(dirname(path)) : unknownSpace;
@@ -91,18 +102,10 @@ function spaceAt(path: string): Space {
 }
 
 /** Nothing for a file, or for a directory that is gone. */
-function namesIn(path: string): string[] {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
+function namesIn(path: string): Promise<string[]> {
+  return readdir(path).catch(() => []);
 }
 
-function sizeOf(path: string): number {
-  try {
-    return statSync(path).size;
-  } catch {
-    return 0;
-  }
+async function sizeOf(path: string): Promise<number> {
+  return (await stat(path).catch(() => undefined))?.size ?? 0;
 }

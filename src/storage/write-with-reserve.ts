@@ -3,9 +3,8 @@
  * and a write.
  */
 
-import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
-
-export type ReleaseReserve = DiskHeadroom["giveUp"];
+/** See `DiskHeadroom.giveUp`. */
+export type ReleaseReserve = () => Promise<boolean> | boolean;
 
 /** `write` must be repeatable: a failed one has changed nothing but its own place. */
 export async function writeWithReserve<Result>(
@@ -16,7 +15,7 @@ export async function writeWithReserve<Result>(
     try {
       return await write();
     } catch (error) {
-      if (!isDiskFull(error) || !releaseReserve()) throw error;
+      if (!isDiskFull(error) || !(await releaseReserve())) throw error;
     }
   }
 }

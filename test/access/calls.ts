@@ -239,6 +239,8 @@ export const samples: Readonly<Record<Exclude<MethodPath, PeerPath>, Sample>> = 
 export const peerCalls: Readonly<Record<PeerPath, "member" | "whoever connects">> = {
   "/quorate.peer.v1.Peers/Raft": "member",
   "/quorate.peer.v1.Peers/Image": "member",
+  "/quorate.peer.v1.Peers/Relay": "member",
+  "/quorate.peer.v1.Peers/Echo": "member",
   "/quorate.peer.v1.Peers/RenewLeases": "member",
   "/quorate.peer.v1.Peers/LeaseTimes": "member",
   "/quorate.peer.v1.Peers/ChangeMembers": "member",

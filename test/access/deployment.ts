@@ -17,7 +17,7 @@ import { type RunningServer, startServer } from "../../src/server/compose.js";
 import { prepareDataDir } from "../../src/server/data-dir/data-dir.js";
 import { loadConfig } from "../../src/server/flags/load-config.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
-import { startProxy } from "../extras/proxy/start-proxy.js";
+import { startProxy } from "../extensions/proxy/start-proxy.js";
 import { takeOverHealth } from "../net/api/routing/degrade.js";
 import { type Authority, makeAuthority } from "../support/certificates.js";
 import { postJson } from "../support/http-post.js";
@@ -150,7 +150,7 @@ function stateOf({ member }: RunningServer) {
     },
     members: member.cluster.members().map(({ id, peerUrls }) => [id, peerUrls]),
     alarms: member.upkeep.alarms(),
-    isStandby: standby.isClosed,
+    isStandby: standby.isReadOnly,
   };
 }
 

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../src/base/logger.js";
-import { proxyPages } from "../../src/extras/proxy/run-proxy.js";
+import { proxyPages } from "../../src/extensions/proxy/run-proxy.js";
 import { fileDescriptors, type MethodPath } from "../../src/gen/descriptors.js";
 import type { Member } from "../../src/member/contract.js";
 import { clientEndpoints } from "../../src/net/api/http/handler.js";
@@ -85,7 +85,9 @@ function verdictFor(client: Client, path: MethodPath, way: Way): Verdict {
   const hears = sample.isStopped ? stoppedText : (sample.fails ?? response);
   if (row === undefined) return { hears };
   const need = needOf(row, row.kind === "bidi" ? undefined : row.decode(encodedRequest(path)));
-  const member = way.forwards?.includes(need) ? "healthy" : way.member;
+  const staysOpen = row.kind === "bidi" || path.endsWith("/Observe");
+  const member =
+    way.forwards?.includes(need) && !(way.member === "degraded" && staysOpen) ? "healthy" : way.member;
   return { hears, visit: { member, path, user: sample.needs === "nothing" ? "nobody" : client } };
 }
 
@@ -146,11 +148,11 @@ test("every route has a verdict", () => {
 });
 
 test("every extension with routes is switched on", () => {
-  const extras = resolve(import.meta.dirname, "../../src/extras");
-  const withRoutes = readdirSync(extras, { recursive: true, encoding: "utf8" })
+  const folder = resolve(import.meta.dirname, "../../src/extensions");
+  const withRoutes = readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".ts"))
     .filter((file) =>
-      /import type \{[^}]*\bEndpoints?\b|\bownPort\b/.test(readFileSync(resolve(extras, file), "utf8")),
+      /import type \{[^}]*\bEndpoints?\b|\bownPort\b/.test(readFileSync(resolve(folder, file), "utf8")),
     );
   expect(deployment.probe.routes.size).toBe(new Set(withRoutes.map((file) => file.split("/")[0])).size);
 });

@@ -1,8 +1,8 @@
 /** The ways by which an RPC can reach a member, and what each makes of a caller's credentials. */
 import type { MethodPath } from "../../src/gen/descriptors.js";
 import type { CallMetadata } from "../../src/http2/client.js";
-import type { Need } from "../../src/net/api/routing/decide.js";
 import { forwardedMetadata, forwardedPath } from "../../src/net/api/routing/forwarded.js";
+import type { Need } from "../../src/net/api/routing/needs.js";
 import { introductionMetadata } from "../../src/net/peer/metadata.js";
 import { patientCall } from "../support/callers.js";
 import { type Caller, type Credentials, lostConnection, noRoute } from "./callers.js";
@@ -37,7 +37,7 @@ const healthy = { member: "healthy", port: "client" } as const;
 const degraded = {
   member: "degraded",
   port: "client",
-  forwards: ["updates", "quorum", "preferPrimary", "primary"],
+  forwards: ["quorum", "preferPrimary", "primary"],
 } as const;
 const standby = { member: "standby", port: "client", forwards: ["preferPrimary", "primary"] } as const;
 

@@ -9,6 +9,7 @@ interface Given {
   readonly isLearner?: boolean;
   readonly isSilent?: boolean;
   readonly isRefusal?: boolean;
+  readonly relay?: bigint;
   /** Undefined: a member that does not report its links. */
   readonly brokenLinks?: Readonly<Record<string, string>>;
 }
@@ -23,6 +24,7 @@ function problems(...given: readonly Given[]): readonly string[] {
         isLearner = false,
         isSilent = false,
         isRefusal = false,
+        relay,
         brokenLinks,
       },
       at,
@@ -39,7 +41,7 @@ function problems(...given: readonly Given[]): readonly string[] {
           },
       brokenLinks:
         brokenLinks &&
-        new Map(Object.entries(brokenLinks).map(([id, reason]) => [id, { reason, isRefusal }])),
+        new Map(Object.entries(brokenLinks).map(([id, reason]) => [id, { reason, isRefusal, relay }])),
     }),
   );
   const view = { members, alarms: [], revision: "1", newestIndex: 1 };
@@ -122,4 +124,11 @@ test("a leader that answers the others, and not this program, is no reason for w
   const [first, ...others] = problems({ isSilent: true }, {}, {});
   expect(first).toContain("m1 does not answer");
   expect(others).toEqual([none]);
+});
+
+test("a relayed link is reported as broken, and its follower is not cut off", () => {
+  const relayed = { ...leader, relay: 2n, brokenLinks: { 3: "no answer" } };
+  expect(problems(relayed, { brokenLinks: {} }, { brokenLinks: {} })).toEqual([
+    "m1 and m3 do not reach each other. m2 relays their messages, so they depend on it. From m1 to m3: no answer",
+  ]);
 });

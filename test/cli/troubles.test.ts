@@ -79,6 +79,16 @@ test("each trouble is known by its kind, whatever its words are, and etcd's clie
   }
 });
 
+test("a trouble that is no error is shown, and does not shift the words of the others", () => {
+  const degraded = { $case: "degraded", value: { reason: "its disk is slow", isMitigated: true } } as const;
+  const advice = adviceFor({
+    errors: ["the moon is full"],
+    troubles: [{ kind: degraded }, { kind: undefined }],
+  });
+  expect(advice).toContain("m1 is degraded: its disk is slow");
+  expect(advice).toContain("m1 says: the moon is full");
+});
+
 test("in an upgrade, the words of a later member are shown", () => {
   const later = { errors: ["memberID:1 alarm:X ", "the moon is full"], troubles: [{ kind: undefined }] };
   expect(adviceFor(later)).toContain("m1 says: the moon is full");

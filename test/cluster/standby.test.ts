@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { runStandby } from "../../cluster-test/standby.js";
 import { runStandbyCrashes } from "../../cluster-test/standby-crashes.js";
-import { runStandbyLine } from "../../cluster-test/standby-line.js";
+import { runStandbyLine } from "../../cluster-test/standby-link.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
 const log = (): void => {};

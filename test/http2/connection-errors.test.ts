@@ -40,7 +40,7 @@ test.each([
   ["a TLS connection is accepted", "refreshed"],
   ["the client is identified", "subject"],
 ] as const)("while %s", async (_title, step) => {
-  const refreshed = vi.fn(() => undefined);
+  const refreshed = vi.fn(async () => undefined);
   const tls = {
     ...pair,
     ca: pair.cert,

@@ -83,7 +83,11 @@ export const defaultOptions: GrpcServerOptions = {
 };
 
 /** TLS with certificates that never change, and no check after the handshake. */
-export const staticTls = { refreshed: () => undefined, admit: async () => {}, alsoPlain: false } as const;
+export const staticTls = {
+  refreshed: async () => undefined,
+  admit: async () => {},
+  alsoPlain: false,
+} as const;
 
 export interface TestServer {
   readonly server: GrpcServer;

@@ -61,7 +61,7 @@ function start(config: AutoCompaction): () => void {
   return autoCompact(config, {
     core: {
       get state() {
-        return { mvcc: { revision, gaps: new Gaps() }, standby: { isClosed: false } };
+        return { mvcc: { revision, gaps: new Gaps() }, replication: { isReadOnly: false } };
       },
       raft: {
         get state() {

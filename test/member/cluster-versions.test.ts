@@ -11,7 +11,7 @@ import { ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../../src/gen
 import { ClusterVersions } from "../../src/member/cluster/cluster-versions.js";
 import { Waiter } from "../../src/member/requests/waiters.js";
 import { MemoryState } from "../support/memory-state.js";
-import type { Parts } from "./fakes.js";
+import { defaultTimers, type Parts } from "./fakes.js";
 
 /** Of the second member; an error if it does not answer. */
 let release: string | undefined | Error;
@@ -49,7 +49,7 @@ beforeEach(() => {
 /** The part of a member that has this release. */
 function versionsOf(clusterVersion: string): ClusterVersions {
   const addLine: Logger["info"] = (_caller, message) => lines.push(message);
-  return new ClusterVersions({ memberId: 1n, clusterVersion }, {
+  return new ClusterVersions({ ...defaultTimers, memberId: 1n, clusterVersion }, {
     core: {
       state: { membership },
       raft: {

@@ -9,7 +9,7 @@ import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../src/gen
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { CorruptionChecks } from "../../src/member/corruption/corruption-checks.js";
 import { freshStore, put } from "../core/mvcc/fakes.js";
-import type { Parts } from "./fakes.js";
+import { defaultTimers, type Parts } from "./fakes.js";
 
 /** "elected": it agrees, and leads now. */
 type Answer = "equal" | "other" | "older" | "behind" | "compacted" | "down" | "elected";
@@ -38,7 +38,7 @@ async function accusedBy(
   const state = { role: "leader" };
   let check = (): void => {};
   const members = [1n, ...answers.map((_, at) => BigInt(at + 2))].map((id) => ({ id }));
-  const options = { memberId: 1n, corruptCheckMs: 0, compactHashCheckMs: 60_000 };
+  const options = { ...defaultTimers, memberId: 1n, corruptCheckMs: 0, compactHashCheckMs: 60_000 };
   const deps = {
     core: {
       applied: 1,

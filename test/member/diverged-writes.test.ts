@@ -1,7 +1,7 @@
 /** If this fails, a cluster that loses a split brain discards a delete or a user without a trace. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { caughtUp, server } from "../extras/standby/sites.js";
+import { caughtUp, server } from "../replication/standby/sites.js";
 
 test("the file has the whole difference after a compaction, and the status counts what it has", async () => {
   const primary = await server();

@@ -11,7 +11,7 @@ beforeEach(() => void vi.useFakeTimers({ now: 0 }));
 afterEach(() => void vi.useRealTimers());
 
 /** Member 2 follows member 1, and has just heard it. `events` gets what EarlyElection asks of its core, and when. */
-function setUp(featureVersion = thisMember.featureVersion) {
+function setUp(featureVersion = thisMember.featureVersion, roundTripMs = 0) {
   const cluster = new CoreCluster(3);
   cluster.elect(cluster.members[0]!);
   const { core, id } = cluster.members[1]!;
@@ -28,7 +28,13 @@ function setUp(featureVersion = thisMember.featureVersion) {
     return () => clearTimeout(timer);
   };
   const clock = { monotonicMs: () => Date.now(), after };
-  const deps = { core, driver, clock, logger: silentLogger, peers: { about: () => ({ featureVersion }) } };
+  const deps = {
+    core,
+    driver,
+    clock,
+    logger: silentLogger,
+    peers: { about: () => ({ featureVersion, roundTripMs }) },
+  };
   const options = { memberId: id, heartbeatMs: tickMs, preVote: true, degradedMitigation: true };
   new EarlyElection(options, deps as unknown as Parts);
   peer.heartbeat(1n);
@@ -56,6 +62,13 @@ test("EarlyElection counts the wait from the last heartbeat, not from the eviden
   peer.gone(1n);
   vi.advanceTimersByTime(50);
   expect(events).toEqual([["forgetLeader", 1_110]]);
+});
+
+test("EarlyElection leaves each of the two voters two round trips for its campaign", () => {
+  const { peer, events } = setUp(undefined, 300);
+  peer.gone(1n);
+  vi.advanceTimersByTime(115 + 2 * 600);
+  expect(events.map(([type]) => type)).toEqual(["forgetLeader", "campaign"]);
 });
 
 test("EarlyElection drops the evidence when the leader is heard again, and ignores that about a follower", () => {

@@ -35,3 +35,5 @@ export function fakeDriver(push: (event: CoreEvent) => unknown = () => {}): Fake
   };
   return driver as FakeDriver;
 }
+
+export const defaultTimers = { heartbeatMs: 100, electionTicks: 10 };

@@ -3,15 +3,20 @@ import { expect, test } from "vitest";
 import type { CoreEvent } from "../../src/core/member/events.js";
 import { ClusterControl } from "../../src/member/cluster/cluster-control.js";
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
-import type { Parts } from "./fakes.js";
+import { defaultTimers, type Parts } from "./fakes.js";
 
 /** Member 1 leads. Members take over if they are in `answering`; raft still counts those in `ended` as active. */
 function leaderOf(members: {
   readonly match: Readonly<Record<number, number>>;
   readonly answering: readonly bigint[];
   readonly ended?: readonly bigint[];
+  /** These catch up, so that the leader asks them to campaign. */
+  readonly campaigning?: readonly bigint[];
+  readonly roundTripMs?: number;
 }) {
   const asked: bigint[] = [];
+  const waitsMs: number[] = [];
+  const leadership = { isReplaceable: false };
   const leaders = new LeaderWatch({ electionMs: 1_000, startedMs: 0 });
   leaders.changed(1n, 0);
   const progress = new Map(
@@ -21,27 +26,34 @@ function leaderOf(members: {
     ]),
   );
   const deps = {
-    core: { raft: { state: { role: "leader", leader: 1n, tracker: { progress } } } },
+    core: { raft: { state: { role: "leader", leader: 1n, leadership, tracker: { progress } } } },
     driver: {
       push: (event: CoreEvent) => {
         if (event.type !== "transferLeadership") return;
         asked.push(event.target);
+        leadership.isReplaceable ||= members.campaigning?.includes(event.target) === true;
         if (members.answering.includes(event.target)) leaders.changed(event.target, 0);
       },
     },
     leaders,
-    peers: { about: (id: bigint) => ({ isActive: members.ended?.includes(id) !== true }) },
+    peers: {
+      about: (id: bigint) => ({
+        isActive: members.ended?.includes(id) !== true,
+        roundTripMs: members.roundTripMs,
+      }),
+    },
     // Each wait ends at once.
     clock: {
-      monotonicMs: () => 0,
-      after: (_ms: number, elapsed: () => void) => {
+      monotonicMs: () => waitsMs.reduce((sum, ms) => sum + ms, 0),
+      after: (ms: number, elapsed: () => void) => {
+        waitsMs.push(ms);
         queueMicrotask(elapsed);
         return () => {};
       },
     },
   } as unknown as Parts;
-  const control = new ClusterControl({ memberId: 1n, requestTimeoutMs: 5_000 }, deps);
-  return { control, asked };
+  const control = new ClusterControl({ ...defaultTimers, memberId: 1n, requestTimeoutMs: 5_000 }, deps);
+  return { control, asked, waitsMs };
 }
 
 test("a leader hands over to no member that has just ended, even with the longest log", async () => {
@@ -60,10 +72,22 @@ test("if a member does not take over, the next one is asked", async () => {
   expect(asked).toEqual([2n, 3n]);
 });
 
-test("if no member takes over, the leader leads on and accepts writes again", async () => {
+test("if no member catches up, the leader leads on and accepts writes again", async () => {
   const { control, asked } = leaderOf({ match: { 1: 9, 2: 9 }, answering: [] });
   await control.handOver();
   expect(asked).toEqual([2n, 1n]);
+});
+
+test("writes do not resume while a successor may be campaigning", async () => {
+  const { control, asked } = leaderOf({ match: { 1: 9, 2: 9, 3: 8 }, answering: [], campaigning: [2n] });
+  await control.handOver();
+  expect(asked).toEqual([2n, 3n]);
+});
+
+test("a distant successor gets two round trips more, within the limit of the caller", async () => {
+  const { control, waitsMs } = leaderOf({ match: { 1: 9, 2: 9, 3: 8 }, answering: [], roundTripMs: 200 });
+  await control.handOver(undefined, 1_000);
+  expect(waitsMs).toEqual([700, 300]);
 });
 
 /** `docs/operate/members.md` begins with it: a new member gets a vote, and then the leader is removed. */

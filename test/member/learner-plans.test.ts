@@ -9,7 +9,7 @@ import { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";
 import { LearnerPlans } from "../../src/member/cluster/learner-plans.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { MemoryState } from "../support/memory-state.js";
-import type { Parts } from "./fakes.js";
+import { defaultTimers, type Parts } from "./fakes.js";
 
 /** A leader with the learners 2 and 3, which shall get a vote. Learner 2 is down. */
 function setUp() {
@@ -18,7 +18,7 @@ function setUp() {
     const member = { id, peerUrls: [`http://m${id}`], name: "", clientUrls: [], isLearner: true };
     membership.add(member, { replaces: 0n });
   }
-  const options = { memberId: 1n, learnersMax: 2, strictChanges: true };
+  const options = { ...defaultTimers, memberId: 1n, learnersMax: 2, strictChanges: true };
   const decisions = new ChangeDecisions(options, { clock: nodeClock } as unknown as Parts);
   decisions.decideNext = async ({ change }: ChangeRequest) => {
     if (change.kind !== "promote" || change.id === 2n) throw storeError("LearnerNotReady");

@@ -14,7 +14,7 @@ import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster, electionTimeoutMs, type TestMember } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
-import { fakeDriver, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 const putBody = PutRequest.encode(newMessage(PutRequest, { key: latin1ToBytes("k") })).finish();
 
@@ -27,7 +27,7 @@ function requestsOf(member: TestMember, push = (event: CoreEvent) => member.core
     requestTimes: new RequestTimes(() => new Histogram([])),
     random: seededRandom(1),
   } as unknown as Parts;
-  const options = { memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
+  const options = { ...defaultTimers, memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
   const requests = new MemberRequests(options, deps);
   member.observe = (effects) => requests.observe(effects);
   return requests;

@@ -7,7 +7,7 @@ import type { ChangeDecision, ChangeRequest } from "../../src/core/ports/peer-rp
 import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberChanges } from "../../src/member/cluster/member-changes.js";
 import { patientClient } from "../support/callers.js";
-import type { Parts } from "./fakes.js";
+import { defaultTimers, type Parts } from "./fakes.js";
 
 const noEtcd = { runsEtcd: () => false, members: () => [] };
 
@@ -37,7 +37,7 @@ class TwoLeaders {
       this.nowMs += 3_000;
       throw storeError("TimeoutDueToLeaderFail");
     };
-    const changes = new MemberChanges({ memberId: 1n, requestTimeoutMs: 7_000 }, {
+    const changes = new MemberChanges({ ...defaultTimers, memberId: 1n, requestTimeoutMs: 7_000 }, {
       core: { applied: 5, state: { membership: noEtcd } },
       decisions: { decide, checkCutOff: () => {}, steadyMembers: () => [] },
       leaders: this.leaders,

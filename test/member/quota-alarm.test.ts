@@ -55,7 +55,7 @@ function start(quotaBytes: number, { autoDisarm = true } = {}): () => void {
   return keepQuotaAlarm(options, {
     core: {
       state: {
-        standby: { isClosed: false },
+        replication: { isReadOnly: false },
         alarms: { list: () => raised },
         membership: { member: (id: bigint) => (id === removed ? undefined : {}) },
       },

@@ -1,9 +1,24 @@
 /** If these fail, a linearizable read misses a write that was acknowledged before it. */
 import { describe, expect, test } from "vitest";
-import { ReadTable } from "../../src/core/member/reads.js";
+import { ReadTable, readIndexRequestsMax } from "../../src/core/member/reads.js";
 
 function table(): ReadTable {
   return new ReadTable({ id: 7n, incarnation: 3, retryTicks: 2 });
+}
+
+/** Lets the newest request become overdue, and sends the next. */
+function repeat(reads: ReadTable): Uint8Array {
+  reads.tick();
+  expect(reads.canBegin).toBe(false);
+  reads.tick();
+  return reads.begin();
+}
+
+function answer(reads: ReadTable, context: Uint8Array): number[] {
+  const ready: number[] = [];
+  reads.confirm(context, 5, 2);
+  reads.release({ index: 5, term: 2 }, ready);
+  return ready;
 }
 
 describe("linearizable reads", () => {
@@ -35,24 +50,42 @@ describe("linearizable reads", () => {
   });
 
   // Known bug (consensus): A stale linearizable read after a pause, because a repeated ReadIndex had the same request id (3.6.9).
-  test("a repeated question has a new context, and an answer to the first attempt is ignored", () => {
+  test("an overdue answer confirms the reads of its request, and none that arrived later", () => {
     const reads = table();
     reads.add(1);
     const first = reads.begin();
-    reads.tick();
-    expect(reads.canBegin).toBe(false);
-    reads.tick();
+    reads.add(2);
+    const second = repeat(reads);
+    expect(answer(reads, first)).toEqual([1]);
+    expect(answer(reads, first)).toEqual([]);
+    expect(answer(reads, second)).toEqual([2]);
+  });
+
+  test("the answer to a repeated request confirms the reads of a lost one", () => {
+    const reads = table();
+    reads.add(1);
+    reads.begin();
+    expect(answer(reads, repeat(reads))).toEqual([1]);
+    expect(reads.repeated).toBe(1);
+  });
+
+  test("a new read does not wait for a repetition that has become needless", () => {
+    const reads = table();
+    reads.add(1);
+    const first = reads.begin();
+    repeat(reads);
+    answer(reads, first);
+    reads.add(2);
     expect(reads.canBegin).toBe(true);
-    const second = reads.begin();
-    expect(second).not.toEqual(first);
-    // A leader that was deposed since may still answer the first attempt.
-    reads.confirm(first, 5, 2);
-    const ready: number[] = [];
-    reads.release({ index: 100, term: 2 }, ready);
-    expect(ready).toEqual([]);
-    reads.confirm(second, 6, 2);
-    reads.release({ index: 100, term: 2 }, ready);
-    expect(ready).toEqual([1]);
+  });
+
+  test("a silent leader makes a member forget old requests, but not their reads", () => {
+    const reads = table();
+    reads.add(1);
+    const first = reads.begin();
+    const later = Array.from({ length: readIndexRequestsMax }, () => repeat(reads));
+    expect(answer(reads, first)).toEqual([]);
+    expect(answer(reads, later[0]!)).toEqual([1]);
   });
 
   test("contexts differ between members, and between starts of a member", () => {
@@ -87,7 +120,7 @@ describe("linearizable reads", () => {
     reads.add(1);
     reads.begin();
     reads.add(2);
-    reads.forgetQuestion();
+    reads.forgetRequests();
     reads.confirm(reads.begin(), 4, 2);
     const ready: number[] = [];
     reads.release({ index: 4, term: 2 }, ready);

@@ -10,7 +10,7 @@ import { type CoreEvent, noEffects } from "../../src/core/member/events.js";
 import { RequestIds } from "../../src/member/requests/request-ids.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { patientClient } from "../support/callers.js";
-import { fakeDriver, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 describe("ids of requests", () => {
   test("differ between members and between starts of a member, because logs may still hold earlier ones", () => {
@@ -64,7 +64,7 @@ function startMember(wallMs: number, random: Random): Started {
   const events: CoreEvent[] = [];
   const clock = { nowMs: () => wallMs, monotonicMs: () => 0 };
   const driver = fakeDriver((event) => events.push(event));
-  const options = { memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 1_000 };
+  const options = { ...defaultTimers, memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 1_000 };
   const core = { state: { auth: {}, membership: {} } };
   // A proposal goes only to the driver, so the other dependencies are never used.
   const deps = { core, clock, driver, random, requestTimes } as unknown as Parts;

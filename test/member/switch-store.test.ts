@@ -3,12 +3,12 @@ import { expect, test } from "vitest";
 import { type StoreError, storeError } from "../../src/base/etcd/errors.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { StoreSwitch } from "../../src/member/switch-store.js";
-import { fakeDriver, type Parts } from "./fakes.js";
+import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 const stateOf = (): object => ({
   sealedIndex: 9,
   mvcc: { revision: 5 },
-  standby: { histories: [], switchedTo: "" },
+  replication: { timelines: [], switchedTo: "" },
 });
 
 /** Saving the diverged writes fails, after a snapshot has come as far as `snapshot` says. Resolves with how the switch ends. */
@@ -38,7 +38,7 @@ function switchWith(snapshot: "none" | "installing" | "installed"): Promise<Stor
     const driver = fakeDriver();
     const clock = { nowMs: () => 0 };
     const deps = { core, keeper, nextStores, saveWrites, driver, clock, logger: silentLogger, fail: end };
-    new StoreSwitch({ memberId: 1n }, deps as unknown as Parts);
+    new StoreSwitch({ ...defaultTimers, memberId: 1n }, deps as unknown as Parts);
     driver.report({ replacement: "empty" });
   });
 }

@@ -1,6 +1,6 @@
 /** docs/reference/flags.md, from the flag tables of the member and of the proxies. */
 import { type FlagSpec as CommandFlag, defaultValueText } from "../../src/base/go/flags.js";
-import { gateway, grpcProxy } from "../../src/extras/proxy/flags.js";
+import { gateway, grpcProxy } from "../../src/extensions/proxy/flags.js";
 import { extensions } from "../../src/server/extensions.js";
 import { type FeatureSpec, featureNames, featureSpecs } from "../../src/server/flags/feature-gates.js";
 import type { FlagKind, FlagSpec } from "../../src/server/flags/flag-spec.js";

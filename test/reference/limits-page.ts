@@ -2,12 +2,12 @@
 import { failures, type PlainErrorCode } from "../../src/base/etcd/errors.js";
 import { limits } from "../../src/base/limits.js";
 import { clientLimits } from "../../src/client/limits.js";
-import { auditLimits } from "../../src/extras/audit/limits.js";
-import { dnsLimits } from "../../src/extras/dns/limits.js";
-import { keyListLimits } from "../../src/extras/keys/limits.js";
-import { rebootLimits } from "../../src/extras/reboots/limits.js";
-import { standbyLimits } from "../../src/extras/standby/limits.js";
+import { auditLimits } from "../../src/extensions/audit/limits.js";
+import { dnsLimits } from "../../src/extensions/dns/limits.js";
+import { keyListLimits } from "../../src/extensions/keys/limits.js";
+import { rebootLimits } from "../../src/extensions/reboots/limits.js";
 import { http2Limits } from "../../src/http2/limits.js";
+import { standbyLimits } from "../../src/replication/standby/limits.js";
 import { configOf } from "../server/flags/loaded.js";
 import { page, table } from "./markdown.js";
 

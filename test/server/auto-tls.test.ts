@@ -102,7 +102,8 @@ test("certificates in the flags take precedence, with a warning", async () => {
   ]);
   expect(withAutoTls(config, log)).toEqual(config);
   expect(
-    dialTls({ ...config.peerTls, certFile: "", keyFile: "" }, config.tlsPolicy, log)("m2").rejectUnauthorized,
+    (await dialTls({ ...config.peerTls, certFile: "", keyFile: "" }, config.tlsPolicy, log)("m2"))
+      .rejectUnauthorized,
   ).toBe(true);
 });
 
@@ -124,7 +125,7 @@ test("members with self-signed certificates accept each other, even if other fla
   const running = await startServer({ tls, endpoint: "peer" }, log);
   try {
     const channel = await openChannel(`127.0.0.1:${running.port}`, {
-      tls: dialTls(m2.peerTls, m2.tlsPolicy, log)("127.0.0.1"),
+      tls: await dialTls(m2.peerTls, m2.tlsPolicy, log)("127.0.0.1"),
     });
     const hello = Buffer.from("hello");
     const answer = await channel.unary("/test.Test/Echo", hello, noDeadline);

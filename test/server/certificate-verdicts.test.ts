@@ -102,8 +102,11 @@ async function listen(sent: readonly Built[], trusted: readonly Built[]): Promis
   running = await startServer({ tls: options, endpoint: "peer" }, log);
 }
 
-const asMember = (sent: readonly Built[], trusted: readonly Built[], host = "127.0.0.1"): ClientTls =>
-  dialTls(configOf("client", sent, trusted), policy, log)(host);
+const asMember = (
+  sent: readonly Built[],
+  trusted: readonly Built[],
+  host = "127.0.0.1",
+): Promise<ClientTls> => dialTls(configOf("client", sent, trusted), policy, log)(host);
 
 const asClient = (trusted: readonly Built[], host = "127.0.0.1"): ClientTls =>
   connectOptions(prepareTls({ caPem: pem(trusted), certPem: pem(usual), keyPem: keyPem(usual[0]!) }), host);
@@ -132,13 +135,13 @@ describe.each(chainCases)("$title", ({ sent, trusted, fault }) => {
 
   test("a member has it for a client, and logs the reason", async () => {
     await listen(usual, trusted);
-    expect((await call(asMember(sent, [root]))) === "served").toBe(refusal === undefined);
+    expect((await call(await asMember(sent, [root]))) === "served").toBe(refusal === undefined);
     await expect.poll(() => warnings).toEqual(refusal === undefined ? [] : [refusal]);
   });
 
   test("members and clients have it for a server", async () => {
     await listen(sent, [root]);
-    expect(await call(asMember(usual, trusted))).toBe(refusal ?? "served");
+    expect(await call(await asMember(usual, trusted))).toBe(refusal ?? "served");
     expect(await call(asClient(trusted))).toBe(refusal ?? "served");
   });
 });
@@ -151,7 +154,7 @@ test.each(hostCases)("a certificate for %s is valid for %s: %s", (name, host, is
 
 test("a wildcard above one label is valid for a server, without a warning", async () => {
   await listen([build({ name: "m", issuer: root, extensions: [ext.names(dnsName("*.etcd"))] })], [root]);
-  expect(await call(asMember(usual, [root], "etcd-0.etcd"))).toBe("served");
+  expect(await call(await asMember(usual, [root], "etcd-0.etcd"))).toBe("served");
   expect(await call(asClient([root], "etcd-0.etcd"))).toBe("served");
   expect(warnings).toEqual([]);
   expect(await call(asClient([root], "a.b.etcd"))).toBe(
@@ -166,7 +169,7 @@ test.each([
   const emitted = vi.spyOn(process, "emitWarning").mockReturnValue();
   onTestFinished(() => emitted.mockRestore());
   await listen([build({ name: "a.shop.test", issuer: root, extensions })], [root]);
-  for (const tls of [asMember(usual, [root], host), asClient([root], host)])
+  for (const tls of [await asMember(usual, [root], host), asClient([root], host)])
     expect([await call(tls), await call(tls)]).toEqual(["served", "served"]);
   const warning = expect.stringContaining(`etcd would refuse the certificate of ${host}`);
   expect(warnings).toEqual([warning]);
@@ -199,7 +202,10 @@ test("a server that is refused receives no byte of the request", async () => {
 test("connecting changes no global object, also when the second verifier decides", async () => {
   const odd = [build({ name: "m", issuer: root, extensions: [ext.names(loopback), ext.onlyEncipherment] })];
   await listen(odd, [root]);
-  expect([await call(asClient([root])), await call(asMember(odd, [root]))]).toEqual(["served", "served"]);
+  expect([await call(asClient([root])), await call(await asMember(odd, [root]))]).toEqual([
+    "served",
+    "served",
+  ]);
   expect(tlsGlobals()).toEqual(globalsBefore);
 });
 

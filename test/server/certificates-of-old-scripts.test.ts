@@ -112,7 +112,7 @@ async function listen(pair: KeyPair): Promise<void> {
   running = await startServer({ tls, endpoint: "peer" }, log);
 }
 
-const asMember = (pair: KeyPair): ClientTls =>
+const asMember = (pair: KeyPair): Promise<ClientTls> =>
   dialTls(tlsOf(pair, "client"), policy, silentLogger)("127.0.0.1");
 
 /** Of the TypeScript client, etcdctl and quorate. */
@@ -146,12 +146,12 @@ describe.each([
 ])("a certificate with %s", (shown) => {
   test("is accepted from a client or member", async () => {
     await listen(pairs.usual!);
-    expect(await call(asMember(pairs[shown]!))).toBe("hello");
+    expect(await call(await asMember(pairs[shown]!))).toBe("hello");
   });
 
   test("is accepted from a server", async () => {
     await listen(pairs[shown]!);
-    expect(await call(asMember(pairs.usual!))).toBe("hello");
+    expect(await call(await asMember(pairs.usual!))).toBe("hello");
     expect(await call(asClient(pairs.usual!))).toBe("hello");
   });
 });
@@ -182,13 +182,13 @@ describe.each([
 
   test("is refused from a client or member", async () => {
     await listen(pairs.usual!);
-    expect(await call(asMember(pairs[shown]!))).not.toBe("hello");
+    expect(await call(await asMember(pairs[shown]!))).not.toBe("hello");
     await expect.poll(() => refusals).toContainEqual(expect.stringMatching(reason));
   });
 
   test("is refused from a server", async () => {
     await listen(pairs[shown]!);
-    for (const tls of [asMember(pairs.usual!), asClient(pairs.usual!)]) {
+    for (const tls of [await asMember(pairs.usual!), asClient(pairs.usual!)]) {
       const answer = await call(tls);
       expect(answer).not.toBe("hello");
       expect(answer).toMatch(reason);

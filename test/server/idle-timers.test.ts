@@ -44,7 +44,7 @@ test("an idle member fires few timers, and none for a standby that it does not h
 
   fired.length = 0;
   await time.advance(1_000 * seconds);
-  expect(fired.filter((stack) => /extras.standby|switch-store/.test(stack))).toEqual([]);
+  expect(fired.filter((stack) => /replication.standby|switch-store/.test(stack))).toEqual([]);
   expect(fired.length / seconds).toBeGreaterThan(1);
   expect(fired.length / seconds).toBeLessThan(11);
 });

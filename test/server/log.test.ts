@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import {
   closeSync,
   constants,
+  fstatSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -16,8 +17,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
 import { limits } from "../../src/base/limits.js";
 import { formatConsoleLine, formatJsonLine, LogTimestamps } from "../../src/server/log/log-format.js";
-import { StreamOutput } from "../../src/server/log/log-output.js";
-import { RotatingFile } from "../../src/server/log/log-rotation.js";
+import { openLogOutput, StreamOutput } from "../../src/server/log/log-output.js";
 import { LogWriter, openLogWriter } from "../../src/server/log/log-writer.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
 
@@ -29,8 +29,10 @@ afterAll(() => directory.remove());
 
 class MemoryOutput {
   readonly batches: string[] = [];
-  write(batch: Buffer): void {
-    this.batches.push(batch.toString("utf8"));
+  isFull = false;
+  write(batch: Buffer): boolean {
+    if (!this.isFull) this.batches.push(batch.toString("utf8"));
+    return !this.isFull;
   }
   drain(): void {}
 }
@@ -144,6 +146,39 @@ describe("the writer", () => {
     expect(last.lines).toBe(count - output.batches[0]!.split("\n").length + 1);
   });
 
+  test("counts the lines that an output drops, and logs that when it accepts lines again", async () => {
+    const output = new MemoryOutput();
+    const log = new LogWriter({ level: "info", format: "json" }, [output]);
+    for (const isFull of [true, true, false]) {
+      output.isFull = isFull;
+      log.info("a", "line");
+      await nextTurn();
+    }
+    await nextTurn();
+    expect(output.batches.map((batch) => JSON.parse(batch).lines)).toEqual([undefined, 2]);
+  });
+
+  test("writes a fatal line after the lines that the thread pool has, and each line once", async () => {
+    const path = join(directory.path, "last.log");
+    const log = openLogWriter({ level: "info", format: "json", outputs: [path], rotation: undefined });
+    const logged: string[] = [];
+    // The fatal line comes at each step of a write.
+    for (let round = 0; round < 60; round++) {
+      log.info("a", `${round}`, { long: "x".repeat(10_000) });
+      for (let turn = 0; turn < round % 6; turn++) await nextTurn();
+      log.fatal("a", `last ${round}`);
+      logged.push(`${round}`, `last ${round}`);
+    }
+    const messages = () => readFileSync(path, "utf8").match(/(?<="msg":")[^"]*/g);
+    await expect.poll(messages).toEqual(logged);
+  });
+
+  test("keeps a bounded backlog for a file whose disk does not answer", () => {
+    const output = openLogOutput(join(directory.path, "slow.log"), undefined);
+    const half = Buffer.alloc(limits.logBacklogBytesMax / 2);
+    expect([half, half, half].map((batch) => output.write(batch))).toEqual([true, true, false]);
+  });
+
   test("appends to existing files", () => {
     const path = join(directory.path, "out.log");
     writeFileSync(path, "old\n");
@@ -195,17 +230,19 @@ describe("if the reader is slow or has gone", () => {
 
 describe("rotation", () => {
   const rotation = { sizeBytesMax: 1, ageDaysMax: 0, backupsMax: 0, localTime: false, compress: false };
+  const namesWith = (prefix: string): readonly string[] =>
+    readdirSync(directory.path)
+      .filter((name) => name.startsWith(prefix))
+      .sort();
 
-  test("renames a large file and keeps the configured number of backups", () => {
+  test("renames a large file and keeps the configured number of backups", async () => {
     const path = join(directory.path, "rotated.log");
-    const file = new RotatingFile(path, { ...rotation, sizeBytesMax: 10, backupsMax: 2 });
+    const file = openLogOutput(path, { ...rotation, sizeBytesMax: 10, backupsMax: 2 });
     for (const text of ["11111111\n", "22222222\n", "33333333\n", "44444444\n"])
       file.write(Buffer.from(text));
-    expect(readFileSync(path, "utf8")).toBe("44444444\n");
-    const backups = readdirSync(directory.path)
-      .filter((name) => name.startsWith("rotated-"))
-      .sort();
-    expect(backups).toHaveLength(2);
+    await expect.poll(() => readFileSync(path, "utf8")).toBe("44444444\n");
+    await expect.poll(() => namesWith("rotated-")).toHaveLength(2);
+    const backups = namesWith("rotated-");
     expect(backups.map((name) => readFileSync(join(directory.path, name), "utf8"))).toEqual([
       "22222222\n",
       "33333333\n",
@@ -213,43 +250,40 @@ describe("rotation", () => {
     for (const name of backups) expect(name).toMatch(/^rotated-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log$/);
   });
 
-  test("keeps the newest backup after a correction of the clock", () => {
+  test("keeps the newest backup after a correction of the clock", async () => {
     const [ahead, next] = ["late-2999-01-01T00-00-00.000.log", "late-2999-01-01T00-00-00.001.log"];
     writeFileSync(join(directory.path, ahead), "old\n");
-    const file = new RotatingFile(join(directory.path, "late.log"), { ...rotation, backupsMax: 1 });
+    const file = openLogOutput(join(directory.path, "late.log"), { ...rotation, backupsMax: 1 });
     file.write(Buffer.from("1\n"));
     file.write(Buffer.from("2\n"));
-    expect(readdirSync(directory.path).filter((name) => name.startsWith("late-"))).toEqual([next]);
+    await expect.poll(() => namesWith("late-")).toEqual([next]);
     expect(readFileSync(join(directory.path, next), "utf8")).toBe("1\n");
   });
 
-  test("removes backups that are too old, and no other files", () => {
+  test("removes backups that are too old, and no other files", async () => {
     const path = join(directory.path, "aged.log");
     writeFileSync(join(directory.path, "aged-2001-01-01T00-00-00.000.log"), "old");
     writeFileSync(join(directory.path, "aged-notes.log"), "a person's");
-    const file = new RotatingFile(path, { ...rotation, ageDaysMax: 7 });
+    const file = openLogOutput(path, { ...rotation, ageDaysMax: 7 });
     file.write(Buffer.from("1\n"));
     file.write(Buffer.from("2\n"));
-    const names = readdirSync(directory.path).filter((name) => name.startsWith("aged-"));
-    expect(names).toContain("aged-notes.log");
-    expect(names).not.toContain("aged-2001-01-01T00-00-00.000.log");
-    expect(names).toHaveLength(2);
+    await expect
+      .poll(() => namesWith("aged-"))
+      .toEqual([expect.not.stringContaining("aged-2001"), "aged-notes.log"]);
   });
 
   test("compresses rotated files, also one that a crash has left, and counts both forms as one", async () => {
     const path = join(directory.path, "small.log");
     const left = join(directory.path, "small-2001-01-01T00-00-00.000.log");
-    const names = (): readonly string[] =>
-      readdirSync(directory.path).filter((name) => name.startsWith("small-"));
+    const names = () => namesWith("small-");
     writeFileSync(left, "left\n");
     writeFileSync(`${left}.gz`, "half");
-    const file = new RotatingFile(path, { ...rotation, backupsMax: 2, compress: true });
+    const file = openLogOutput(path, { ...rotation, backupsMax: 2, compress: true });
     await expect.poll(names).toEqual([`${basename(left)}.gz`]);
     expect(gunzipSync(readFileSync(`${left}.gz`)).toString()).toBe("left\n");
     file.write(Buffer.from("1\n"));
     file.write(Buffer.from("2\n"));
-    await expect.poll(() => names().every((name) => name.endsWith(".log.gz"))).toBe(true);
-    expect(names()).toHaveLength(2);
+    await expect.poll(() => names().map((name) => name.endsWith(".log.gz"))).toEqual([true, true]);
     const [, newest] = [...names()].sort();
     expect(gunzipSync(readFileSync(join(directory.path, newest!))).toString()).toBe("1\n");
   });
@@ -257,28 +291,30 @@ describe("rotation", () => {
   test.each([
     [false, "zone-2026-01-02T23-04-05.000.log"],
     [true, "zone-2026-01-03T01-04-05.000.log"],
-  ])("names a rotated file by its time; local time: %s", (localTime, name) => {
+  ])("names a rotated file by its time; local time: %s", async (localTime, name) => {
     vi.useFakeTimers({ now: Date.UTC(2026, 0, 2, 23, 4, 5), toFake: ["Date"] });
     vi.spyOn(Date.prototype, "getTimezoneOffset").mockReturnValue(-120);
     try {
-      const file = new RotatingFile(join(directory.path, "zone.log"), { ...rotation, localTime });
+      const file = openLogOutput(join(directory.path, "zone.log"), { ...rotation, localTime });
       file.write(Buffer.from("1\n"));
       file.write(Buffer.from("2\n"));
-      expect(readdirSync(directory.path)).toContain(name);
+      await expect.poll(() => namesWith("zone-")).toContain(name);
     } finally {
       vi.restoreAllMocks();
       vi.useRealTimers();
     }
   });
 
-  test("goes on in the same file if the old one cannot be renamed", () => {
+  test("goes on in the same file if the old one cannot be renamed", async () => {
     const folder = join(directory.path, "gone");
     mkdirSync(folder);
-    const file = new RotatingFile(join(folder, "a.log"), rotation);
+    const file = openLogOutput(join(folder, "a.log"), rotation);
     file.write(Buffer.from("1\n"));
+    await expect.poll(() => readFileSync(join(folder, "a.log"), "utf8")).toBe("1\n");
     const reader = openSync(join(folder, "a.log"), "r");
     rmSync(folder, { recursive: true });
     file.write(Buffer.from("2\n"));
+    await expect.poll(() => fstatSync(reader).size).toBe(4);
     expect(readFileSync(reader, "utf8")).toBe("1\n2\n");
     closeSync(reader);
   });

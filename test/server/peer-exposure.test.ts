@@ -51,7 +51,7 @@ test.each<[title: string, flags: readonly string[], reason?: string]>([
   ["peer TLS without client certificates", [tls, clients(root)], "it requires no certificate"],
 ])("%s", async (_title, flags, reason) => {
   const { exposure, warned } = await watch(flags);
-  expect([exposure(), warned]).toEqual([reason, reason === undefined ? [] : [reason]]);
+  expect([await exposure(), warned]).toEqual([reason, reason === undefined ? [] : [reason]]);
 });
 
 test("the report ends when the clients' CA leaves the peer bundle", async () => {
@@ -60,7 +60,7 @@ test("the report ends when the clients' CA leaves the peer bundle", async () => 
     clients(root),
     `--peer-trusted-ca-file=${bundle("moved", root, other)}`,
   ]);
-  expect(exposure()).toBe(shared);
+  expect(await exposure()).toBe(shared);
   bundle("moved", other);
-  expect(exposure()).toBeUndefined();
+  expect(await exposure()).toBeUndefined();
 });

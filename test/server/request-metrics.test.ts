@@ -16,7 +16,7 @@ import { MemberRequests } from "../../src/member/requests/requests.js";
 import { ReadTimes } from "../../src/net/api/read-times.js";
 import { SlowRequests } from "../../src/net/api/slow-requests.js";
 import { applyObserver, LoggedRequestTimes } from "../../src/server/show-metrics.js";
-import { fakeDriver, type Parts } from "../member/fakes.js";
+import { defaultTimers, fakeDriver, type Parts } from "../member/fakes.js";
 import { patientClient } from "../support/callers.js";
 
 let registry: MetricRegistry;
@@ -52,7 +52,7 @@ describe("requests that go through the log", () => {
       random: seededRandom(1),
       requestTimes: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
     };
-    const options = { memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 5_000 };
+    const options = { ...defaultTimers, memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 5_000 };
     const member = new MemberRequests(options, deps as Parts);
     const propose = (field: (typeof RequestField)["Put"]) => {
       const answer = member.propose(field, new Uint8Array(), patientClient);

@@ -40,7 +40,8 @@ test("the data of a removed member stay until its successor has a vote", async (
     expect(existsSync(join(config.dataDir, "member.replaced"))).toBe(true);
     isVoter = true;
     looks[0]!();
-    expect([...(await readdir(path)), ...(await readdir(config.dataDir)), stopped]).toEqual(["data", 1]);
+    const left = async () => [...(await readdir(path)), ...(await readdir(config.dataDir)), stopped];
+    await expect.poll(left).toEqual(["data", 1]);
     dropDataAside(config, { isVoter: () => true, clock, logger: silentLogger });
     expect(looks).toHaveLength(1);
   } finally {

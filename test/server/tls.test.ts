@@ -412,7 +412,7 @@ test("members without a file of authorities trust those of the system, in both d
     tls: listenTls(tls, policy, address, { log: silentLogger, resolver: emptyResolver }),
   });
   const channel = await openChannel(`127.0.0.1:${running.port}`, {
-    tls: dialTls(tls, policy, silentLogger)("127.0.0.1"),
+    tls: await dialTls(tls, policy, silentLogger)("127.0.0.1"),
   });
   await channel.unary("/test.Test/Echo", Buffer.from("hello"), noDeadline);
   channel.close();
@@ -420,18 +420,18 @@ test("members without a file of authorities trust those of the system, in both d
   vi.unstubAllEnvs();
 });
 
-test("a member connects with its old certificate until the new key is there too", () => {
+test("a member connects with its old certificate until the new key is there too", async () => {
   writePair(server);
   const logged: string[] = [];
   const log: Logger = { ...silentLogger, warn: (_, text) => logged.push(text) };
   const dial = dialTls(tlsConfig(), policy, log);
-  const { secureContext } = dial("127.0.0.1");
+  const { secureContext } = await dial("127.0.0.1");
   const renewed = authority.issue("server", localhost);
   writeFileSync(path("server.crt"), renewed.cert);
-  expect(dial("127.0.0.1").secureContext).toBe(secureContext);
+  expect((await dial("127.0.0.1")).secureContext).toBe(secureContext);
   expect(logged).toEqual(["failed to read new certificates"]);
   writeFileSync(path("server.key"), renewed.key);
-  expect(dial("127.0.0.1").secureContext).not.toBe(secureContext);
+  expect((await dial("127.0.0.1")).secureContext).not.toBe(secureContext);
 });
 
 test("a member connects only to members whose certificates have an allowed name", async () => {
@@ -445,13 +445,15 @@ test("a member connects only to members whose certificates have an allowed name"
     ),
   });
   writePair(alice, "alice");
-  const dial = (allowedCommonNames: readonly string[]): Promise<GrpcChannel> => {
+  const dial = async (allowedCommonNames: readonly string[]): Promise<GrpcChannel> => {
     const tls = tlsConfig({
       clientCertFile: path("alice.crt"),
       clientKeyFile: path("alice.key"),
       allowedCommonNames,
     });
-    return openChannel(`127.0.0.1:${running.port}`, { tls: dialTls(tls, policy, silentLogger)("127.0.0.1") });
+    return openChannel(`127.0.0.1:${running.port}`, {
+      tls: await dialTls(tls, policy, silentLogger)("127.0.0.1"),
+    });
   };
   (await dial(["server"])).close();
   await expect(dial(["other"])).rejects.toThrow("client certificate authentication failed");

@@ -150,13 +150,13 @@ describe.each(["client", "peer"] as const)("for a %s", (endpoint) => {
   );
 });
 
-test("when an authority in the file expires, the list is made again without it", () => {
+test("when an authority in the file expires, the list is made again without it", async () => {
   const dial = dialTls(tlsConfig("root and intermediate"), policy, silentLogger);
-  const before = dial("127.0.0.1").secureContext;
-  expect(dial("127.0.0.1").secureContext).toBe(before);
+  const before = (await dial("127.0.0.1")).secureContext;
+  expect((await dial("127.0.0.1")).secureContext).toBe(before);
   vi.useFakeTimers({ now: Date.now() + 3 * dayMs, toFake: ["Date"] });
   try {
-    expect(dial("127.0.0.1").secureContext).not.toBe(before);
+    expect((await dial("127.0.0.1")).secureContext).not.toBe(before);
   } finally {
     vi.useRealTimers();
   }
@@ -166,7 +166,7 @@ test("members that know only the intermediate authority accept each other", asyn
   const tls = tlsConfig("intermediate");
   await listen(tls, "peer");
   const channel = await openChannel(`127.0.0.1:${running!.port}`, {
-    tls: dialTls(tls, policy, silentLogger)("127.0.0.1"),
+    tls: await dialTls(tls, policy, silentLogger)("127.0.0.1"),
   });
   await channel.unary("/test.Test/Echo", Buffer.from("hello"), noDeadline);
   channel.close();

@@ -2,11 +2,11 @@
  * The fault "degraded": a minority of the members has a slow or stalled disk, is starved of CPU, is cut off from its peers but not from
  * its clients, or is killed. One episode follows another, and each is steady or intermittent.
  */
-import type { AvailabilityChecks } from "./availability-checks.js";
+import { type AvailabilityChecks, answerBoundUs } from "./availability-checks.js";
 import { Dice } from "./dice.js";
 import type { Place } from "./machines.js";
-import type { NemesisDeps } from "./nemesis.js";
-import type { DegradedKind } from "./options.js";
+import { checksAvailability, type DegradedKind } from "./options.js";
+import { type ScriptDeps, ScriptedClient } from "./scripted-client.js";
 
 /** The cluster has a leader by then. */
 const firstEpisodeUs = 4_000_000;
@@ -17,7 +17,7 @@ const intermittent = { onUs: 1_000_000, periodUs: 3_000_000 };
 export class Degrader {
   private readonly dice: Dice;
 
-  constructor(private readonly deps: NemesisDeps & { readonly availability: AvailabilityChecks }) {
+  constructor(private readonly deps: ScriptDeps & { readonly availability: AvailabilityChecks }) {
     this.dice = Dice.of(deps.options.seed, "degrader");
   }
 
@@ -38,6 +38,7 @@ export class Degrader {
       const chosen = kind;
       const isIntermittent = chosen !== "killed" && dice.chance(0.25);
       trace.event(`${victim.machine.name} is degraded: ${chosen}${isIntermittent ? ", intermittently" : ""}`);
+      if (chosen === "cutFromLeader" && victims.length === 1) this.readAt(victim, endUs);
       if (!isIntermittent) this.degrade(victim, chosen, endUs);
       else
         for (let us = beginUs; us < endUs; us += intermittent.periodUs)
@@ -108,6 +109,20 @@ export class Degrader {
       for (const [from, to] of links) network.unblock(from, to);
       availability.faultEnds();
     });
+  }
+
+  /** A member that has lost only its link to the leader must serve by itself, so this client's reads are not forwarded. */
+  private readAt({ process }: Place, untilUs: number): void {
+    const { scheduler, options, availability } = this.deps;
+    if (process === undefined || !checksAvailability(options.faults)) return;
+    const client = new ScriptedClient(0n, this.deps);
+    for (let us = scheduler.nowUs + answerBoundUs; us < untilUs - answerBoundUs; us += answerBoundUs) {
+      let isAnswered = false;
+      this.at(us, async () => {
+        isAnswered = await client.read(process);
+      });
+      this.at(us + answerBoundUs, () => availability.due(`a read at ${process.name}`, us, isAnswered));
+    }
   }
 
   private at(timeUs: number, action: () => void): void {

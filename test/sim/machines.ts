@@ -259,13 +259,20 @@ export class Machines {
       checks: stateChecks,
       backups: this.deps.backups,
       sabotage: sabotageOf(options.bug),
+      // The other runs keep their partial partitions, which Raft must survive too.
       links: (process) =>
-        new PeerLinks(process, this.deps.network(), [...this.places.keys()], (message) => {
-          if (message.type === "MsgAppResp" && message.reject) trace.note(message.index, message.term);
-          raftChecks.sent(message);
-          leaseChecks.sent(message);
-          if (message.type === "MsgVoteResp" && !message.reject) this.mayCrashAfterVote(process);
-        }),
+        new PeerLinks(
+          process,
+          this.deps.network(),
+          [...this.places.keys()],
+          options.faults.has("degraded"),
+          (message) => {
+            if (message.type === "MsgAppResp" && message.reject) trace.note(message.index, message.term);
+            raftChecks.sent(message);
+            leaseChecks.sent(message);
+            if (message.type === "MsgVoteResp" && !message.reject) this.mayCrashAfterVote(process);
+          },
+        ),
       failed: (process, error) => this.failed(process, error),
       mayCrash: (process, where, probability) => this.mayCrash(process, where, probability),
       started: (process) => {

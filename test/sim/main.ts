@@ -11,7 +11,7 @@
  *   --whole         does not shrink a failing run
  *   --spec DIR      writes a trace of each seed into DIR, for the TLA+ specification of Raft
  *
- * npm run sim -- --places --help    for two clusters, of which one follows the other
+ * npm run sim -- --sites --help    for two clusters, of which one follows the other
  * npm run sim -- --library --help   for programs that use the client library
  */
 import { execFileSync } from "node:child_process";
@@ -27,8 +27,8 @@ import { writeSpecTraces } from "./spec-run.js";
 const progressIntervalMs = 2_000;
 const linesPrinted = 100;
 
-if (process.argv.includes("--places")) {
-  await import("./places/main.js");
+if (process.argv.includes("--sites") || process.argv.includes("--places")) {
+  await import("./sites/main.js");
   process.exit();
 }
 if (process.argv.includes("--library")) {

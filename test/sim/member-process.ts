@@ -84,7 +84,7 @@ export class MemberProcess implements Process {
   running: Running | undefined;
   readonly dice: Dice;
   readonly clock: LocalClock;
-  /** What works beside the member in this process, as the extras of a server. */
+  /** What works beside the member in this process, as the extensions of a server. */
   beside: { close(): unknown } | undefined;
 
   constructor(
@@ -253,7 +253,7 @@ export class MemberProcess implements Process {
         checks.core(core);
         sabotage.core(core);
         sabotage.decisions(decisions);
-        sabotage.parts({ election, requests });
+        sabotage.parts({ election, requests, peers });
         countWatchPlaces(hub, coverage);
         sabotage.hub(hub);
         SpecRecorder.current?.watch({ process: this, core, peers });

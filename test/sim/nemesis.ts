@@ -55,7 +55,7 @@ export class Nemesis {
     network.heal();
     machines.heal();
     machines.startNewcomers(history.configuration);
-    Object.assign(network.conditions, { delayUs: 300, loss: 0, duplicated: 0, late: 0 });
+    Object.assign(network.conditions, { delayUs: 300, distanceUs: 0, loss: 0, duplicated: 0, late: 0 });
     for (const place of this.places()) {
       Object.assign(place.machine.disk.conditions, { syncUs: 200, full: false, failSync: false });
       place.armed = undefined;

@@ -7,6 +7,7 @@
  * Raft messages may arrive twice. Real links are TCP streams, which never duplicate.
  */
 import type { MemberId } from "../../src/base/brand.js";
+import { direct, type Route } from "../../src/core/health/peer-route.js";
 import type { ReceivedSnapshot } from "../../src/core/ports/snapshot-store.js";
 import type { Message, SnapshotMessage } from "../../src/core/raft/message.js";
 import { typeNumbers } from "../../src/core/raft/message.js";
@@ -24,6 +25,8 @@ import type { Trace } from "./trace.js";
 export interface NetworkConditions {
   /** Typical delay of a packet. */
   delayUs: number;
+  /** If above 0, the delay of every packet that is not late. They keep their order as in TCP, since each repair takes round trips. */
+  distanceUs: number;
   /** Probability that a packet is lost. */
   loss: number;
   duplicated: number;
@@ -49,7 +52,7 @@ const imageUsPerKilobyte = 300;
 const brokenAfterUs = 100_000;
 
 export class Network {
-  readonly conditions: NetworkConditions = { delayUs: 300, loss: 0, duplicated: 0, late: 0 };
+  readonly conditions: NetworkConditions = { delayUs: 300, distanceUs: 0, loss: 0, duplicated: 0, late: 0 };
   readonly slowLinks = new SlowLinks();
   private readonly cut = new Set<string>();
   /** Incremented when all connections are reset. Packets of an earlier epoch are lost. */
@@ -74,15 +77,30 @@ export class Network {
     this.epoch++;
   }
 
-  reaches(from: MemberId, to: MemberId): boolean {
+  /** True if a process runs on the machine. */
+  runs(id: MemberId): boolean {
+    return this.deps.processOf(id) !== undefined;
+  }
+
+  /** `from` tells `to` that it sends through `relay` now. */
+  openRelayed(from: MemberId, to: MemberId, relay: MemberId): void {
+    const process = this.deps.processOf(to);
+    if (this.reaches(from, to, relay))
+      this.deps.scheduler.after(this.delay(relay), process, () =>
+        process?.running?.peers.route(from).follow(relay),
+      );
+  }
+
+  reaches(from: MemberId, to: MemberId, route: Route = direct): boolean {
+    if (route !== direct) return this.reaches(from, route) && this.reaches(route, to);
     const isCut = this.cut.size > 0 && this.cut.has(`${from}>${to}`);
     return !isCut && this.deps.processOf(to) !== undefined;
   }
 
-  send(from: Process, to: MemberId, batch: readonly Uint8Array[]): void {
+  send(from: Process, to: MemberId, batch: readonly Uint8Array[], route: Route): void {
     const { dice, coverage, trace } = this.deps;
     for (const bytes of batch) trace.bytes(bytes);
-    if (!this.reaches(from.machine.id, to)) {
+    if (!this.reaches(from.machine.id, to, route)) {
       coverage.hit("network/lost");
       // The sender notices a broken connection only sometimes.
       if (dice.chance(0.3)) this.reportUnreachable(from, to);
@@ -92,19 +110,21 @@ export class Network {
       coverage.hit("network/lost");
       return;
     }
-    const later = (bytes: Uint8Array, delayUs: number): void => this.deliverAfter(delayUs, from, to, [bytes]);
+    const later = (bytes: Uint8Array, delayUs: number): void =>
+      this.deliverAfter(delayUs, from, to, [bytes], route);
     this.deliverAfter(
-      this.delay(),
+      this.delay(route),
       from,
       to,
       this.slowLinks.pass(to, batch, this.deps.scheduler.nowUs, later),
+      route,
     );
     const duplicated =
       dice.chance(this.conditions.duplicated) && !batch.some((bytes) => bytes[1] === typeNumbers.MsgProp);
     if (!duplicated) return;
     coverage.hit("network/duplicated");
     SpecRecorder.current?.duplicated(batch.map((bytes) => decodeMessage(bytes)));
-    this.deliverAfter(this.delay() + dice.exponential(20_000), from, to, batch);
+    this.deliverAfter(this.delay() + dice.exponential(20_000), from, to, batch, route);
   }
 
   /** Streams an image. It arrives complete, or the transfer is interrupted. Resolves with true if the receiver works on it. */
@@ -113,6 +133,7 @@ export class Network {
     encoded: Uint8Array,
     message: SnapshotMessage,
     chunks: readonly Uint8Array[],
+    route: Route,
   ): Promise<boolean> {
     const { scheduler, dice, coverage, trace } = this.deps;
     coverage.hit("snapshot/sent");
@@ -126,7 +147,7 @@ export class Network {
       const report = (hasArrived: boolean): void =>
         scheduler.after(this.delay(), from, () => resolve(hasArrived));
       scheduler.after(transferUs, undefined, () => {
-        const arrives = !isCut && epoch === this.epoch && this.reaches(from.machine.id, message.to);
+        const arrives = !isCut && epoch === this.epoch && this.reaches(from.machine.id, message.to, route);
         const process = this.deps.processOf(message.to);
         if (arrives && process?.running !== undefined) {
           scheduler.as(process, () => this.takeSnapshot(process, encoded, chunks, report));
@@ -161,7 +182,11 @@ export class Network {
     from: Process,
     to: MemberId,
     request: Uint8Array,
-    { timeoutMs, answer }: { readonly timeoutMs: number; readonly answer: RequestHandler },
+    {
+      timeoutMs,
+      answer,
+      route,
+    }: { readonly timeoutMs: number; readonly answer: RequestHandler; readonly route: Route },
   ): Promise<Uint8Array> {
     const { scheduler, dice, coverage, trace } = this.deps;
     trace.bytes(request);
@@ -173,8 +198,11 @@ export class Network {
         if (dice.chance(0.5)) scheduler.after(this.delay(), from, () => reject(new Error("unreachable")));
       };
       const travel = (a: MemberId, b: MemberId, arrived: () => void): void => {
-        if (!this.reaches(a, b) || dice.chance(this.conditions.loss)) lost();
-        else scheduler.after(this.delay(), undefined, () => (this.reaches(a, b) ? arrived() : lost()));
+        if (!this.reaches(a, b, route) || dice.chance(this.conditions.loss)) lost();
+        else
+          scheduler.after(this.delay(route), undefined, () =>
+            this.reaches(a, b, route) ? arrived() : lost(),
+          );
       };
       travel(from.machine.id, to, () => {
         const process = this.deps.processOf(to)!;
@@ -240,12 +268,18 @@ export class Network {
     });
   }
 
-  private deliverAfter(delayUs: number, from: Process, to: MemberId, batch: readonly Uint8Array[]): void {
+  private deliverAfter(
+    delayUs: number,
+    from: Process,
+    to: MemberId,
+    batch: readonly Uint8Array[],
+    route: Route,
+  ): void {
     const { scheduler } = this.deps;
     const epoch = this.epoch;
     scheduler.after(delayUs, undefined, () => {
       const process = this.deps.processOf(to);
-      if (process === undefined || epoch !== this.epoch || !this.reaches(from.machine.id, to)) return;
+      if (process === undefined || epoch !== this.epoch || !this.reaches(from.machine.id, to, route)) return;
       // The others end their connections to a suspended machine. Those of clients stay.
       if (process.machine.clock.isSuspended(scheduler.nowUs)) return;
       scheduler.as(process, () => this.deliver(process, from, batch));
@@ -265,6 +299,7 @@ export class Network {
       received.set(bytes);
       takeMessage(received, (message) => {
         coverage.message(message.type);
+        running.peers.route(from.machine.id).received(message);
         if (trace.verbose) trace.detail(`${process.name} <- ${from.name} ${describe(message)}`);
         running.driver.push({ type: "message", message });
       });
@@ -275,7 +310,9 @@ export class Network {
   closePort(peer: MemberId, others: readonly Process[]): void {
     for (const other of others) {
       if (other.machine.id !== peer)
-        this.deps.scheduler.after(3 * this.delay(), other, () => other.running?.driver.peerGone(peer));
+        this.deps.scheduler.after(3 * this.delay(), other, () =>
+          other.running?.peers.route(peer).portClosed(),
+        );
     }
   }
 
@@ -285,11 +322,12 @@ export class Network {
     );
   }
 
-  private delay(): number {
+  private delay(route: Route = direct): number {
+    if (route !== direct) return this.delay() + this.delay();
     const { dice } = this.deps;
-    const { delayUs, late } = this.conditions;
+    const { delayUs, distanceUs, late } = this.conditions;
     const usual = delayUs * (0.6 + dice.exponential(0.4));
-    return Math.round(dice.chance(late) ? usual * 100 : usual);
+    return distanceUs + Math.round(dice.chance(late) ? usual * 100 : distanceUs > 0 ? 0 : usual);
   }
 }
 

@@ -3,7 +3,7 @@ import { Dice } from "./dice.js";
 import type { PlantedBug } from "./planted-bugs.js";
 
 /** Faults that follow a script. It needs three voters, and its checks apply only without other faults and other writers. */
-const scriptedFaults = ["catchUp", "firewall"] as const;
+const scriptedFaults = ["catchUp", "firewall", "distance"] as const;
 
 export const faults = [
   ...scriptedFaults,
@@ -126,6 +126,7 @@ export function optionsOf(seed: number, overrides: Overrides = {}): SimOptions {
   if (dice.chance(0.3)) chosen.add("suspend");
   if (dice.chance(0.3)) chosen.add("degraded");
   for (const fault of changeFaults) if (Dice.of(seed, `option ${fault}`).chance(0.1)) chosen.add(fault);
+  if (Dice.of(seed, "option distance").chance(0.05)) chosen.add("distance");
   const onlyDegraded = dice.chance(0.15) ? { faults: new Set<Fault>(["degraded"]) } : {};
   const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
   const scripted = scriptedOptions(seed, overrides.faults);

@@ -1,13 +1,20 @@
 /** Planted bugs about degraded members, used like those of planted-bugs.ts. */
-import { decide } from "../../src/net/api/routing/decide.js";
+
+import type { Caller } from "../../src/core/auth/caller.js";
+import type { ReadTable } from "../../src/core/member/reads.js";
 import type { Sabotage } from "./sabotage.js";
 
 export const plantedAvailabilityBugs = [
   "apply-waits-for-own-disk",
   "degradation-ignored",
   "dead-leader-awaited",
+  "silent-drop-not-relayed",
+  "writes-resume-during-campaign",
+  "overdue-read-answer-discarded",
+  "round-trip-ignored",
   "store-ahead-of-log",
   "proposed-write-redirected",
+  "forwarded-write-repeated",
   "forwarding-loop",
 ] as const;
 
@@ -20,7 +27,7 @@ export const availabilitySabotages: Readonly<
   },
 
   /** A member that cannot serve keeps its calls. */
-  "degradation-ignored": { decide: () => "serve" },
+  "degradation-ignored": { routing: ({ policy }) => void Object.assign(policy, { routes: () => undefined }) },
 
   /** Followers wait for the election timeout although their leader's port is closed. */
   "dead-leader-awaited": {
@@ -29,6 +36,48 @@ export const availabilitySabotages: Readonly<
       core.step = (event) => {
         if (event.type !== "forgetLeader") step(event);
       };
+    },
+  },
+
+  /** A leader gives up a transfer at the first tick after it has asked its successor to campaign. */
+  "writes-resume-during-campaign": {
+    core: (core) => {
+      const step = core.step.bind(core);
+      core.step = (event) => {
+        const { role, leadership, id } = core.raft.state;
+        if (event.type === "tick" && role === "leader" && leadership.isTransfereeAsked)
+          step({ type: "transferLeadership", target: id });
+        step(event);
+      };
+    },
+  },
+
+  /** A repeated ReadIndex request replaces the one before. */
+  "overdue-read-answer-discarded": {
+    core: (core) => {
+      const { reads } = core as unknown as { readonly reads: ReadTable };
+      const begin = reads.begin.bind(reads);
+      reads.begin = () => {
+        reads.forgetRequests();
+        return begin();
+      };
+    },
+  },
+
+  /** A member expects answers as soon as on a fast network. */
+  "round-trip-ignored": {
+    parts: ({ peers }) => {
+      const about = peers.about.bind(peers);
+      peers.about = (id) => ({ ...about(id), roundTripMs: 0 });
+    },
+  },
+
+  /** Only closed connections start a search for a relay, so a link that drops packets silently stays in use. */
+  "silent-drop-not-relayed": {
+    parts: ({ peers }) => {
+      const links = peers as typeof peers & { route(peer: bigint): object };
+      const route = links.route.bind(links);
+      links.route = (peer) => Object.assign(route(peer), { asked() {}, sent() {} });
     },
   },
 
@@ -43,11 +92,30 @@ export const availabilitySabotages: Readonly<
 
   /** A write is passed on although it may be in the log. */
   "proposed-write-redirected": {
-    decide: (obstacle, call) => decide(obstacle, { ...call, mayHaveEffect: false }),
+    parts: ({ requests }) => {
+      const withdraw = requests.withdraw.bind(requests);
+      const { proposals } = requests as unknown as {
+        proposals: { entries(): Iterable<[number, { term: number; caller: Caller }]> };
+      };
+      requests.withdraw = (select, error) => {
+        for (const [, proposal] of proposals.entries()) if (select(proposal.caller)) proposal.term = 0;
+        withdraw(select, error);
+      };
+    },
+  },
+
+  /** A forwarded write is sent again after its connection broke. */
+  "forwarded-write-repeated": {
+    routing: ({ rows }) => {
+      for (const row of rows) Object.assign(row, { effect: "read" });
+    },
   },
 
   /** A forwarded call is forwarded again. */
   "forwarding-loop": {
-    decide: (obstacle, call) => decide(obstacle, { ...call, isForwarded: false }),
+    routing: ({ policy }) => {
+      const routes = policy.routes.bind(policy);
+      policy.routes = (routed) => routes(Object.assign(routed, { isForwarded: false }));
+    },
   },
 };

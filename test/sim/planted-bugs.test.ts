@@ -42,6 +42,7 @@ function degraded(members: number, ...degradedKinds: DegradedKind[]): Overrides 
 }
 
 const catchUp: Overrides = { faults: new Set(["catchUp"]) };
+const distance: Overrides = { faults: new Set(["distance"]), watchers: 0, durationMs: 14_000 };
 const firewall: Overrides = { faults: new Set(["firewall"]) };
 
 interface Expectation {
@@ -66,7 +67,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "acknowledge-append-early": { seeds: 3, foundBy: ["committed is durable"] },
   "ask-for-votes-early": { seeds: 1, foundBy: ["candidate's term is durable"] },
   "forget-vote": { seeds: 5, foundBy: ["durable vote"] },
-  "commit-older-term": { seeds: 30, foundBy: ["commits only its own term"] },
+  "commit-older-term": { seeds: 30, first: 9, foundBy: ["commits only its own term"] },
   "revision-goes-down": {
     seeds: 40,
     // "process": the member itself stops, because it refuses a store that is older than its own compaction.
@@ -198,16 +199,22 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     overrides: { ...manyLeases, members: 5 },
   },
   "keep-alive-after-suspension": {
-    seeds: 60,
+    seeds: 100,
+    first: 52,
     foundBy: ["lease kept alive", "lease vanished", "lease ended early"],
     overrides: { ...manyLeases, faults: new Set(["suspend"]) },
   },
   "keep-alive-before-checkpoint-is-back": { seeds: 10, foundBy: ["remaining time"], overrides: manyLeases },
   "apply-waits-for-own-disk": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "stalledDisk") },
   "degradation-ignored": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "cutOff") },
+  "silent-drop-not-relayed": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "cutFromLeader") },
   "dead-leader-awaited": { seeds: 5, foundBy: ["availability"], overrides: degraded(3, "killed") },
+  "writes-resume-during-campaign": { seeds: 5, foundBy: ["availability"], overrides: distance },
+  "overdue-read-answer-discarded": { seeds: 10, first: 3, foundBy: ["availability"], overrides: distance },
+  "round-trip-ignored": { seeds: 5, foundBy: ["availability"], overrides: distance },
   "store-ahead-of-log": { seeds: 3, foundBy: ["store behind log"], overrides: degraded(3, "stalledLog") },
   "proposed-write-redirected": { seeds: 5, foundBy: ["at most once"], overrides: degraded(3, "deaf") },
+  "forwarded-write-repeated": { seeds: 20, foundBy: ["at most once"], overrides: degraded(3, "stalledLog") },
   "forwarding-loop": { seeds: 100, foundBy: ["one hop"], overrides: degraded(5, "stalledLog") },
   "lease-kept-by-followers": { seeds: 5, foundBy: ["leases", "state machine safety"] },
 };

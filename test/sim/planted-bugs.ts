@@ -14,7 +14,6 @@ import type { MvccStore } from "../../src/core/mvcc/store.js";
 import type { WatchSource } from "../../src/core/mvcc/watch/history-slice.js";
 import type { Watch } from "../../src/core/mvcc/watch/watch.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
-import { decide } from "../../src/net/api/routing/decide.js";
 import type { BlockAppend } from "../../src/storage/leveldb/block-disk.js";
 import type { PendingUnits } from "../../src/storage/leveldb/pending-units.js";
 import type { ValueMemory } from "../../src/storage/leveldb/revision-columns.js";
@@ -68,7 +67,7 @@ const noBug: Sabotage = {
   hub: () => {},
   decisions: () => {},
   parts: () => {},
-  decide,
+  routing: () => {},
 };
 
 export function sabotageOf(bug: PlantedBug | undefined): Sabotage {

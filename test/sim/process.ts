@@ -1,5 +1,6 @@
 /** A process of a member, as its simulated disk and network and the checks see it. member-process.ts is the one that runs. */
 import type { MemberId } from "../../src/base/brand.js";
+import type { PeerRoute } from "../../src/core/health/peer-route.js";
 import type { MemberPeers } from "../../src/member/context.js";
 import type { MemberParts, RunningMember } from "../../src/member/member.js";
 import type { Founder } from "../../src/member/start/bootstrap.js";
@@ -32,6 +33,7 @@ export interface Machine {
 export interface Links extends MemberPeers {
   /** Call this when a message from `from` arrived. */
   heard(from: MemberId): void;
+  route(peer: MemberId): PeerRoute;
 }
 
 /** The running member in this process. */

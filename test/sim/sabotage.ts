@@ -6,7 +6,8 @@ import type { DurableLog, RecoveredLog } from "../../src/core/ports/durable-log.
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import type { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";
 import type { MemberParts } from "../../src/member/member.js";
-import type { decide } from "../../src/net/api/routing/decide.js";
+import type { RoutingPolicy } from "../../src/net/api/routing/policy.js";
+import type { ServiceMethod } from "../../src/net/api/service.js";
 
 /** The parts of a process that a planted bug can change. */
 export interface Sabotage {
@@ -16,6 +17,6 @@ export interface Sabotage {
   log(log: DurableLog): DurableLog;
   hub(hub: WatchHub): void;
   decisions(decisions: ChangeDecisions): void;
-  parts(parts: Pick<MemberParts, "election" | "requests">): void;
-  readonly decide: typeof decide;
+  parts(parts: Pick<MemberParts, "election" | "requests" | "peers">): void;
+  routing(parts: { policy: RoutingPolicy; rows: readonly ServiceMethod[] }): void;
 }

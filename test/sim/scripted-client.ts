@@ -1,4 +1,4 @@
-/** A client for faults that follow a script (slow-catch-up.ts, firewall.ts). The script chooses the member and the moment of each call. */
+/** A client for faults that follow a script (slow-catch-up.ts, firewall.ts, distance.ts). The script chooses the member and the moment of each call. */
 import type { LeaseId } from "../../src/base/brand.js";
 import { StoreError } from "../../src/base/etcd/errors.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../src/core/apply/lease-requests.js";

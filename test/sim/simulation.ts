@@ -13,6 +13,7 @@ import { ConfigurationChecks } from "./configuration-checks.js";
 import { Coverage } from "./coverage.js";
 import { Degrader } from "./degrader.js";
 import { Dice } from "./dice.js";
+import { Distance } from "./distance.js";
 import { Ending } from "./ending.js";
 import { Firewall } from "./firewall.js";
 import { History } from "./history.js";
@@ -132,8 +133,8 @@ class Simulation {
     const availability = new AvailabilityChecks(options, { history, coverage, nowUs: () => scheduler.nowUs });
     this.availability = availability;
     if (options.faults.has("degraded")) {
-      const { decide } = sabotageOf(options.bug);
-      const routing = { availability, decide, network: this.network, leases: leaseChecks };
+      const sabotage = sabotageOf(options.bug);
+      const routing = { availability, sabotage, network: this.network, leases: leaseChecks };
       this.clients.push(new BalancedClient("b", { ...deps, ...routing, processes }));
     }
     this.watchers = Array.from(
@@ -189,10 +190,11 @@ class Simulation {
     for (const client of [...clients, ...watchers, ...leaseClients]) client.start();
     this.checkCountdowns();
     nemesis.start();
-    new Degrader({ ...world, availability: this.availability }).start();
+    new Degrader({ ...world, leases: this.leaseChecks, availability: this.availability }).start();
     new ChangeFaults(world).start();
     void new SlowCatchUp({ ...world, leases: this.leaseChecks }).run();
     void new Firewall({ ...world, leases: this.leaseChecks }).run();
+    void new Distance({ ...world, leases: this.leaseChecks }).run();
     admin.start();
     this.userAdmin.start();
     const isOver = (): boolean => this.violation !== undefined;

@@ -85,6 +85,7 @@ export class StateChecks {
     const floors = new WeakMap<Uint8Array, number>();
     const begin = reads.begin.bind(reads);
     reads.begin = () => {
+      if (reads.asking.length > 0) coverage.hit("read/repeated");
       const context = begin();
       floors.set(context, history.lastIndex);
       return context;
@@ -117,11 +118,6 @@ export class StateChecks {
       },
       configurable: true,
     });
-    const forgetQuestion = reads.forgetQuestion.bind(reads);
-    reads.forgetQuestion = () => {
-      if (reads.asking !== undefined) coverage.hit("read/repeated");
-      forgetQuestion();
-    };
   }
 
   private countCompactions(store: RevisionStore): void {
@@ -222,11 +218,10 @@ function checkNoCorruption(process: Process, outcome: ApplyResult | StoreError):
 
 /** The private members of the read table that are observed here. */
 interface ReadTableInside {
-  readonly asking: unknown;
+  readonly asking: readonly unknown[];
   readonly confirmed: readonly { readonly context: Uint8Array; readonly index: number }[];
   begin(): Uint8Array;
   confirm(context: Uint8Array, index: number, term: number): void;
-  forgetQuestion(): void;
 }
 
 export function outcomeText(outcome: ApplyResult | StoreError): string {

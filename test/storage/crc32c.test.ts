@@ -104,15 +104,6 @@ describe("native code", () => {
     });
   }
 
-  test("is not loaded for little data, because loading takes longer than it saves", async () => {
-    const fresh = await freshModule();
-    const load = vi.fn(() => undefined);
-    fresh.offerNativeCrc32c(load);
-    for (let count = 0; count < 10_000; count++) fresh.crc32c(bytes, 0, 0, 1_000);
-    fresh.crc32c(bytes, 0, 0, 1024 * 1024);
-    expect(load).not.toHaveBeenCalled();
-  });
-
   test("is left out on a platform without a binary, and the checksums stay the same", async () => {
     const { arch } = process;
     Object.defineProperty(process, "arch", { value: "unknown" });

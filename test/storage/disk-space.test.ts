@@ -1,7 +1,7 @@
 import { statfsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { mustAsk, spaceIn, spaceOf, spaceOfNow } from "../../src/storage/disk-space.js";
+import { mustAsk, spaceIn, spaceOf } from "../../src/storage/disk-space.js";
 
 const fuse = 0x65735546;
 const ext4 = 0xef53;
@@ -30,5 +30,4 @@ test("another program is asked only where Node.js does not show the size of a fr
 test("a file system of this machine has the size that the system says", async () => {
   const { blocks, bsize } = statfsSync(tmpdir());
   expect((await spaceOf(tmpdir())).totalBytes).toBe(blocks * bsize);
-  expect(spaceOfNow(tmpdir()).totalBytes).toBe(blocks * bsize);
 });

@@ -3,12 +3,12 @@
 import { MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { Alarms } from "../../src/core/apply/alarms.js";
 import { KeyAccess } from "../../src/core/apply/key-access.js";
-import { Standby } from "../../src/core/apply/standby.js";
 import { UsageLimits } from "../../src/core/apply/usage-limits.js";
 import { AuthStore } from "../../src/core/auth/auth-store.js";
 import { SessionTable } from "../../src/core/auth/sessions.js";
 import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../src/core/lease/lease-table.js";
+import { ReplicationState } from "../../src/core/replication/state.js";
 import type { Access, Member } from "../../src/member/contract.js";
 import { Identification } from "../../src/net/api/auth/identification.js";
 import { simpleTokens } from "../../src/net/api/auth/tokens.js";
@@ -34,7 +34,7 @@ export function freshAccess(): TestAccess {
     leases,
     keys: new KeyAccess("door", { auth, leases }),
     usage,
-    standby: new Standby({ records, store, leases, auth, usage, alarms }),
+    standby: new ReplicationState({ records, store, leases, auth, usage, alarms }),
     applied: 0,
   };
 }

@@ -1,4 +1,4 @@
-/** For tests of extras without a member, and of everything that extras add. */
+/** For tests of extensions without a member, and of everything that extensions add. */
 import { type MetricCatalogue, metricCatalogue } from "../../src/base/etcd/metric-catalogue.js";
 import { MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../src/base/logger.js";
@@ -19,14 +19,14 @@ export function testContext(): ExtensionContext {
     logger: silentLogger,
     registry,
     measured: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
-    peerExposure: () => undefined,
+    peerExposure: async () => undefined,
     disk: async () => ({ sizeBytes: 0, freeBytes: 0 }),
     mapError: unexpected,
     fail: unexpected,
   };
 }
 
-/** The metrics of a member with all extras. */
+/** The metrics of a member with all extensions. */
 export const everyMetric: MetricCatalogue = Object.assign(
   {},
   metricCatalogue,

@@ -63,7 +63,7 @@ export type SleepHandler = (over: Promise<void>) => void;
  */
 export type FailpointAction = (onSleep?: SleepHandler) => string | undefined;
 
-/** Set by extras/failpoints/failpoints.ts, from GOFAIL_FAILPOINTS and GOFAIL_HTTP, and by the simulator. */
+/** Set by extensions/failpoints/failpoints.ts, from GOFAIL_FAILPOINTS and GOFAIL_HTTP, and by the simulator. */
 export const failpoints: { [Name in FailpointName]?: FailpointAction | undefined } = {};
 
 /** For asynchronous code. Returns a promise for the end of the sleep, or undefined if the failpoint does not sleep. */

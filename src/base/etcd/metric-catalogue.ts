@@ -238,6 +238,7 @@ export const metricCatalogue = {
     "Age of the newest backup; only with --backup-dir, and +Inf without a backup",
   ),
   quorate_member_degraded: gauge("1 while this member is degraded for this cause", ["cause"]),
+  quorate_peer_relayed: gauge("1 while messages to this member go through a relay", ["Remote"]),
   quorate_routed_calls_total: counter("Calls that this member has forwarded or redirected", [
     "reason",
     "route",

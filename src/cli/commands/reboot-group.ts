@@ -9,7 +9,7 @@ import {
   textFlag,
 } from "../../base/go/flags.js";
 import { formatDurationMs } from "../../base/go/values.js";
-import { changeSettings, deleteGroup } from "../../extras/reboots/rules/change-settings.js";
+import { changeSettings, deleteGroup } from "../../extensions/reboots/rules/change-settings.js";
 import {
   defaultSettings,
   type Group,
@@ -17,10 +17,10 @@ import {
   readGroup,
   readGroups,
   settingsProblem,
-} from "../../extras/reboots/rules/group.js";
-import { readIdentity } from "../../extras/reboots/rules/identity.js";
-import { changeLocksmith, readLocksmith } from "../../extras/reboots/rules/locksmith.js";
-import { airlockFolder, locksmithPrefix } from "../../extras/reboots/rules/semaphore.js";
+} from "../../extensions/reboots/rules/group.js";
+import { readIdentity } from "../../extensions/reboots/rules/identity.js";
+import { changeLocksmith, readLocksmith } from "../../extensions/reboots/rules/locksmith.js";
+import { airlockFolder, locksmithPrefix } from "../../extensions/reboots/rules/semaphore.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { change, clusterStore, everyGroup, groupFlag, groupNamed, locksmithFlag } from "../reboot-client.js";

@@ -4,23 +4,28 @@ import { switchFlag } from "../../base/go/flags.js";
 import { escapeControls } from "../../base/printed-text.js";
 import { pause } from "../../base/timers.js";
 import type { QuorateClient } from "../../client/index.js";
-import { readMachineIds } from "../../extras/reboots/machine-ids.js";
-import { type Group, type Pair, type RebootEventKind, readGroups } from "../../extras/reboots/rules/group.js";
-import { changeLocksmith, locksmithGroups, readLocksmith } from "../../extras/reboots/rules/locksmith.js";
+import { readMachineIds } from "../../extensions/reboots/machine-ids.js";
+import {
+  type Group,
+  type Pair,
+  type RebootEventKind,
+  readGroups,
+} from "../../extensions/reboots/rules/group.js";
+import { changeLocksmith, locksmithGroups, readLocksmith } from "../../extensions/reboots/rules/locksmith.js";
 import {
   locksmithPrefix,
   RebootDataError,
   withHolder,
   withoutHolder,
-} from "../../extras/reboots/rules/semaphore.js";
+} from "../../extensions/reboots/rules/semaphore.js";
 import {
   ageText,
   type Plan,
   returnSlot,
   type Surroundings,
   takeSlot,
-} from "../../extras/reboots/rules/slots.js";
-import { type MachineStatus, machinesOf } from "../../extras/reboots/rules/status.js";
+} from "../../extensions/reboots/rules/slots.js";
+import { type MachineStatus, machinesOf } from "../../extensions/reboots/rules/status.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { badArguments, CliFailure, ExitCode, failureText, isTemporary } from "../failure.js";
 import {

@@ -3,9 +3,9 @@
 import { statSync } from "node:fs";
 import { RefusalError } from "../../base/etcd/errors.js";
 import { type FlagValues, intFlag, switchFlag, textFlag } from "../../base/go/flags.js";
-import { findState, type RestoreTarget } from "../../extras/archives/find-state.js";
-import { ReplayError, replayLog } from "../../extras/archives/replay-log.js";
 import { formatId } from "../../member/ids.js";
+import { findState, type RestoreTarget } from "../../replication/backups/find-state.js";
+import { ReplayError, replayLog } from "../../replication/backups/replay-log.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { nodeClock } from "../../server/process/node-clock.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";

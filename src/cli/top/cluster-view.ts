@@ -28,6 +28,8 @@ export interface BrokenLink {
   readonly reason: string;
   /** The other member is there, and the two do not belong together. */
   readonly isRefusal: boolean;
+  /** The member that relays their messages meanwhile. Absent or 0 for none. */
+  readonly relay?: bigint | undefined;
 }
 
 /** What a member did in the last seconds. */

@@ -21,18 +21,21 @@ export function isSilent({ status, isAwaited }: MemberView): boolean {
   return status === undefined && isAwaited !== true;
 }
 
+/** True if `from` reaches the member `id`, directly or through a relay. Undefined if it does not report its links. */
+function reaches(from: MemberView | undefined, id: string): boolean | undefined {
+  return from?.brokenLinks && (!from.brokenLinks.has(id) || Boolean(from.brokenLinks.get(id)?.relay));
+}
+
 /** The members that answer here and report a working connection to `member`. Members of etcd report none. */
 function connectedTo(member: MemberView, members: readonly MemberView[]): readonly MemberView[] {
-  return members.filter(
-    ({ status, brokenLinks }) => status !== undefined && brokenLinks?.has(member.id) === false,
-  );
+  return members.filter((other) => other.status !== undefined && reaches(other, member.id));
 }
 
 /** True if a member answers neither here nor, as far as is known, the cluster. The leader's view counts most. */
 function isLost(member: MemberView, members: readonly MemberView[]): boolean {
   if (!isSilent(member)) return false;
   const leader = members.find(({ status }) => status?.isLeader);
-  return leader?.brokenLinks?.has(member.id) ?? connectedTo(member, members).length === 0;
+  return !(reaches(leader, member.id) ?? connectedTo(member, members).length > 0);
 }
 
 /**
@@ -41,9 +44,10 @@ function isLost(member: MemberView, members: readonly MemberView[]): boolean {
  */
 export function isLed(members: readonly MemberView[]): boolean {
   const voters = members.filter(({ isLearner }) => !isLearner);
-  return members.some(({ status, isLearner, brokenLinks }) => {
+  return members.some((member) => {
+    const { status, isLearner } = member;
     if (status?.hasLeader !== true) return false;
-    return !isLearner || voters.filter(({ id }) => brokenLinks?.has(id) === false).length > voters.length / 2;
+    return !isLearner || voters.filter(({ id }) => reaches(member, id)).length > voters.length / 2;
   });
 }
 
@@ -72,7 +76,7 @@ function cutOffMembers(members: readonly MemberView[]): readonly MemberView[] {
   if (leader === undefined) return [];
   return members.filter(
     ({ id, status }) =>
-      status !== undefined && !status.isLeader && (!status.hasLeader || leader.brokenLinks?.has(id)),
+      status !== undefined && !status.isLeader && (!status.hasLeader || reaches(leader, id) === false),
   );
 }
 
@@ -97,7 +101,7 @@ export function linkProblems(members: readonly MemberView[]): readonly Problem[]
       .map(
         ([one, other]): Problem => ({
           text: `${shownName(one)} and ${shownName(other)} do not reach each other`,
-          advice: `A new leader may need this connection. ${reasonsOf(one, other)}`,
+          advice: `${consequenceOf(one, other, members)}. ${reasonsOf(one, other)}`,
           page: "members",
         }),
       ),
@@ -140,6 +144,14 @@ export function silentProblem(member: MemberView, members: readonly MemberView[]
     advice: `It is down, cut off or overloaded. Look at its process and its log${tried}${reasons && `. ${reasons}`}`,
     page,
   };
+}
+
+function consequenceOf(one: MemberView, other: MemberView, members: readonly MemberView[]): string {
+  const relayId = one.brokenLinks?.get(other.id)?.relay || other.brokenLinks?.get(one.id)?.relay;
+  const relay = members.find(({ id }) => id === String(relayId));
+  return relay === undefined
+    ? "A new leader may need this connection"
+    : `${shownName(relay)} relays their messages, so they depend on it`;
 }
 
 function reasonsOf(one: MemberView, other: MemberView): string {

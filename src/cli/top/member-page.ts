@@ -44,11 +44,16 @@ function loadRows(load: NonNullable<TopMember["load"]>): Rows {
 
 function statusRows(member: TopMember, status: NonNullable<TopMember["status"]>, view: TopView): Rows {
   const quota = status.quotaBytes > 0 ? ` of ${bytesText(status.quotaBytes)}` : "";
+  // A degradation is among the errors only while the member cannot serve.
+  const degraded = status.troubles.flatMap(({ kind }) =>
+    kind?.$case === "degraded" ? [`degraded: ${kind.value.reason}`] : [],
+  );
+  const problems = new Set([...status.errors.map((error) => error.trim()), ...degraded]);
   return [
     ["API", `etcd ${status.version}`],
     ["data", `${bytesText(status.usedBytes)}${quota}, ${bytesText(status.storeBytes)} on disk`],
     ["log", `entry ${status.appliedIndex}, ${behindOf(member, view)} behind`],
-    ...status.errors.map((error) => ["problem", error.trim()] as const),
+    ...[...problems].map((problem) => ["problem", problem] as const),
   ];
 }
 

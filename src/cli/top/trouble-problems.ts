@@ -31,9 +31,10 @@ export function isApart(status: MemberStatus): boolean {
 function kindsIn(status: MemberStatus | undefined): readonly Kind[] {
   if (status === undefined) return [];
   const { errors, troubles } = status;
-  const words = errors.slice(errors.length - troubles.length);
   // A later release can have another kind.
-  return troubles.map(({ kind }, at) => kind ?? { $case: "unknown", value: words[at] ?? "" });
+  return troubles.map(
+    ({ kind }, at) => kind ?? { $case: "unknown", value: errors.at(at - troubles.length) ?? "" },
+  );
 }
 
 /** `about`: the same for members that mean the same. `own`: the client URLs of this cluster. */

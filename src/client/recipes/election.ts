@@ -19,8 +19,8 @@ import { HeldEntry, waitForFront } from "./held-entry.js";
 import { readPatiently } from "./patient-reads.js";
 import { frontOptions, ifStillQueued, type QueueEntry, queuePrefix, type WaitOptions } from "./queue-key.js";
 import { RecipeError } from "./recipe-error.js";
-import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
+import { waitersOf } from "./waiters.js";
 
 /** The current leader of an election. */
 export interface Leader {
@@ -82,10 +82,10 @@ export class Election {
    * error the session no longer campaigns, or leaves the election as soon as a server answers.
    */
   async campaign(session: Session, value: BytesLike, { signal }: WaitOptions = {}): Promise<Leadership> {
-    const seats = seatsOf(session);
-    // One request at a time, because the campaigns of a session share a seat.
-    const { entry, existing } = await seats.inTurn(`campaign ${this.prefix}`, signal, () =>
-      seats.take(seats.candidate(this.prefix), value, [], signal),
+    const waiters = waitersOf(session);
+    // One request at a time, because the campaigns of a session share a waiter.
+    const { entry, existing } = await waiters.inTurn(`campaign ${this.prefix}`, signal, () =>
+      waiters.join(waiters.candidate(this.prefix), value, [], signal),
     );
     try {
       const isOther = existing !== undefined && Buffer.compare(existing.value, toBytes(value)) !== 0;
@@ -93,7 +93,7 @@ export class Election {
       await waitForFront(session, this.prefix, entry, signal);
       return new Leadership(session, entry);
     } catch (error) {
-      await seats.giveUp(entry.seat);
+      await waiters.giveUp(entry.waiter);
       throw error;
     }
   }

@@ -7,8 +7,8 @@ import { type State, untilGone } from "./follow.js";
 import { persistently, readPatiently } from "./patient-reads.js";
 import { frontOptions, type QueueEntry } from "./queue-key.js";
 import { entryLost, sessionLost } from "./recipe-error.js";
-import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
+import { waitersOf } from "./waiters.js";
 
 /** Notices when an entry is lost: with its session, or because its key was deleted or is missing on another timeline. */
 class EntryGuard {
@@ -88,9 +88,9 @@ export abstract class HeldEntry implements AsyncDisposable {
   protected async leave(options: CallOptions = {}): Promise<void> {
     this.isGivenUp = true;
     this.guard?.end();
-    const { seat, revision } = this.entry;
-    // Somebody may have deleted the key, and a later campaign has the seat again.
-    if (seat.revision === revision) await seatsOf(this.session).leave(seat, options);
+    const { waiter, revision } = this.entry;
+    // Somebody may have deleted the key, and a later campaign has the waiter again.
+    if (waiter.revision === revision) await waitersOf(this.session).leave(waiter, options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -9,8 +9,8 @@
 import { type CallOptions, type Compare, get, type ResponseHeader } from "../index.js";
 import { HeldEntry, waitForFront } from "./held-entry.js";
 import { frontOptions, type QueueEntry, queuePrefix, rangeOf, type WaitOptions } from "./queue-key.js";
-import { seatsOf } from "./seats.js";
 import type { Session } from "./session.js";
+import { waitersOf } from "./waiters.js";
 
 /** A lock that the session holds. `await using held = await mutex.lock()` unlocks at the end of the block. */
 export class HeldLock extends HeldEntry {
@@ -54,7 +54,7 @@ export class Mutex {
    * answers.
    */
   lock({ signal }: WaitOptions = {}): Promise<HeldLock> {
-    return seatsOf(this.session).inTurn(this.prefix, signal, async () => {
+    return waitersOf(this.session).inTurn(this.prefix, signal, async () => {
       const { entry, isFront } = await this.queue(signal);
       const isAborted = signal?.aborted === true;
       if (isFront && !isAborted) return new HeldLock(this.session, entry, entry.header);
@@ -62,7 +62,7 @@ export class Mutex {
         const header = await waitForFront(this.session, this.prefix, entry, signal);
         return new HeldLock(this.session, entry, header);
       } catch (error) {
-        await seatsOf(this.session).giveUp(entry.seat);
+        await waitersOf(this.session).giveUp(entry.waiter);
         throw error;
       }
     });
@@ -72,16 +72,16 @@ export class Mutex {
   async tryLock({ signal }: WaitOptions = {}): Promise<HeldLock | undefined> {
     const { entry, isFront } = await this.queue(signal);
     if (isFront) return new HeldLock(this.session, entry, entry.header);
-    await seatsOf(this.session).giveUp(entry.seat);
+    await waitersOf(this.session).giveUp(entry.waiter);
     return undefined;
   }
 
   private async queue(
     signal: AbortSignal | undefined,
   ): Promise<{ readonly entry: QueueEntry; readonly isFront: boolean }> {
-    const seats = seatsOf(this.session);
+    const waiters = waitersOf(this.session);
     const front = get(this.prefix, frontOptions);
-    const { entry, answer } = await seats.take(seats.add(this.prefix), "", [front], signal);
+    const { entry, answer } = await waiters.join(waiters.add(this.prefix), "", [front], signal);
     const [owner] = rangeOf(answer, 1).kvs;
     return { entry, isFront: owner === undefined || owner.createRevision === entry.revision };
   }

@@ -20,26 +20,20 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A key with which tasks of this program stand in a queue. */
-export interface Seat {
+/** A task that waits for a lock or holds it, or the campaigns of a session in one election. */
+export interface Waiter {
   /** Of the queue. */
   readonly prefix: string;
+  /** Its lock key, as text. */
   readonly name: string;
   readonly key: Uint8Array;
-  /**
-   * - free: no request for its key was sent.
-   * - asked: such a request got no answer, so the key can appear at any time.
-   * - taken: the key exists.
-   * - leaving: the key is being deleted, and no new task gets this seat.
-   */
-  state: "free" | "asked" | "taken" | "leaving";
-  /** The create revision of the key. Undefined before the seat was taken. */
+  /** The create revision of the key. Undefined until a server has confirmed it. */
   revision: bigint | undefined;
 }
 
 /** An entry in the queue. */
 export interface QueueEntry {
-  readonly seat: Seat;
+  readonly waiter: Waiter;
   readonly key: Uint8Array;
   /** The create revision of the key, and larger than that of all entries before it. */
   readonly revision: bigint;

@@ -1,18 +1,19 @@
 /**
- * Deletes the keys of a session in queues that no task wants. Such a key would block its lock for as long as the session lives. It appears
+ * Deletes the lock keys of a session that no waiter has. Such a key would block its lock for as long as the session lives. It appears
  *
- * - after a request that was given up: its answer was lost, or a frozen member executes it much later;
+ * - after a request with an unknown outcome: its answer was lost, or a frozen member executes it much later;
  * - on another timeline: a failover or a restore has lost an unlock.
  *
- * One request lists the keys of the lease, however many queues and requests there were, and each stray key costs one write. After a
- * request that was given up, this is repeated until no member can still have it.
+ * One request lists the keys of the lease, however many queues and requests there were, and each stray key costs a read and a write.
+ * After a request with an unknown outcome, this is repeated until no member can still have it.
  */
 import { zeroByte } from "../../base/bytes.js";
 import { pause } from "../../base/timers.js";
 import { refusingRole } from "../errors.js";
-import { AuthError, compare, del, GrpcCode, QuorateClientError } from "../index.js";
+import { AuthError, del, GrpcCode, QuorateClientError } from "../index.js";
 import { clientLimits } from "../limits.js";
-import type { SeatNames } from "./seat-names.js";
+import type { KeyNames } from "./key-names.js";
+import { ifStillQueued, type Waiter } from "./queue-key.js";
 import type { Session } from "./session.js";
 
 /** Pause in ms after the first round. It doubles up to the second value. */
@@ -20,53 +21,54 @@ const firstPauseMs = 50;
 const pauseMsMax = 2_000;
 
 export class StrayKeys {
+  /** By name: until when, as `performance.now()`, a request with an unknown outcome can create the key. */
+  readonly expected = new Map<string, { untilMs: number }>();
   private isRunning = false;
-  /** The rounds end with a successful one that begins after this time, as `performance.now()`. */
-  private untilMs = Number.NEGATIVE_INFINITY;
-  /** Counts the requests that were given up. */
-  private doubts = 0;
-  /** So many of them were given up before all members answered. */
-  private settledDoubts = 0;
   private isSettling = false;
-  /** Callers that wait for a round that begins after their call. */
-  private waiters: (() => void)[] = [];
+  /** Those that wait for a round that begins after their call. */
+  private readonly callers: (() => void)[] = [];
   private pausing = new AbortController();
 
   constructor(
     private readonly session: Session,
-    private readonly names: SeatNames,
-    private readonly isWanted: (name: string) => boolean,
+    private readonly names: KeyNames,
+    private readonly waiters: ReadonlyMap<string, Waiter>,
   ) {}
 
-  /** A request has an unknown outcome. Resolves as `remove`. */
-  expectLate(): Promise<void> {
-    this.doubts++;
-    this.untilMs = performance.now() + clientLimits.clientLateRequestMsMax;
-    return this.remove();
+  /** True until the keys that exist now are checked. */
+  get isDue(): boolean {
+    return this.callers.length > 0;
+  }
+
+  /** A request for this key has an unknown outcome. */
+  expectLate(name: string): void {
+    this.expected.set(name, { untilMs: performance.now() + clientLimits.clientLateRequestMsMax });
+    void this.remove();
   }
 
   /** Resolves when the stray keys that exist now are deleted, or the session has ended. */
   remove(): Promise<void> {
     return new Promise((resolve) => {
-      this.waiters.push(resolve);
+      this.callers.push(resolve);
       this.pausing.abort();
       if (!this.isRunning) void this.run();
     });
   }
 
   private async run(): Promise<void> {
+    const { callers, expected } = this;
     const { lost } = this.session;
     const endPause = (): void => this.pausing.abort();
     this.isRunning = true;
     lost.addEventListener("abort", endPause);
     for (let pauseMs = firstPauseMs; !lost.aborted; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
-      const { length } = this.waiters;
-      const startedMs = performance.now();
+      const { length } = callers;
       const isDone = await this.round().then(() => true, failed);
-      if (isDone) for (const resolve of this.waiters.splice(0, length)) resolve();
+      if (isDone) for (const resolve of callers.splice(0, length)) resolve();
       if (isDone && length > 0) pauseMs = firstPauseMs;
-      if (isDone && this.waiters.length > 0) continue;
-      if ((isDone && startedMs >= this.untilMs) || lost.aborted) break;
+      if (isDone && this.isDue) continue;
+      if (isDone) this.names.trim();
+      if ((isDone && expected.size === 0) || lost.aborted) break;
       if (isDone) void this.settle();
       this.pausing = new AbortController();
       // New requests that are given up do not shorten the pause after a failure.
@@ -74,28 +76,29 @@ export class StrayKeys {
     }
     lost.removeEventListener("abort", endPause);
     this.isRunning = false;
-    for (const resolve of this.waiters.splice(0)) resolve();
+    for (const resolve of callers.splice(0)) resolve();
   }
 
   private async round(): Promise<void> {
-    const { names } = this;
+    const { names, expected } = this;
+    const startedMs = performance.now();
     const keys = (await this.keysOfLease()).map((key) => Buffer.from(key).toString());
-    for (let at = 0; at < keys.length; at += clientLimits.clientStrayDeletesMax) {
-      const some = keys.slice(at, at + clientLimits.clientStrayDeletesMax);
-      const strays = some.filter((name) => names.isOwn(name) && !this.isWanted(name));
-      await Promise.all(strays.map((name) => this.delete(name)));
-    }
+    const suspects = keys.filter((name) => expected.has(name) || names.isOwn(name));
+    await inBatches(suspects, (name) => this.deleteIfStray(name));
+    for (const [name, { untilMs }] of expected) if (untilMs <= startedMs) expected.delete(name);
   }
 
-  private delete(name: string): Promise<unknown> {
-    const { client } = this.session;
-    const revision = this.names.retire(name);
-    const isOwn = revision === undefined ? [] : [compare(name, "create", "<", revision + 1n)];
-    return client
-      .txn()
-      .if(...isOwn)
-      .then(del(name))
-      .commit();
+  /** Deletes by create revision, so that a late request spares the key of a later waiter. */
+  private async deleteIfStray(name: string): Promise<void> {
+    const [pair] = (await this.session.client.kv.get(name, { keysOnly: true })).kvs;
+    if (pair === undefined) return;
+    const { key, createRevision: revision } = pair;
+    const waiter = this.waiters.get(name);
+    // A key that is older than its waiter has come back from an earlier one.
+    if (waiter !== undefined && revision >= (waiter.revision ?? 0n)) return;
+    if (!this.expected.has(name) && !this.names.isOwn(name, revision)) return;
+    this.names.release(name, revision);
+    await ifStillQueued(this.session, { key, revision }, del(key));
   }
 
   private async keysOfLease(): Promise<readonly Uint8Array[]> {
@@ -106,14 +109,18 @@ export class StrayKeys {
       if (!(error instanceof AuthError && error.problem === "permission-denied")) throw error;
     }
     // The lease also has a key that this user may not read.
-    const reads = this.names.plainNames.map((name) => client.kv.get(name, { prefix: true, keysOnly: true }));
-    return (await Promise.all(reads)).flatMap(({ kvs }) => kvs.map(({ key }) => key));
+    const names = new Set([...this.expected.keys(), ...(this.isDue ? this.names.released.keys() : [])]);
+    const reads = await inBatches([...names], (name) =>
+      client.kv.get(name, { prefix: true, keysOnly: true }),
+    );
+    return reads.flatMap(({ kvs }) => kvs.map(({ key }) => key));
   }
 
-  /** A member that answers is not frozen. Soon after all have answered, each request has been executed or dropped. */
+  /** A member that answers is not frozen. Soon after all have answered, each earlier request has been executed or dropped. */
   private async settle(): Promise<void> {
-    const { doubts } = this;
-    if (this.isSettling || doubts === this.settledDoubts) return;
+    const soonMs = (): number => performance.now() + clientLimits.clientSettleMs;
+    const open = [...this.expected.values()].filter(({ untilMs }) => untilMs > soonMs());
+    if (this.isSettling || open.length === 0) return;
     const { client, lost: signal } = this.session;
     const isAwake = (endpoint: string): Promise<boolean> => {
       const options = { countOnly: true, endpoint, signal };
@@ -122,10 +129,17 @@ export class StrayKeys {
     this.isSettling = true;
     const answers = await Promise.all(client.endpoints.map(isAwake));
     this.isSettling = false;
-    if (answers.includes(false) || doubts !== this.doubts) return;
-    this.settledDoubts = doubts;
-    this.untilMs = performance.now() + clientLimits.clientSettleMs;
+    if (!answers.includes(false)) for (const request of open) request.untilMs = soonMs();
   }
+}
+
+async function inBatches<Result>(names: readonly string[], call: (name: string) => Promise<Result>) {
+  const results: Result[] = [];
+  while (results.length < names.length) {
+    const batch = names.slice(results.length, results.length + clientLimits.clientStrayDeletesMax);
+    results.push(...(await Promise.all(batch.map(call))));
+  }
+  return results;
 }
 
 /** The next round tries again. */
@@ -136,9 +150,6 @@ function failed(error: unknown): false {
 
 /** True if the member itself has refused the read, as a standby does, or because of the user's rights. */
 function isRefusal({ code, message }: QuorateClientError): boolean {
-  return (
-    code === GrpcCode.PermissionDenied ||
-    code === GrpcCode.FailedPrecondition ||
-    refusingRole(message) !== undefined
-  );
+  const isRefused = code === GrpcCode.PermissionDenied || code === GrpcCode.FailedPrecondition;
+  return isRefused || refusingRole(message) !== undefined;
 }

@@ -21,7 +21,7 @@ import {
   ClusterVersionSetRequest,
   DowngradeInfoSetRequest,
 } from "../../gen/membership.js";
-import { PlaceEntry, SiteEntry, StandbyEntry, UsageLimit } from "../../gen/quorate.js";
+import { UsageLimit } from "../../gen/quorate.js";
 import { checkAdmin } from "../auth/access.js";
 import type { AuthStore } from "../auth/auth-store.js";
 import type { Identity } from "../auth/caller.js";
@@ -37,6 +37,7 @@ import {
 } from "../mvcc/codec.js";
 import { type DeleteRangeRequest, type TxnRequest, withoutPrevKv } from "../mvcc/requests.js";
 import type { MvccStore } from "../mvcc/store.js";
+import type { Replication } from "../replication/contract.js";
 import type { AlarmKind, AlarmRecord, Alarms } from "./alarms.js";
 import type { AppliedFlags } from "./applied-flags.js";
 import { applyAuthRequest } from "./auth-requests.js";
@@ -46,7 +47,6 @@ import { mayTakeLong } from "./long-requests.js";
 import { ownRequest } from "./own-requests.js";
 import { decodeRaftRequest, type RaftRequest, RequestField } from "./raft-request.js";
 import type { ApplyResult } from "./result.js";
-import type { Standby } from "./standby.js";
 import { dropsRanges, withoutRanges } from "./txn-ranges.js";
 import type { UsageLimits } from "./usage-limits.js";
 
@@ -75,7 +75,7 @@ export interface ApplierDeps {
   readonly auth: AuthStore;
   readonly access: KeyAccess;
   readonly usage: UsageLimits;
-  readonly standby: Standby;
+  readonly replication: Replication;
 }
 
 /** True if a client waits at this member for the answer to the request. Otherwise no pairs are read for it, as in etcd. */
@@ -146,7 +146,7 @@ export class Applier {
     const { id, field } = request;
     this.deps.membership.raiseFeatureVersion(ownRequest(field)?.featureVersion ?? 0);
     const outcome = outcomeOf(() => {
-      this.deps.standby.checkOpen(field, request.body);
+      this.deps.replication.checkOpen(field, request.body);
       return this.dispatch(request, index, awaited);
     });
     if (outcome instanceof StoreError || "kind" in outcome) return { id, field, outcome };
@@ -160,7 +160,7 @@ export class Applier {
    */
   prepare(data: Uint8Array, index: Index, awaited = always): LongEntry | undefined {
     // A cluster that has handed over refuses it.
-    if (!mayTakeLong(data) || this.deps.standby.isClosed) return undefined;
+    if (!mayTakeLong(data) || this.deps.replication.isReadOnly) return undefined;
     const request = decodeRaftRequest(data);
     const outcome = outcomeOf(() => this.dispatch(request, index, awaited));
     if (outcome instanceof StoreError) return undefined;
@@ -236,21 +236,12 @@ export class Applier {
       case RequestField.V2:
       case RequestField.DowngradeVersionTest:
         return { kind: "done" };
-      case RequestField.Standby: {
-        const entry = this.deps.standby.apply(StandbyEntry.decode(body));
-        if (entry === undefined) return { kind: "done" };
-        if (!("data" in entry)) return entry;
-        const followed = decodeRaftRequest(entry.data);
-        if (this.deps.standby.wasRefused(followed.field, followed.body)) return { kind: "done" };
-        if (followed.field !== RequestField.Standby) return this.dispatch(followed, entry.index, awaited);
-        this.deps.standby.followHandOver(StandbyEntry.decode(followed.body));
-        return { kind: "done" };
-      }
+      case RequestField.Standby:
       case RequestField.Place:
-        return this.deps.standby.applyPlace(PlaceEntry.decode(body)) ?? { kind: "done" };
-      case RequestField.Site:
-        this.deps.standby.applySite(SiteEntry.decode(body));
-        return { kind: "done" };
+      case RequestField.Site: {
+        const outcome = this.deps.replication.apply(field, body);
+        return "request" in outcome ? this.dispatch(outcome.request, outcome.index, awaited) : outcome;
+      }
       // No member proposes it.
       case RequestField.Range:
         throw storeError("NotCapable");

@@ -8,7 +8,7 @@
  * Keys have no owner. What a user uses are all keys that it may write, whoever wrote them. A limit for a user refuses writes of
  * that user, one for a prefix those of everybody. Writes that make no key and take no more bytes are never refused.
  *
- * Requests a second are counted by each member alone (extras/limits/request-rates.ts).
+ * Requests a second are counted by each member alone (extensions/limits/request-rates.ts).
  */
 
 import { bytesToLatin1, copyBytes } from "../../base/bytes.js";

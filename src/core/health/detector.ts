@@ -7,6 +7,7 @@
  *
  * Caveat: a member that reaches nobody cannot tell whether it is cut off or the others are down. It reports `cutOff` in both cases.
  */
+import { assert } from "../../base/assert.js";
 import type { Index, MemberId } from "../../base/brand.js";
 import { type Degradation, degradations, servesDespite } from "./degradation.js";
 import { Hysteresis } from "./hysteresis.js";
@@ -15,7 +16,7 @@ import type { ProbedPeer, Vitals } from "./vitals.js";
 export const healthFigures = {
   /** Shorter heartbeat intervals do not shorten a step: an ordinary pause of a process would look like a cut. */
   stepMsMin: 100,
-  /** A peer that has not answered for this many steps counts as unreachable. */
+  /** A peer that has not answered for this many steps, and its `delaySteps`, counts as unreachable. */
   silentSteps: 3,
   /** A request that has waited for this many steps is a symptom. */
   waitSteps: 3,
@@ -26,7 +27,7 @@ export const healthFigures = {
   starvedMs: 30,
   /** A peer is clearly better off if its figure is smaller by this factor. */
   clearFactor: 4,
-  /** A member lags if it has not applied what most others had applied this many steps ago. */
+  /** A member lags if it has not applied what most others had applied this many steps, and their `delaySteps`, ago. */
   lagSteps: 5,
   /** A slow disk or CPU is reported after about this many steps. */
   enterSteps: 10,
@@ -118,6 +119,12 @@ export class HealthDetector {
     const serving = this.degradation === undefined ? [] : reporting.filter(canServe).sort(bestFirst(own));
     this.healthyPeers = serving.map(({ id }) => id);
     this.successors = own.isLeader ? this.chooseSuccessors(own, peers.length + 1, serving) : [];
+    assert(!stalledDisk.isActive || slowDisk.isActive, "a stalled disk is also a slow one");
+    assert(!isShort || this.wasDegraded, "a member with a slow disk or CPU is no successor");
+    assert(
+      this.successors.every((id) => this.healthyPeers.includes(id)),
+      "only a degraded leader has successors, and they can serve",
+    );
   }
 
   private isCutOff(
@@ -133,15 +140,18 @@ export class HealthDetector {
     if (!isLeftOut) return false;
     const self = own.isVoter ? 1 : 0;
     const reached = self + peers.filter((peer) => !isSilent(peer)).length;
-    // In an election, all members get the new leader within a step.
-    return 2 * reached <= self + peers.length || this.leftOutSteps >= healthFigures.silentSteps;
+    // In an election, all members get the new leader within a step. Vitals that are older still tell of the last one.
+    const electionSteps = healthFigures.silentSteps + delayStepsOf(peers);
+    return 2 * reached <= self + peers.length || this.leftOutSteps >= electionSteps;
   }
 
   private lags(own: Symptoms, reporting: readonly ReportingPeer[]): boolean {
     const { othersApplied } = this;
     const ascending = reporting.map(({ vitals }) => vitals.applied).sort((a, b) => a - b);
     othersApplied.push(ascending[(ascending.length - 1) >> 1] ?? 0);
-    return othersApplied.length > healthFigures.lagSteps && own.applied < othersApplied.shift()!;
+    const steps = healthFigures.lagSteps + delayStepsOf(reporting);
+    if (othersApplied.length <= steps) return false;
+    return own.applied < othersApplied.splice(0, othersApplied.length - steps).at(-1)!;
   }
 
   private chooseSuccessors(own: Symptoms, voterCount: number, serving: readonly ReportingPeer[]): MemberId[] {
@@ -162,8 +172,12 @@ export class HealthDetector {
   }
 }
 
-export function isSilent({ silentSteps }: ProbedPeer): boolean {
-  return silentSteps >= healthFigures.silentSteps;
+export function isSilent({ silentSteps, delaySteps }: ProbedPeer): boolean {
+  return silentSteps >= healthFigures.silentSteps + delaySteps;
+}
+
+function delayStepsOf(peers: readonly ProbedPeer[]): number {
+  return peers.reduce((most, { delaySteps }) => Math.max(most, delaySteps), 0);
 }
 
 function isMajority<Item>(items: readonly Item[], test: (item: Item) => boolean): boolean {

@@ -5,6 +5,8 @@
  * Example with `enterSteps` 3 and `exitSteps` 2 (x: the condition holds): `x x . x x . x . .` scores 1 2 1 2 3 2 3 2 0. The state
  * is active from the fifth step to the eighth.
  */
+import { assert } from "../../base/assert.js";
+
 export class Hysteresis {
   isActive = false;
   private score = 0;
@@ -15,7 +17,10 @@ export class Hysteresis {
     private readonly enterSteps: number,
     /** Steps in a row without the condition after which it ends. */
     private readonly exitSteps: number,
-  ) {}
+  ) {
+    assert(enterSteps > 0, "a state begins only in a step with its condition");
+    assert(exitSteps > 0, "a state ends only in a step without its condition");
+  }
 
   /** True if the condition holds now, and the score has reached `score`. */
   hasLasted(score: number): boolean {

@@ -161,7 +161,7 @@ export class ApplyQueue {
     for (; this.done < entries.length && this.entriesLeft > 0; this.done++) {
       const entry = entries[this.done]!;
       if (!this.applyEntry(entry, effects)) {
-        effects.replacement = this.deps.state().standby.replacement;
+        effects.replacement = this.deps.state().replication.replacement;
         if (effects.replacement !== undefined) this.sealUpTo(entries[this.done - 1]);
         return false;
       }

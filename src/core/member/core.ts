@@ -86,7 +86,7 @@ export class MemberCore {
         raft: deps.raft,
         reads: this.reads,
         mayCheckpoint: () => options.leaseCheckpoints && !this.forwarded.isGuarded,
-        isStandby: () => this.replicated.standby.isClosed,
+        isReadOnly: () => this.replicated.replication.isReadOnly,
       },
       deps.state.leases,
     );
@@ -252,6 +252,7 @@ export class MemberCore {
       case "transferLeadership":
         this.leases.handOver();
         raft.transferLeadership(event.target);
+        if (event.isForced) raft.forceTransfer();
         return;
     }
   }
@@ -315,7 +316,7 @@ export class MemberCore {
     this.effects.entriesSkipped = true;
   }
 
-  /** Continues with another store. For a standby, that happens in the middle of the entry that asks for it. */
+  /** Continues with another store. In a full resync, that happens in the middle of the entry that asks for it. */
   replace(state: ReplicatedState): void {
     state.agreeWith(this.replicated);
     this.replicated = state;
@@ -357,7 +358,7 @@ export class MemberCore {
     const ready = this.deps.raft.ready();
     if (ready.softState !== undefined) {
       this.effects.leaderChanged = true;
-      this.reads.forgetQuestion();
+      this.reads.forgetRequests();
       this.askForReads();
     }
     for (const read of ready.readStates) this.reads.confirm(read.context, read.index, this.raft.state.term);

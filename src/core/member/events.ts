@@ -5,13 +5,13 @@
 
 import type { Index, MemberId, RequestId, Term } from "../../base/brand.js";
 import type { AppliedRequest } from "../apply/applier.js";
-import type { Replacement } from "../apply/standby.js";
 import type { RenewalAnswer } from "../lease/lease-countdowns.js";
 import type { Renewal } from "../lease/renewal.js";
 import type { LogAppend, SnapshotRecord } from "../ports/durable-log.js";
 import type { ConfChange, ConfChangeV2 } from "../raft/changes/conf-change.js";
 import type { Message } from "../raft/message.js";
 import type { Snapshot } from "../raft/types.js";
+import type { Replacement } from "../replication/contract.js";
 
 /** Names a waiting linearizable read; the first is 1. */
 export type ReadTicket = number;
@@ -35,7 +35,8 @@ export type CoreEvent =
   | { readonly type: "trim"; readonly archivedIndex: Index }
   | { readonly type: "unreachable"; readonly peer: MemberId }
   | { readonly type: "snapshotSent"; readonly peer: MemberId; readonly arrived: boolean }
-  | { readonly type: "transferLeadership"; readonly target: MemberId }
+  /** `isForced`: the target campaigns without the entries that it lacks. */
+  | { readonly type: "transferLeadership"; readonly target: MemberId; readonly isForced?: true }
   /** The leader has ended: vote for another one without waiting for the election timeout. */
   | { readonly type: "forgetLeader" }
   /** Stand for election now. */

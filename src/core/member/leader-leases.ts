@@ -57,8 +57,8 @@ export interface LeaderLeasesDeps {
   readonly reads: ReadTable;
   /** False if checkpoints are switched off, and while an etcd member is there or comes in. */
   readonly mayCheckpoint: () => boolean;
-  /** True while another cluster decides about the leases (apply/standby.ts). */
-  readonly isStandby: () => boolean;
+  /** True while another cluster decides about the leases (core/replication/state.ts). */
+  readonly isReadOnly: () => boolean;
 }
 
 export class LeaderLeases {
@@ -78,7 +78,7 @@ export class LeaderLeases {
   private originMs = Number.NaN;
   private confirmedOriginMs = Number.NaN;
   private readonly sureMs: number;
-  private wasStandby = false;
+  private wasReadOnly = false;
   private confirmation:
     | { readonly ticket: ReadTicket; readonly askedMs: number; readonly originMs: number }
     | undefined;
@@ -148,7 +148,7 @@ export class LeaderLeases {
   /** An entry of `term` was applied: a leader of that term has now applied all entries of earlier terms. */
   applied(term: Term): void {
     const { state } = this.deps.raft;
-    this.countAfterStandby();
+    this.countAfterPromotion();
     if (term !== state.term || state.role !== "leader" || this.ledTerm === term) return;
     assert(!this.table.countdowns.leading, "a member steps down before it leads again");
     this.ledTerm = term;
@@ -156,12 +156,12 @@ export class LeaderLeases {
   }
 
   /** From now on, this cluster decides about the leases. Each gets its time again, as from a new leader. */
-  private countAfterStandby(): void {
-    const isStandby = this.deps.isStandby();
-    if (isStandby === this.wasStandby) return;
-    this.wasStandby = isStandby;
+  private countAfterPromotion(): void {
+    const isReadOnly = this.deps.isReadOnly();
+    if (isReadOnly === this.wasReadOnly) return;
+    this.wasReadOnly = isReadOnly;
     const { countdowns } = this.table;
-    if (isStandby || !countdowns.leading) return;
+    if (isReadOnly || !countdowns.leading) return;
     countdowns.demote();
     countdowns.promote(this.table.all(), this.options.extendMs);
   }
@@ -237,11 +237,11 @@ export class LeaderLeases {
   private mayPropose(): boolean {
     const { state } = this.deps.raft;
     const leads = state.role === "leader" && state.leadership.transferee === 0n;
-    return leads && this.table.countdowns.leading && !this.wasStandby;
+    return leads && this.table.countdowns.leading && !this.wasReadOnly;
   }
 
   private askBeforeEnding(): void {
-    if (this.wasStandby) return;
+    if (this.wasReadOnly) return;
     const deadlineMs = this.table.countdowns.earliestExpired();
     if (deadlineMs === undefined || deadlineMs <= this.confirmedMs || this.confirmation !== undefined) return;
     this.ask();

@@ -4,25 +4,34 @@
  *
  *   waiting ──begin──▶ asking ──confirm(index)──▶ confirmed ──applied ≥ index──▶ ready
  *
- * One ReadIndex request is under way at a time and serves all reads that waited when it was asked; later reads share the next
- * one. A repeated ReadIndex request has a new context, because an answer to the first attempt may come from a leader that was
- * deposed since (etcd-io/etcd #20418).
+ * A ReadIndex request serves all reads that waited when it was sent; later reads share the next one, which is sent when the answer
+ * has come or is overdue. An overdue answer still counts, or no read would finish over a long round trip. Each request has its own
+ * context, because its answer says nothing about reads that arrived after it was sent (etcd-io/etcd #20418).
+ *
+ * Example: read 1 is sent in request A. A is overdue, and read 2 is sent in B. The answer to A confirms read 1, that to B both.
  */
+import { assert } from "../../base/assert.js";
 import type { Index, MemberId, Term } from "../../base/brand.js";
 import { equalBytes } from "../../base/bytes.js";
 import { ProtoWriter } from "../../base/protowire.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { ReadTicket } from "./events.js";
 
+/** Requests whose answers still count: those of four election timeouts. No leader lasts with such a round trip. */
+export const readIndexRequestsMax = 8;
+
 interface ReadIndexRequest {
   readonly context: Uint8Array;
-  readonly tickets: readonly ReadTicket[];
-  ticksWaited: number;
+  /** The reads that arrived between the request before and this one. */
+  tickets: readonly ReadTicket[];
 }
 
 export class ReadTable {
   private waiting: ReadTicket[] = [];
-  private asking: ReadIndexRequest | undefined;
+  /** The requests without an answer, oldest first. The first one has reads. */
+  private readonly asking: ReadIndexRequest[] = [];
+  /** Age of the newest of them. */
+  private ticksWaited = 0;
   private confirmed: {
     readonly context: Uint8Array;
     index: Index;
@@ -52,47 +61,58 @@ export class ReadTable {
     const gone = new Set(tickets);
     const restOf = (some: readonly ReadTicket[]): ReadTicket[] => some.filter((ticket) => !gone.has(ticket));
     this.waiting = restOf(this.waiting);
-    if (this.asking !== undefined) this.asking = { ...this.asking, tickets: restOf(this.asking.tickets) };
+    for (const request of this.asking) request.tickets = restOf(request.tickets);
+    this.dropUnneeded();
     this.confirmed = this.confirmed
       .map((group) => ({ ...group, tickets: restOf(group.tickets) }))
       .filter((group) => group.tickets.length > 0);
   }
 
-  /** True where reads wait and no ReadIndex request is under way. */
+  /** True if reads wait, and no ReadIndex request is under way or the newest is overdue. */
   get canBegin(): boolean {
-    return this.asking === undefined && this.waiting.length > 0;
+    return this.asking.length === 0 ? this.waiting.length > 0 : this.ticksWaited >= this.options.retryTicks;
   }
 
   /** Begins a ReadIndex request for all reads that wait now, and returns its context. */
   begin(): Uint8Array {
+    assert(this.canBegin, "a ReadIndex request follows another one only if that is overdue");
+    const { asking } = this;
+    if (asking.length > 0) this.repeated++;
     const context = this.freshContext();
-    this.asking = { context, tickets: this.waiting, ticksWaited: 0 };
+    asking.push({ context, tickets: this.waiting });
     this.waiting = [];
+    this.ticksWaited = 0;
+    if (asking.length > readIndexRequestsMax) {
+      const { tickets } = asking.shift()!;
+      asking[0]!.tickets = tickets.concat(asking[0]!.tickets);
+    }
     return context;
   }
 
-  /** The ReadIndex request may be lost: its reads wait for the next one. */
-  forgetQuestion(): void {
-    if (this.asking === undefined) return;
-    this.waiting = this.asking.tickets.concat(this.waiting);
-    this.asking = undefined;
+  /** The leader has changed, so no answer will come: all reads wait for the next request. */
+  forgetRequests(): void {
+    this.waiting = this.asking
+      .splice(0)
+      .flatMap(({ tickets }) => tickets)
+      .concat(this.waiting);
   }
 
   tick(): void {
-    if (this.asking === undefined || ++this.asking.ticksWaited < this.options.retryTicks) return;
-    this.repeated++;
-    this.forgetQuestion();
+    if (this.asking.length > 0) this.ticksWaited++;
   }
 
-  /** The leader of `term` has answered a ReadIndex request. It may answer again with a lower index (raft/leader-reads.ts). */
+  /**
+   * The leader of `term` has answered a ReadIndex request. That confirms the reads of all earlier requests too. It may answer again with a
+   * lower index (raft/leader-reads.ts).
+   */
   confirm(context: Uint8Array, index: Index, term: Term): void {
-    if (this.asking !== undefined && equalBytes(this.asking.context, context)) {
-      this.confirmed.push({ context: this.asking.context, index, term, tickets: this.asking.tickets });
-      this.asking = undefined;
-      return;
-    }
-    const group = this.confirmed.find((each) => equalBytes(each.context, context));
-    if (group !== undefined) group.index = Math.min(group.index, index);
+    for (const group of this.confirmed)
+      if (equalBytes(group.context, context)) group.index = Math.min(group.index, index);
+    const at = this.asking.findIndex((request) => equalBytes(request.context, context));
+    const answered = this.asking.splice(0, at + 1);
+    for (const { tickets } of answered)
+      this.confirmed.push({ context: answered[at]!.context, index, term, tickets });
+    this.dropUnneeded();
   }
 
   /**
@@ -108,6 +128,11 @@ export class ReadTable {
       else still.push(group);
     }
     this.confirmed = still;
+  }
+
+  /** New reads must not wait for the answer to a request that serves nobody. */
+  private dropUnneeded(): void {
+    while (this.asking[0]?.tickets.length === 0) this.asking.shift();
   }
 
   private freshContext(): Uint8Array {

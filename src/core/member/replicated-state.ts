@@ -10,7 +10,6 @@ import { Alarms } from "../apply/alarms.js";
 import type { AppliedFlags } from "../apply/applied-flags.js";
 import { Applier } from "../apply/applier.js";
 import { KeyAccess } from "../apply/key-access.js";
-import { Standby } from "../apply/standby.js";
 import { UsageLimits } from "../apply/usage-limits.js";
 import type { AuthStore } from "../auth/auth-store.js";
 import type { LeaseTable } from "../lease/lease-table.js";
@@ -19,7 +18,9 @@ import type { MvccStore } from "../mvcc/store.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import { decodeConfState, encodeConfState } from "../raft/codec.js";
 import { type ConfState, emptyConfState } from "../raft/types.js";
-import { commonPosition } from "../timeline/history.js";
+import type { Replication } from "../replication/contract.js";
+import { ReplicationState } from "../replication/state.js";
+import { commonPosition } from "../replication/timelines.js";
 
 export const confStateKey = "raft/confState";
 export const revisionKey = "mvcc/revision";
@@ -52,7 +53,9 @@ export class ReplicatedState {
   /** For requests that arrive. */
   readonly access: KeyAccess;
   readonly usage: UsageLimits;
-  readonly standby: Standby;
+  readonly replication: Replication;
+  /** The same object in full, for src/replication alone. */
+  readonly standby: ReplicationState;
   readonly applier: Applier;
   private configuration: ConfState;
   private configurationIndex: Index = 0;
@@ -74,8 +77,8 @@ export class ReplicatedState {
     this.access = new KeyAccess("door", { auth, leases });
     this.usage = new UsageLimits({ records, auth, store: mvcc });
     const { membership, alarms, usage } = this;
-    this.standby = new Standby({ records, store: mvcc, leases, auth, usage, alarms });
-    const { standby } = this;
+    this.standby = new ReplicationState({ records, store: mvcc, leases, auth, usage, alarms });
+    this.replication = this.standby;
     const access = new KeyAccess("log", { auth, leases });
     this.applier = new Applier(flags, {
       store: mvcc,
@@ -85,7 +88,7 @@ export class ReplicatedState {
       auth,
       access,
       usage,
-      standby,
+      replication: this.replication,
     });
     const stored = records.getState(confStateKey);
     this.configuration = stored === undefined ? emptyConfState : decodeConfState(stored);
@@ -121,12 +124,12 @@ export class ReplicatedState {
   }
 
   /** Continues from the state before, whose revisions may be others if the cluster has followed another one. */
-  agreeWith({ mvcc, standby }: ReplicatedState): void {
-    this.standby.isSettled = standby.isSettled;
-    const { histories } = standby;
-    if (histories.length === 0) return;
+  agreeWith({ mvcc, replication }: ReplicatedState): void {
+    this.replication.isSettled = replication.isSettled;
+    const { timelines } = replication;
+    if (timelines.length === 0) return;
     const { revision } = mvcc;
-    const common = commonPosition({ timelines: histories, revision }, this.standby.histories)?.revision ?? 1;
+    const common = commonPosition({ timelines, revision }, this.replication.timelines)?.revision ?? 1;
     if (common < revision) this.mvcc.agreesUpTo = common;
   }
 

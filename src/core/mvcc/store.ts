@@ -131,7 +131,7 @@ export class MvccStore {
     check: (plan: TxnPlan) => void = () => {},
     isAwaited = true,
   ): Steps<TxnResult> {
-    const plan = yield* planTxn(this, request);
+    const plan = yield* planTxn(this, request, true);
     checkPlan(this, plan);
     check(plan);
     return yield* this.inSteps((transaction) =>
@@ -148,7 +148,7 @@ export class MvccStore {
     const view = { index, log, leased, counts, held, revision, compactedRevision, gaps };
     const hold = held.hold(revision);
     try {
-      const plan = yield* this.whileHeld(hold, planTxn(view, request));
+      const plan = yield* this.whileHeld(hold, planTxn(view, request, false));
       checkPlan(this, plan);
       if (revision !== this.currentRevision || areLong(this, rangesOf(plan), revision)) {
         counts.ranges += plan.ops.length;

@@ -10,6 +10,7 @@ import { intervalOf } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import type { RevisionLog } from "./contract.js";
+import { hasOperandInGap } from "./gap-compares.js";
 import { checkReadable, type ReadableRevisions } from "./gaps.js";
 import type { KeyRevision } from "./key-leaf.js";
 import { storedLease, storedValue } from "./key-value.js";
@@ -33,17 +34,17 @@ export interface TxnPlan {
 
 /**
  * Chooses the branches. All compares, also those of nested transactions, see the store as it was before the
- * whole transaction.
+ * whole transaction. `isLogged`: the transaction is a log entry (gap-compares.ts).
  */
-export function* planTxn(view: TransactionSource, request: TxnRequest): Steps<TxnPlan> {
+export function* planTxn(view: TransactionSource, request: TxnRequest, isLogged: boolean): Steps<TxnPlan> {
   let succeeded = true;
   for (const compare of request.compares) {
-    succeeded = yield* holds(view, compare);
+    succeeded = !(isLogged && hasOperandInGap(compare, view.gaps)) && (yield* holds(view, compare));
     if (!succeeded) break;
   }
   const ops = succeeded ? request.success : request.failure;
   const nested: TxnPlan[] = [];
-  for (const op of ops) if (op.kind === "txn") nested.push(yield* planTxn(view, op.request));
+  for (const op of ops) if (op.kind === "txn") nested.push(yield* planTxn(view, op.request, isLogged));
   return { succeeded, ops, nested };
 }
 
@@ -78,7 +79,6 @@ export function checkPutTarget(view: TransactionSource, request: PutRequest): vo
 
 /** A compare over a range holds if it holds for every key in the range. */
 function* holds(view: TransactionSource, compare: Compare): Steps<boolean> {
-  if (namesLost(view, compare)) return false;
   const { start, end } = intervalOf(compare);
   let compared = false;
   let result = true;
@@ -94,11 +94,6 @@ function* holds(view: TransactionSource, compare: Compare): Steps<boolean> {
   if (compared) return result;
   // A missing key has zeros in all number fields. It has no value, not even an empty one.
   return compare.target !== CompareTarget.Value && matches(compare.result, compareMissingKey(compare));
-}
-
-/** True if the caller has seen a write that is lost. So what it knows of the key is not true here, whatever it compares. */
-function namesLost({ gaps }: TransactionSource, { operand }: Compare): boolean {
-  return (operand?.kind === "mod" || operand?.kind === "create") && gaps.has(operand.value);
 }
 
 /** Compares a field of the key with the operand: negative if it is less, zero if equal, positive if greater. */

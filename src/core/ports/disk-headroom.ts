@@ -1,18 +1,22 @@
 /**
  * The headroom on the disk of a member. A write that finds the disk full may leave its content uncertain, and then the process
  * must end. So a shortage is foreseen: clients can add no more data, and a reserve is left for all other writes.
+ *
+ * The disk may hang, so what is synchronous here answers from the last measurement.
  */
 export interface DiskHeadroom {
   /** The reason why a client can not add `bytes` now; undefined if it can. They count as used from then on. */
   shortage(bytes: number): string | undefined;
-  /** Runs `work`, which writes to the store. On a nearly full disk it gets the reserve. */
+  /** Measures the disk again. */
+  measure(): Promise<void>;
+  /** Measures the disk, and runs `work`, which writes to the store. On a nearly full disk it gets the reserve. */
   lend<Result>(work: () => Promise<Result>): Promise<Result>;
   /** True if the store can write `bytes` and the reserve is kept, or used up. If not, a flush is put off. */
   fits(bytes: number, reserve: "kept" | "used"): boolean;
   /** True if a compaction must free space before it takes more. */
   readonly isTight: boolean;
   /** Frees a part of the reserve for a write that found the disk full. False if nothing is left. */
-  giveUp(): boolean;
+  giveUp(): Promise<boolean>;
   /** True if the Raft log takes much of a disk that is nearly full. The log is then cut earlier. */
   readonly logIsLarge: boolean;
 }
@@ -20,9 +24,10 @@ export interface DiskHeadroom {
 /** A disk that never gets full. */
 export const ampleRoom: DiskHeadroom = {
   shortage: () => undefined,
+  measure: async () => {},
   lend: (work) => work(),
   fits: () => true,
   isTight: false,
-  giveUp: () => false,
+  giveUp: async () => false,
   logIsLarge: false,
 };

@@ -106,9 +106,9 @@ export interface ClusterDirectory {
   readonly members: readonly MemberRecord[];
   /** The cluster version that the answering member can work at: "3.7.0". */
   readonly release: string;
-  /** See `Standby.isSettled`. */
+  /** See `Replication.isSettled`. */
   readonly isSettled: boolean;
-  /** See `Standby.switchedTo`. */
+  /** See `Replication.switchedTo`. */
   readonly switchedTo: string;
   /** Undefined if the answering member has no --backup-dir. */
   readonly backups: BackupReport | undefined;

@@ -17,7 +17,7 @@ export interface PeerEvents {
   snapshot(message: SnapshotMessage, snapshot: ReceivedSnapshot): Promise<void> | void;
   /** The link to `peer` broke, or its queue was full: raft probes it before it sends more. */
   unreachable(peer: MemberId): void;
-  /** The process of `peer` has probably ended: its connections closed, and its port refuses new ones. */
+  /** The process of `peer` has probably ended: its connections closed, and its port refuses new ones, and no relay reaches it. */
   gone(peer: MemberId): void;
   /** Another member says that this one was removed from the cluster. */
   removed(): void;
@@ -33,14 +33,20 @@ export type PeerProgram = "etcd" | "quorate";
 
 /** What this member knows about a member at one moment. */
 export interface PeerState {
-  /** True if the link is up. */
+  /** True if the link is up, directly or through a relay. */
   readonly isActive: boolean;
+  /** The member that relays the messages, because the direct link is broken. Absent otherwise. */
+  readonly relay?: MemberId | undefined;
+  /** True if messages are overdue, and no route answers a probe (core/health/peer-route.ts). Absent otherwise. */
+  readonly isStalled?: true | undefined;
   /** True if the link is up only by the peer's own calls, because this member cannot call it. Absent otherwise. */
   readonly isUncallable?: true | undefined;
   /** How long the link has stood; 0 if it is down. */
   readonly activeMs: number;
-  /** Why the link is down. Absent while it is up, or nothing has failed yet. */
+  /** Why the direct link is down. Absent while it is up, or nothing has failed yet. */
   readonly problem?: LinkProblem | undefined;
+  /** How long the peer last took to answer an RPC that needs no disk, ms. Absent until it has answered one. */
+  readonly roundTripMs?: number | undefined;
   /** How far the peer's clock is ahead of the own one, at least; below 0 if it is behind. Absent if it was not compared. */
   readonly clockAheadMs?: number | undefined;
   /** Known from the protocol in which the peer answers. Absent while it does not. */
@@ -69,6 +75,8 @@ export interface PeerTransport {
    * and never rejects. If the message has data, these are the id under which the peer keeps the snapshot (`NextStores`).
    */
   sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean>;
+  /** A heartbeat interval has passed. `nowMs`: on the monotonic clock. */
+  tick(nowMs: number): void;
   /** `thisMember` for the own id. */
   about(id: MemberId): PeerState;
   close(): Promise<void>;

@@ -26,7 +26,7 @@ export interface SnapshotReceiver {
 }
 
 /**
- * Complete stores that may replace the one in use: those that a standby has got of another cluster. They lie beside it, and
+ * Complete stores that may replace the one in use: those that a full resync has copied from another cluster. They lie beside it, and
  * survive a restart. An id has lower-case letters, digits and hyphens, at most 64.
  */
 export interface NextStores {

@@ -75,8 +75,11 @@ function adjustFlow(state: RaftState, progress: Progress, index: number): void {
   }
 }
 
-function sendTimeoutNow(state: RaftState): void {
+export function sendTimeoutNow(state: RaftState): void {
   const to = state.leadership.transferee;
+  // The election gets a whole timeout, however long the target took to catch up. An entry appended meanwhile would make it lose.
+  if (!state.leadership.isTransfereeAsked) state.timer.electionElapsed = 0;
+  state.leadership.isTransfereeAsked = true;
   state.leadership.isReplaceable = true;
   state.trace(() => `sends MsgTimeoutNow to ${to.toString(16)} at term ${state.term}`);
   state.send({ type: "MsgTimeoutNow", to, from: state.id, term: state.term });
@@ -100,7 +103,7 @@ export function handleHeartbeatResponse(
   answerConfirmedReads(state);
 }
 
-/** Starts to transfer leadership to the sender. It fails after one election timeout. Raft thesis, section 3.10. */
+/** Starts to transfer leadership to the sender. The target has one election timeout to catch up, and one to win. Raft thesis, section 3.10. */
 export function handleTransferLeader(state: RaftState, progress: Progress, message: PlainMessage): void {
   const { leadership } = state;
   const target = message.from;
@@ -110,6 +113,7 @@ export function handleTransferLeader(state: RaftState, progress: Progress, messa
   state.trace(() => `starts to transfer leadership to ${target.toString(16)} at term ${state.term}`);
   state.timer.electionElapsed = 0;
   leadership.transferee = target;
+  leadership.isTransfereeAsked = false;
   if (progress.match === state.log.lastIndex()) sendTimeoutNow(state);
   else sendAppend(state, target);
 }

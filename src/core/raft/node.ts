@@ -10,6 +10,7 @@
  *
  * Caveat: time is counted in ticks, so the owner's clock decides how long `electionTicks` last.
  */
+
 import { assert } from "../../base/assert.js";
 import type { MemberId } from "../../base/brand.js";
 import { type ConfChange, type ConfChangeV2, toConfChangeV2 } from "./changes/conf-change.js";
@@ -17,7 +18,7 @@ import { applyConfChange, restoreConfiguration } from "./changes/put-in-force.js
 import { encodeConfChange, encodeConfChangeV2 } from "./codec.js";
 import { checkConfig, type RaftConfig } from "./config.js";
 import { startElection } from "./election.js";
-import { commitDecided } from "./leader-answers.js";
+import { commitDecided, sendTimeoutNow } from "./leader-answers.js";
 import { takesConfChange } from "./leader-proposals.js";
 import { isResponseType, type Message, noMember, type Proposal } from "./message.js";
 import { buildReady, type HandedOut, hasReady, type Ready } from "./ready.js";
@@ -134,6 +135,12 @@ export class RaftNode {
   /** Asks the current leader (this member or another) to transfer leadership to `target`. */
   transferLeadership(target: MemberId): void {
     step(this.state, { type: "MsgTransferLeader", to: this.state.id, from: target, term: 0 });
+  }
+
+  /** Lets the transferee campaign although it lacks entries. It wins only if none of those is committed. */
+  forceTransfer(): void {
+    const { state } = this;
+    if (state.role === "leader" && state.leadership.transferee !== noMember) sendTimeoutNow(state);
   }
 
   /** Ends the leader's lease early, so that this follower can vote. Ignored when reads rely on that lease. */

@@ -68,6 +68,8 @@ export interface Timer {
 export interface Leadership {
   /** Target of the current leadership transfer, or `noMember`. Raft thesis, section 3.10. */
   transferee: MemberId;
+  /** True once the target of the current transfer was asked to campaign. */
+  isTransfereeAsked: boolean;
   /**
    * True once this leader has asked another member to campaign. That request can arrive at any later time in this term, and voters
    * follow it although they hear this leader.
@@ -106,6 +108,7 @@ export class RaftState {
   readonly timer: Timer = { electionElapsed: 0, electionTimeout: 0 };
   readonly leadership: Leadership = {
     transferee: noMember,
+    isTransfereeAsked: false,
     isReplaceable: false,
     pendingConfIndex: 0,
     uncommittedBytes: 0,

@@ -8,19 +8,17 @@ import type { PeerState } from "../../core/ports/peer-transport.js";
 import { askOthers } from "../ask-others.js";
 import type { PartContext } from "../context.js";
 import type { Cluster } from "../contract.js";
-import type { Settings } from "../settings.js";
+import { type Settings, stretched, type Timers } from "../settings.js";
 import type { LeaderWatch } from "./leader-watch.js";
 
-/** The process must be gone 1.5 s after SIGTERM. A leadership transfer usually takes two round trips and two disk writes. */
-const handOverMsMax = 700;
-/** A member that has not taken over after this time is probably dead or cut off. */
-const heirMsMax = 300;
+/** A successor needs two syncs and two round trips. One that takes longer than this and the round trips is probably dead or cut off. */
+const successorSyncsMs = 300;
 /** A cluster that starts waits for the answer. */
 const settledMsMax = 500;
 
 export class ClusterControl implements Cluster {
   constructor(
-    private readonly options: Settings<"memberId" | "requestTimeoutMs">,
+    private readonly options: Settings<"memberId" | "requestTimeoutMs"> & Timers,
     private readonly deps: PartContext<"core" | "driver" | "peers" | "clock"> & {
       readonly leaders: LeaderWatch;
     },
@@ -52,9 +50,9 @@ export class ClusterControl implements Cluster {
 
   async isSettled(): Promise<boolean> {
     const { core, peers } = this.deps;
-    if (core.state.standby.isSettled) return true;
+    if (core.state.replication.isSettled) return true;
     const own = { memberId: this.options.memberId, members: this.members(), peers };
-    const answers = await askOthers("describe", undefined, settledMsMax, own);
+    const answers = await askOthers("describe", undefined, stretched(settledMsMax, this.options), own);
     return answers.some(({ answer }) => answer !== "silent" && answer.isSettled);
   }
 
@@ -67,6 +65,8 @@ export class ClusterControl implements Cluster {
     if (core.raft.state.leader !== this.options.memberId) throw storeError("NotLeader");
     const member = core.state.membership.member(target);
     if (member === undefined || member.isLearner) throw storeError("BadLeaderTransferee");
+    // Raft would take this for the order to abort a transfer that is under way.
+    if (target === this.options.memberId) return;
     driver.push({ type: "transferLeadership", target });
     const limitMs = Math.min(caller.untilMs - clock.monotonicMs(), this.options.requestTimeoutMs);
     if (!(await leaders.until((leader) => leader === target, { limitMs, clock })))
@@ -74,31 +74,42 @@ export class ClusterControl implements Cluster {
   }
 
   /**
-   * A leader that stops hands over first, so that the others need not wait for an election timeout. If the first heir
-   * does not take over, the next one is asked. If none does, this member leads on. If some voters are `isFit`, no other one is asked.
+   * Transfers leadership, so that the others need not wait for an election timeout. If the first successor does not take over, the next
+   * one is asked. If some voters are `isFit`, no other one is asked. Resolves within `limitMs`; this member may still lead then.
+   *
+   * Writes resume at once only if nobody was asked to campaign. Otherwise they wait until Raft ends the transfer: a new entry would make
+   * the successor lose the election that deposes this leader.
    */
-  async handOver(isFit: (id: MemberId) => boolean = () => true): Promise<void> {
+  async handOver(
+    isFit: (id: MemberId) => boolean = () => true,
+    limitMs = Number.POSITIVE_INFINITY,
+  ): Promise<void> {
     const { core, driver, leaders, clock } = this.deps;
+    const { state } = core.raft;
     const { memberId } = this.options;
-    const untilMs = clock.monotonicMs() + handOverMsMax;
+    const untilMs = clock.monotonicMs() + limitMs;
     const isOver = (leader: MemberId): boolean => leader !== memberId && leader !== 0n;
-    const leads = (): boolean => core.raft.state.role === "leader";
-    const heirs = this.heirs();
-    for (const heir of heirs.some(isFit) ? heirs.filter(isFit) : heirs) {
-      const leftMs = untilMs - clock.monotonicMs();
-      if (!leads() || leftMs <= 0) break;
-      driver.push({ type: "transferLeadership", target: heir });
-      if (await leaders.until(isOver, { limitMs: Math.min(heirMsMax, leftMs), clock })) return;
+    const leads = (): boolean => state.role === "leader";
+    const successors = this.successors();
+    const roundTripMs = Math.max(0, ...successors.map((id) => this.about(id).roundTripMs ?? 0));
+    const awaitSuccessor = (): Promise<boolean> => {
+      const leftMs = Math.max(0, untilMs - clock.monotonicMs());
+      return leaders.until(isOver, { limitMs: Math.min(successorSyncsMs + 2 * roundTripMs, leftMs), clock });
+    };
+    for (const target of successors.some(isFit) ? successors.filter(isFit) : successors) {
+      if (!leads() || clock.monotonicMs() >= untilMs) break;
+      driver.push({ type: "transferLeadership", target });
+      if (await awaitSuccessor()) return;
     }
-    if (leads()) driver.push({ type: "transferLeadership", target: memberId });
-    else await leaders.until(isOver, { limitMs: Math.max(0, untilMs - clock.monotonicMs()), clock });
+    if (!leads()) await awaitSuccessor();
+    else if (!state.leadership.isReplaceable) driver.push({ type: "transferLeadership", target: memberId });
   }
 
   /**
    * The voters that this leader reaches, those with the longest log first. Raft alone can not tell: it counts a member
    * as active for up to one election timeout after its end.
    */
-  private heirs(): readonly MemberId[] {
+  private successors(): readonly MemberId[] {
     const { core, peers } = this.deps;
     return [...core.raft.state.tracker.progress]
       .filter(([id, { isLearner }]) => id !== this.options.memberId && !isLearner && peers.about(id).isActive)

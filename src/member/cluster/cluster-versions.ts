@@ -19,7 +19,7 @@ import { askOthers } from "../ask-others.js";
 import type { PartContext } from "../context.js";
 import type { Versions } from "../contract.js";
 import type { MemberRequests } from "../requests/requests.js";
-import type { Settings } from "../settings.js";
+import { type Settings, stretched, type Timers } from "../settings.js";
 
 const caller = "member/cluster-versions";
 /** As in etcd. */
@@ -30,7 +30,7 @@ export class ClusterVersions implements Versions {
   private announced: string | undefined;
 
   constructor(
-    private readonly options: Settings<"memberId" | "clusterVersion">,
+    private readonly options: Settings<"memberId" | "clusterVersion"> & Timers,
     private readonly deps: PartContext<"core" | "peers" | "logger"> & { readonly requests: MemberRequests },
   ) {}
 
@@ -131,7 +131,7 @@ export class ClusterVersions implements Versions {
   private async releases(): Promise<readonly string[]> {
     const { memberId } = this.options;
     const others = { memberId, members: this.membership.members(), peers: this.deps.peers };
-    const heard = await askOthers("describe", undefined, answerMsMax, others);
+    const heard = await askOthers("describe", undefined, stretched(answerMsMax, this.options), others);
     const own = offeredVersion(this.options.clusterVersion, this.membership);
     return [own, ...heard.map(({ answer }) => (answer === "silent" ? answer : answer.release))];
   }

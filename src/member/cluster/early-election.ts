@@ -63,7 +63,7 @@ export class EarlyElection {
   }
 
   private gone(peer: MemberId): void {
-    const { core, driver, clock, logger } = this.deps;
+    const { core, driver, clock, logger, peers } = this.deps;
     const { leader, term, tracker } = core.raft.state;
     if (peer !== leader || this.cancel !== undefined) return;
     const waitMs = this.currentReleaseTerm === term ? forgetLeaderMs : forgetOlderLeaderMs;
@@ -76,8 +76,9 @@ export class EarlyElection {
       driver.push({ type: "forgetLeader" });
       const voters = jointVoterIds(tracker.config).filter((id) => id !== peer);
       const rank = voters.indexOf(this.options.memberId);
-      // An election takes two round trips and two syncs. Operators set the heartbeat interval to more than a round trip.
-      const slotMs = this.options.heartbeatMs / 3;
+      // An election takes two syncs and two round trips.
+      const roundTripMs = Math.max(0, ...voters.map((id) => peers.about(id).roundTripMs ?? 0));
+      const slotMs = this.options.heartbeatMs / 3 + 2 * roundTripMs;
       if (rank >= 0)
         this.campaign(term, firstCampaignMs + rank * slotMs, voters.length * slotMs, campaignsMax);
     });

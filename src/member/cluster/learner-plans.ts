@@ -14,7 +14,7 @@ import { ConfChangeTransition, ConfChangeType } from "../../core/raft/changes/co
 import type { PartContext } from "../context.js";
 import { pause } from "../pause.js";
 import type { MemberRequests } from "../requests/requests.js";
-import type { Settings } from "../settings.js";
+import { type Settings, stretched, type Timers } from "../settings.js";
 import type { ChangeDecisions } from "./change-decisions.js";
 
 export const planIntervalMs = 1_000;
@@ -27,7 +27,7 @@ export class LearnerPlans {
   private attempts = 0;
 
   constructor(
-    private readonly options: Settings<"memberId">,
+    private readonly options: Settings<"memberId"> & Timers,
     private readonly deps: PartContext<"core" | "clock" | "logger"> & {
       readonly decisions: ChangeDecisions;
       readonly requests: MemberRequests;
@@ -41,7 +41,9 @@ export class LearnerPlans {
     if (plans.length === 0 || core.raft.state.role !== "leader") return;
     const [learner, plan] = plans[this.attempts++ % plans.length]!;
     try {
-      await decisions.inTurn(attemptMs, (caller) => this.carryOut(learner, plan, caller));
+      await decisions.inTurn(stretched(attemptMs, this.options), (caller) =>
+        this.carryOut(learner, plan, caller),
+      );
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       const fields = { "member-id": learner.toString(16), error: error.message };

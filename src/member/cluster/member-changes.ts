@@ -9,7 +9,7 @@ import type { ChangeDecision } from "../../core/ports/peer-rpcs.js";
 import type { PartContext } from "../context.js";
 import type { Changes } from "../contract.js";
 import { pause } from "../pause.js";
-import type { Settings } from "../settings.js";
+import { type Settings, stretched, type Timers } from "../settings.js";
 import { askLeader } from "./ask-leader.js";
 import type { ChangeDecisions } from "./change-decisions.js";
 import type { LeaderWatch } from "./leader-watch.js";
@@ -26,7 +26,7 @@ export class MemberChanges implements Changes {
   private stopped = false;
 
   constructor(
-    private readonly options: Settings<"memberId" | "requestTimeoutMs">,
+    private readonly options: Settings<"memberId" | "requestTimeoutMs"> & Timers,
     private readonly deps: PartContext<"core" | "peers" | "clock"> & {
       readonly decisions: ChangeDecisions;
       readonly leaders: LeaderWatch;
@@ -43,7 +43,7 @@ export class MemberChanges implements Changes {
     const startedMs = clock.monotonicMs();
     const untilMs =
       change.kind === "repair"
-        ? startedMs + repairMs
+        ? startedMs + stretched(repairMs, this.options)
         : Math.min(startedMs + this.options.requestTimeoutMs, caller.untilMs);
     const isStopped = (): boolean => this.stopped;
     const deps = { leaders, clock, isStopped };

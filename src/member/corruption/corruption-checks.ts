@@ -22,7 +22,7 @@ import { formatId } from "../ids.js";
 import { pause } from "../pause.js";
 import { repeat } from "../repeat.js";
 import type { MemberRequests } from "../requests/requests.js";
-import type { Settings } from "../settings.js";
+import { type Settings, stretched, type Timers } from "../settings.js";
 import { endAlarm, raiseAlarm } from "../upkeep/alarm-request.js";
 import type { Hashes } from "./hash.js";
 
@@ -44,7 +44,7 @@ export class CorruptionChecks {
 
   constructor(
     /** With an interval of 0, a check is never made. */
-    private readonly options: Settings<"memberId" | "corruptCheckMs" | "compactHashCheckMs">,
+    private readonly options: Settings<"memberId" | "corruptCheckMs" | "compactHashCheckMs"> & Timers,
     private readonly deps: PartContext<"core" | "peers" | "clock" | "logger" | "fail"> & {
       readonly hashes: Hashes;
       readonly requests: MemberRequests;
@@ -238,7 +238,7 @@ export class CorruptionChecks {
   private async untilLinked(): Promise<void> {
     const { core, peers, clock } = this.deps;
     const members = core.state.membership.members();
-    const untilMs = clock.monotonicMs() + linksMsMax;
+    const untilMs = clock.monotonicMs() + stretched(linksMsMax, this.options);
     while (clock.monotonicMs() < untilMs && !members.every(({ id }) => peers.about(id).isActive)) {
       await pause(clock, linksLookMs);
     }

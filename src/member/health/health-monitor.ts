@@ -2,6 +2,7 @@
  * Feeds the health detector (core/health/detector.ts) on the member's ticks, publishes its verdict, and transfers leadership off a
  * degraded leader. An idle, healthy member runs no timer and sends no message for this.
  */
+import { assert } from "../../base/assert.js";
 import type { Index, MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { HealthDetector, healthFigures, isSilent, type Symptoms } from "../../core/health/detector.js";
@@ -13,24 +14,23 @@ import type { PartContext } from "../context.js";
 import type { LogBacklog } from "../log-backlog.js";
 import type { RaftOutput } from "../raft-output.js";
 import type { MemberRequests } from "../requests/requests.js";
-import type { Settings } from "../settings.js";
+import { type Settings, stretched, type Timers } from "../settings.js";
 import { CpuWaitGauge, RecentSamples } from "./gauges.js";
 import type { MemberHealth } from "./member-health.js";
-import type { PeerProbes } from "./peer-probes.js";
+import { PeerProbes } from "./peer-probes.js";
 
 /** A peer is out of contact when this many steps have ended without a heartbeat or a response to one. */
 const contactSteps = 2;
-/** A member that starts may look for its first leader for this many steps without being called cut off. */
-const startSteps = 30;
+/** A member that starts may look for its first leader for this long without being called cut off. */
+const startMs = 3_000;
 /** The wait for a CPU is measured for this many steps after work, or after a probe of another member. */
 const busySteps = 10;
-/** Steps between two attempts to transfer leadership. Writes wait during each. */
-const transferPauseSteps = 100;
+/** Time between two attempts to transfer leadership. Writes can wait for an election timeout during each. */
+const transferPauseMs = 10_000;
 
 export interface HealthMonitorDeps
-  extends PartContext<"core" | "driver" | "clock" | "cpuTimeMs" | "logger" | "fail"> {
+  extends PartContext<"core" | "driver" | "peers" | "clock" | "cpuTimeMs" | "logger" | "fail"> {
   readonly health: MemberHealth;
-  readonly probes: PeerProbes;
   readonly backlog: LogBacklog;
   readonly output: RaftOutput;
   readonly requests: MemberRequests;
@@ -41,21 +41,25 @@ export class HealthMonitor {
   private readonly detector = new HealthDetector();
   private readonly syncsMs = new RecentSamples();
   private readonly cpu: CpuWaitGauge;
+  private readonly probes: PeerProbes;
   private readonly stepMs: number;
   private steppedMs = 0;
   /** Counts the steps. The fields below name steps by it. */
   private now = 0;
   private readonly heardAt = new Map<MemberId, number>();
-  private readonly until = { starting: startSteps, busy: 0, transferPaused: 0 };
+  private readonly until = { starting: 0, busy: 0, transferPaused: 0 };
   /** A commit index that is not applied yet, and the step in which it was seen. */
   private unapplied: { readonly index: Index; readonly at: number } | undefined;
 
   constructor(
-    private readonly options: Settings<"memberId" | "heartbeatMs" | "degradedMitigation">,
+    private readonly options: Settings<"memberId" | "degradedMitigation"> & Timers,
     private readonly deps: HealthMonitorDeps,
   ) {
     const { driver, output } = deps;
     this.stepMs = Math.max(options.heartbeatMs, healthFigures.stepMsMin);
+    this.until.starting = this.stepsIn(startMs);
+    const timeoutMs = options.heartbeatMs * options.electionTicks;
+    this.probes = new PeerProbes({ timeoutMs, stepMs: this.stepMs }, deps);
     this.cpu = new CpuWaitGauge(deps);
     output.onSynced((durationMs, nowMs) => this.syncsMs.add(durationMs, nowMs));
     driver.onHeartbeat((from) => this.heardAt.set(from, this.now));
@@ -72,12 +76,12 @@ export class HealthMonitor {
 
   /** Answers the probe of another member. */
   vitals(): Vitals {
-    const { core, driver, clock, probes } = this.deps;
+    const { core, driver, clock } = this.deps;
     // A follower that rests has not counted the ticks since its last heartbeat.
     driver.stayAwake();
     this.until.busy = this.now + busySteps;
     const nowMs = clock.monotonicMs();
-    const leader = probes.peer(core.raft.state.leader);
+    const leader = this.probes.peer(core.raft.state.leader);
     return {
       syncMs: Math.max(this.syncsMs.median(nowMs) ?? this.syncsMs.last, this.writeAgeMs(nowMs)),
       cpuWaitMs: this.cpu.waitsMs.median(nowMs),
@@ -93,8 +97,8 @@ export class HealthMonitor {
   }
 
   private step(nowMs: number): void {
-    const { detector, until } = this;
-    const { core, driver, probes, health } = this.deps;
+    const { detector, probes, until } = this;
+    const { core, driver, health } = this.deps;
     const { tracker } = core.raft.state;
     if (tracker.progress.size <= 1 && detector.degradation === undefined) return;
     const own = this.symptoms(nowMs);
@@ -116,9 +120,14 @@ export class HealthMonitor {
     health.update(degradation, healthyPeers);
     if (!this.options.degradedMitigation || successors.length === 0) return;
     if (this.now < this.until.transferPaused || core.raft.state.leadership.transferee !== noMember) return;
-    this.until.transferPaused = this.now + transferPauseSteps;
+    this.until.transferPaused = this.now + this.stepsIn(transferPauseMs);
+    assert(!successors.includes(this.options.memberId), "a member is not its own successor");
     logger.warn("member/health", "transferring leadership off this degraded member", { cause: degradation });
     cluster.handOver((id) => successors.includes(id)).catch(fail);
+  }
+
+  private stepsIn(defaultMs: number): number {
+    return stretched(defaultMs, this.options) / this.stepMs;
   }
 
   private symptoms(nowMs: number): Symptoms {
@@ -155,7 +164,6 @@ export class HealthMonitor {
   }
 
   private writeAgeMs(nowMs: number): number {
-    const batch = this.deps.backlog.writing[0];
-    return batch?.isTimed === true ? nowMs - batch.startedMs : 0;
+    return nowMs - (this.deps.backlog.writing[0]?.startedMs ?? nowMs);
   }
 }

@@ -1,4 +1,5 @@
 /** The health of this member and its peers, as the services see it (`Health` in contract.ts). */
+import { assert } from "../../base/assert.js";
 import type { MemberId } from "../../base/brand.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { type Degradation, servesDespite } from "../../core/health/degradation.js";
@@ -25,12 +26,16 @@ export class MemberHealth implements Health {
     return () => this.listeners.delete(listener);
   }
 
-  withdraw(select: (caller: Caller) => boolean): void {
-    this.deps.requests.withdraw(select);
+  withdraw(select: (caller: Caller) => boolean, error?: Error): void {
+    this.deps.requests.withdraw(select, error);
   }
 
   /** Takes a new verdict, and tells the listeners if it differs from the last. */
   update(degradation: Degradation | undefined, healthyPeers: readonly MemberId[]): void {
+    assert(
+      degradation !== undefined || healthyPeers.length === 0,
+      "only a degraded member names healthy peers",
+    );
     const before = this.healthyPeers;
     const hasSamePeers =
       before.length === healthyPeers.length && before.every((id, at) => id === healthyPeers[at]);

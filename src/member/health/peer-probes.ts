@@ -1,4 +1,5 @@
 /** Asks the other voters for their vitals, with at most one RPC in flight to each. */
+import { assert } from "../../base/assert.js";
 import type { MemberId } from "../../base/brand.js";
 import { isStoreError } from "../../base/etcd/errors.js";
 import type { ProbedPeer, Vitals } from "../../core/health/vitals.js";
@@ -10,20 +11,28 @@ export class PeerProbes {
   private readonly inFlight = new Set<MemberId>();
 
   constructor(
-    private readonly options: { readonly timeoutMs: number },
+    private readonly options: { readonly timeoutMs: number; readonly stepMs: number },
     private readonly deps: PartContext<"peers">,
   ) {}
 
   /** Returns what is known of `voters`, and probes them again. Without voters, it forgets the answers. */
   step(voters: readonly MemberId[]): readonly ProbedPeer[] {
     if (voters.length + this.probes.size === 0) return [];
+    const { timeoutMs, stepMs } = this.options;
     const before = this.probes;
     this.probes = new Map();
     return voters.map((id) => {
-      const { isActive, isUncallable } = this.deps.peers.about(id);
+      const { isActive, isUncallable, roundTripMs = 0 } = this.deps.peers.about(id);
       const { silentSteps = 0, vitals } = before.get(id) ?? {};
+      const delaySteps = Math.floor((2 * Math.min(roundTripMs, timeoutMs)) / stepMs);
       // A peer whose link has closed is no target for calls or leadership.
-      const peer = { id, silentSteps, vitals: isActive ? vitals : undefined, isCallable: !isUncallable };
+      const peer = {
+        id,
+        silentSteps,
+        delaySteps,
+        vitals: isActive ? vitals : undefined,
+        isCallable: !isUncallable,
+      };
       this.probes.set(id, { ...peer, silentSteps: silentSteps + 1 });
       // Without a link, each RPC would open a connection of its own.
       if (isActive && !isUncallable && !this.inFlight.has(id)) void this.probe(id);
@@ -49,10 +58,12 @@ export class PeerProbes {
   }
 
   private async probe(id: MemberId): Promise<void> {
+    assert(!this.inFlight.has(id), "at most one probe is in flight to a peer");
     this.inFlight.add(id);
     try {
       const vitals = await this.ask(id);
-      if (this.probes.has(id)) this.probes.set(id, { id, silentSteps: 0, vitals, isCallable: true });
+      const peer = this.probes.get(id);
+      if (peer !== undefined) this.probes.set(id, { ...peer, silentSteps: 0, vitals, isCallable: true });
     } catch {
       // The peer stays silent.
     } finally {

@@ -22,11 +22,12 @@ import { type Caller, ownServer } from "../../core/auth/caller.js";
 import type { Effects, ProposedRequests } from "../../core/member/events.js";
 import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/own-program.js";
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
+import { withoutGapOperands } from "../../core/mvcc/gap-compares.js";
 import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-change.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";
-import type { Settings } from "../settings.js";
+import { type Settings, stretched, type Timers } from "../settings.js";
 import { RequestIds } from "./request-ids.js";
 import { Waiter, WaitTable } from "./waiters.js";
 
@@ -43,7 +44,7 @@ class Request<Value> extends Waiter<Value> {
   }
 }
 
-/** See `applyAnnounced`. Acknowledgements take a round trip and a sync; after so long, a default election timeout, the quorum is gone. */
+/** See `applyAnnounced`. Acknowledgements take a round trip and a sync; after so long, an election timeout, the quorum is gone. */
 const announcedWaitMsMax = 1_000;
 
 class Proposal extends Request<ApplyResult> implements Measured {
@@ -80,7 +81,7 @@ export class MemberRequests implements Requests {
   readonly failures = { proposals: 0, reads: 0 };
 
   constructor(
-    private readonly options: Settings<"memberId" | "requestBytesMax" | "requestTimeoutMs">,
+    private readonly options: Settings<"memberId" | "requestBytesMax" | "requestTimeoutMs"> & Timers,
     private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "random" | "requestTimes"> & {
       readonly leaders: LeaderWatch;
     },
@@ -124,14 +125,19 @@ export class MemberRequests implements Requests {
         own.subject,
       );
     }
-    const isNested = field === RequestField.Txn && needsNesting(core.state.membership);
     const canonical = canonicalRequest(field, body);
-    const done = isNested ? this.proposeNested(canonical, caller) : this.proposeAs(field, canonical, caller);
+    const done =
+      field === RequestField.Txn
+        ? this.proposeTxn(canonical, caller)
+        : this.proposeAs(field, canonical, caller);
     // The applier answers each request with its kind of result.
     return done as Later<ResultOf<Field>>;
   }
 
-  private proposeNested(body: Uint8Array, caller: Caller): Later<ApplyResult> {
+  private proposeTxn(canonical: Uint8Array, caller: Caller): Later<ApplyResult> {
+    const { mvcc, membership } = this.deps.core.state;
+    const body = withoutGapOperands(canonical, mvcc.gaps);
+    if (!needsNesting(membership)) return this.proposeAs(RequestField.Txn, body, caller);
     const request = decodeTxnRequest(body);
     const done = new Later<ApplyResult>();
     this.proposeAs(RequestField.Txn, nestRanges(body), caller).settle({
@@ -183,7 +189,7 @@ export class MemberRequests implements Requests {
     const { core, clock } = this.deps;
     const { role, early } = core.raft.state;
     if (role !== "leader" || core.applied >= early.announced) return;
-    const untilMs = clock.monotonicMs() + announcedWaitMsMax;
+    const untilMs = clock.monotonicMs() + stretched(announcedWaitMsMax, this.options);
     try {
       await this.linearize({ ...ownServer, untilMs });
     } catch (error) {
@@ -237,7 +243,7 @@ export class MemberRequests implements Requests {
   }
 
   /** As `Health.withdraw`. Not to be called within a turn before its step "answers", which notes what was proposed. */
-  withdraw(select: (caller: Caller) => boolean): void {
+  withdraw(select: (caller: Caller) => boolean, error: Error = notBegunError()): void {
     const unproposed = [...this.proposals.entries()]
       .filter(([, { term, data, caller }]) => term === 0 && data !== undefined && select(caller))
       .map(([ticket]) => ticket);
@@ -247,10 +253,10 @@ export class MemberRequests implements Requests {
     // The core must not propose what the client sends to another member.
     this.deps.driver.push({ type: "abandon", ids: unproposed.map((ticket) => this.ids.of(ticket)), reads });
     for (const ticket of unproposed) {
-      const proposal = this.proposals.reject(ticket, notBegunError());
+      const proposal = this.proposals.reject(ticket, error);
       if (proposal !== undefined) this.release(proposal);
     }
-    for (const ticket of reads) this.reads.reject(ticket, notBegunError());
+    for (const ticket of reads) this.reads.reject(ticket, error);
   }
 
   /** Gives up all requests. What was proposed may still be applied by the other members. */

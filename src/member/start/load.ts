@@ -44,7 +44,7 @@ export async function load(
     else if (ports.headroom.logIsLarge) await compactLog(opened.log, { ...store.durableApplied, confState });
     if (forceNewCluster && memoryLog.lastIndex() > 0) {
       const applied = store.durableApplied.index;
-      const timeline = { hasId: state.standby.histories.length > 0, nextId: randomId(ports.random) };
+      const timeline = { hasId: state.replication.timelines.length > 0, nextId: randomId(ports.random) };
       const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline });
       await opened.log.append([lone], { mustSync: true });
       memoryLog.append(lone.entries);

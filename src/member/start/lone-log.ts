@@ -9,7 +9,6 @@
 import type { Index, MemberId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";
-import { isRoleEntry } from "../../core/apply/store-entries.js";
 import { anonymous } from "../../core/auth/caller.js";
 import { encodeChangeContext } from "../../core/membership/member-record.js";
 import type { LogAppend } from "../../core/ports/durable-log.js";
@@ -22,6 +21,7 @@ import {
 import { encodeConfChange, entryConfChange } from "../../core/raft/codec.js";
 import type { MemoryLog } from "../../core/raft/log-store.js";
 import { type ConfState, type Entry, EntryType, type HardState } from "../../core/raft/types.js";
+import { isRoleEntry } from "../../core/replication/store-entries.js";
 import { SiteEntry } from "../../gen/quorate.js";
 
 export interface LoneLogOptions {
@@ -63,7 +63,7 @@ function hasRoleEntry(log: MemoryLog, after: Index): boolean {
   return false;
 }
 
-/** At any revision, and without a gap, as in etcd. It has no effect in a standby. */
+/** At any revision, and without a gap, as in etcd. It has no effect in a read-only cluster. */
 function timelineStart(history: string): Uint8Array {
   const value = { history, firstRevision: 0n, divergedRevision: BigInt(Number.MAX_SAFE_INTEGER) };
   const body = SiteEntry.encode({ step: { $case: "timelineStarted", value } }).finish();

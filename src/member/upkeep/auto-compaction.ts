@@ -47,8 +47,8 @@ export function autoCompact(
   };
   const look = async (isStopped: () => boolean): Promise<void> => {
     const revision = retention.look(sight());
-    // The cluster that a standby follows decides what both compact.
-    const decides = core.raft.state.role === "leader" && !core.state.standby.isClosed;
+    // The primary decides what both sites compact.
+    const decides = core.raft.state.role === "leader" && !core.state.replication.isReadOnly;
     if (revision !== undefined && decides) await compact(revision, isStopped);
   };
   return repeat(retention.lookIntervalMs, look, deps).stop;

@@ -68,8 +68,8 @@ export function keepQuotaAlarm(
     }
   };
   const look = async (isStopped: () => boolean): Promise<void> => {
-    // The alarms of a standby are those of the cluster that it follows.
-    if (core.state.standby.isClosed) return;
+    // A read-only cluster has the alarms of the primary.
+    if (core.state.replication.isReadOnly) return;
     const { spaceLeftBytes } = keys;
     const alarms = core.state.alarms.list("NOSPACE");
     // Only a new write raises the alarm, as in etcd. So an operator can disarm it to delete and compact.

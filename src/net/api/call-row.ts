@@ -18,12 +18,17 @@ export interface CallRow<Request> {
    * from here. A test compares it with `keyFields` (json/key-fields.ts), which the proxy reads.
    */
   readonly keys?: (request: Request) => NamedKeys;
+  /** Router and proxy read this before they send a call again. */
+  readonly effect: Effect | ((request: Request) => Effect);
   readonly logged: Logged | ((request: Request) => Logged);
   /** For the audit log: what a request is about other than `keys`. Undefined: the names and ids among its fields. */
   readonly about?: ((request: Request) => About) | undefined;
   /** False: limits of requests do not count it. */
   readonly limited?: false;
 }
+
+/** "read": a second attempt does no harm, whatever became of the first. That includes logins and keep-alives. */
+export type Effect = "read" | "write";
 
 export interface Needs<Request> {
   /** True if a request needs a member with a vote. Learners refuse such requests, as in etcd. */
@@ -33,8 +38,9 @@ export interface Needs<Request> {
 }
 
 /** Of the calls by which administrators change the cluster. */
-export const administration: Pick<CallRow<unknown>, "needs" | "logged"> = {
+export const administration: Pick<CallRow<unknown>, "needs" | "effect" | "logged"> = {
   needs: { voter: true, caller: "admin" },
+  effect: "write",
   logged: "each",
 };
 

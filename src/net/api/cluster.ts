@@ -32,6 +32,7 @@ export function clusterMethods(member: Member): readonly ServiceMethod[] {
     unary(ClusterDefinition, "memberList", {
       json: ["cluster/member/list"],
       needs: { voter: true, caller: "name" },
+      effect: "read",
       logged: "refusals",
       handle: async (request, caller) => {
         if (request.linearizable) await member.requests.linearize(caller);

@@ -20,9 +20,9 @@ export function degradationText({ degradation }: Pick<Health, "degradation">): s
   return degradation && causes[degradation].text;
 }
 
-/** Why load balancers should prefer other members; undefined if they should not. */
+/** Why load balancers should prefer other members. Undefined while this one serves, even if degraded: orchestrators would replace it. */
 export function unreadyText(health: Health): string | undefined {
-  return health.mitigates ? degradationText(health) : undefined;
+  return health.canServe ? undefined : degradationText(health);
 }
 
 /**

@@ -56,12 +56,14 @@ const leading: SharedRow<ProclaimRequest | ResignRequest> = {
     },
   },
   keys: ({ leader }) => (leader === undefined ? changing() : changing(oneKey(leader.key))),
+  effect: "write",
   logged: "changes of keys",
 };
 
 const observing: SharedRow<LeaderRequest> = {
   needs: { voter: true, caller: "its keys" },
   keys: ({ name }) => reading(candidates(name)),
+  effect: "read",
   logged: "refusals",
 };
 

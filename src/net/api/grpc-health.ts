@@ -3,8 +3,8 @@
  * whether the server answers calls. It does not report whether the cluster has a leader; `/readyz` does. A learner refuses these
  * calls, as it refuses most others.
  *
- * A member whose cluster accepts no writes, because it follows another one or has handed over, is not serving. Nor is a degraded member that
- * knows a healthy one.
+ * A member whose cluster accepts no writes, because it follows another one or has handed over, is not serving. Nor is a member that
+ * lags or is cut off, and knows a healthy one.
  */
 import type { Clock } from "../../core/ports/clock.js";
 import {
@@ -76,7 +76,12 @@ export class ServingStatus {
 }
 
 export function grpcHealthMethods(server: ServingStatus): readonly ServiceMethod[] {
-  const row = { json: [], needs: { voter: true, caller: "nothing" }, logged: "refusals" } as const;
+  const row = {
+    json: [],
+    needs: { voter: true, caller: "nothing" },
+    effect: "read",
+    logged: "refusals",
+  } as const;
   const check = ({ service }: HealthCheckRequest): HealthCheckResponse => {
     if (service !== wholeServer) throw new RpcStatus(StatusCode.NotFound, "unknown service");
     return server.response;

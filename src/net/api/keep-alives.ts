@@ -16,10 +16,9 @@ import { decodeLeaseId, encodeLeaseId } from "../../core/apply/lease-requests.js
 import type { Caller } from "../../core/auth/caller.js";
 import type { KeptSeconds } from "../../core/lease/renewal.js";
 import { headerBytes } from "../../core/mvcc/encode.js";
-import type { RequestStream, ResponseSink } from "../../http2/rpc.js";
+import type { RequestStream, RequestTaker, ResponseSink } from "../../http2/rpc.js";
 import type { HeaderFields, Member } from "../../member/contract.js";
 import type { CallRow } from "./call-row.js";
-import type { Handover, MovableTaker } from "./routing/streams.js";
 import type { Admit, BidiService } from "./service.js";
 
 type Renewing = Pick<Member, "header" | "leases">;
@@ -37,6 +36,7 @@ export function keepAliveMethod(
     json: ["lease/keepalive"],
     needs,
     limited: false, // A refused renewal would end the lease.
+    effect: "read",
     logged: "refusals",
     decode: decodeLeaseId,
     decodeInPlace: decodeLeaseId,
@@ -76,13 +76,11 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
   }
 }
 
-class KeepAlives implements MovableTaker<LeaseId> {
+class KeepAlives implements RequestTaker<LeaseId> {
   /** The answers that are not sent yet. */
   private first: KeptAlive | undefined;
   private last: KeptAlive | undefined;
   private count = 0;
-  /** The request that waits for `admit`. */
-  private unadmitted: LeaseId | undefined;
   /** True while no answer may be sent: the client is behind, or an answer has failed. */
   private isHalted = false;
   private wake: (() => void) | undefined;
@@ -108,13 +106,7 @@ class KeepAlives implements MovableTaker<LeaseId> {
 
   take(id: LeaseId): Promise<void> | undefined {
     const caller = this.admit(id);
-    if (!(caller instanceof Promise)) return this.renew(id, caller);
-    this.unadmitted = id;
-    return caller.then((late) => {
-      if (this.unadmitted === undefined) return undefined;
-      this.unadmitted = undefined;
-      return this.renew(id, late);
-    });
+    return caller instanceof Promise ? caller.then((late) => this.renew(id, late)) : this.renew(id, caller);
   }
 
   private renew(id: LeaseId, caller: Caller): Promise<void> | undefined {
@@ -134,18 +126,6 @@ class KeepAlives implements MovableTaker<LeaseId> {
     }
     const { keepAlivesPerStreamMax } = limits;
     return this.count < keepAlivesPerStreamMax ? undefined : this.fewerThan(keepAlivesPerStreamMax);
-  }
-
-  /** A lease may be renewed twice, so the other member gets every request that has no answer yet. */
-  handOver(): Handover<LeaseId> {
-    const requests: LeaseId[] = [];
-    for (let answer = this.first; answer !== undefined; answer = answer.next) requests.push(answer.id);
-    if (this.unadmitted !== undefined) requests.push(this.unadmitted);
-    this.unadmitted = undefined;
-    this.first = undefined;
-    this.count = 0;
-    this.wake?.();
-    return { requests, isNews: () => true };
   }
 
   /** Sends the known answers up to the first that is missing. */

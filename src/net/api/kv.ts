@@ -155,6 +155,7 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
       caller: ({ message }, identity, { keys }) => keys.checkPut(identity, message),
     },
     keys: ({ message }) => changing(oneKey(message.key)),
+    effect: "write",
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
     keep: copier(decodePutRequest),
@@ -179,6 +180,7 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
       caller: ({ message }, identity, { keys }) => keys.checkDeleteRange(identity, message),
     },
     keys: ({ message }) => changing(message),
+    effect: "write",
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
     keep: copier(decodeDeleteRangeRequest),
@@ -250,6 +252,7 @@ function txnMethod(
       },
     },
     keys: ({ message }) => ("compares" in message ? keysIn(message) : reading()),
+    effect: ({ message }) => (message instanceof StoreError || !isTxnReadOnly(message) ? "write" : "read"),
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
     keep,
@@ -314,6 +317,7 @@ function compactMethod(member: Member): UnaryService<Received<CompactionRequest>
     path: "/etcdserverpb.KV/Compact",
     json: ["kv/compaction"],
     needs: { voter: true, caller: "admin" },
+    effect: "write",
     logged: "each",
     about: ({ message }) => ({ revision: String(message.revision) }),
     decode: keepBytes(decodeCompactionRequest),

@@ -50,7 +50,7 @@ export function candidateKey(name: Uint8Array, lease: LeaseId): Uint8Array {
   return concatBytes([name, utf8Bytes(`/${lease.toString(16)}`)]);
 }
 
-export type SharedRow<Request> = Pick<CallRow<Request>, "needs" | "keys" | "logged">;
+export type SharedRow<Request> = Pick<CallRow<Request>, "needs" | "keys" | "effect" | "logged">;
 
 /** Of the calls that enter the queue. */
 export const entering: SharedRow<LockRequest | CampaignRequest> = {
@@ -65,6 +65,7 @@ export const entering: SharedRow<LockRequest | CampaignRequest> = {
   },
   // Until a candidate has a lease, the whole queue stands for its key.
   keys: ({ name }) => changing(candidates(name)),
+  effect: "write",
   logged: "changes of keys",
 };
 

@@ -79,6 +79,7 @@ function grantMethod(member: Member, options: LeaseOptions): ServiceMethod {
   return unary(LeaseDefinition, "leaseGrant", {
     json: ["lease/grant"],
     needs: { voter: true, caller: "name" },
+    effect: "write",
     logged: "each",
     handle: async ({ ID, TTL }, caller, call) => {
       const wanted = { id: ID, ttlSeconds: clampedNumber(TTL) };
@@ -97,6 +98,7 @@ function revokeMethod(member: Member): ServiceMethod {
   return unary(LeaseDefinition, "leaseRevoke", {
     json: ["lease/revoke", "kv/lease/revoke"],
     needs: { voter: true, caller: ({ ID }, identity, access) => checkWrite(ID, identity, access) },
+    effect: "write",
     logged: "each",
     handle: async (request, caller) => {
       const body = LeaseRevokeRequest.encode(request).finish();
@@ -113,6 +115,7 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     json: ["lease/timetolive", "kv/lease/timetolive"],
     // The handler checks the names of keys, which the leader sends.
     needs: { voter: true, caller: "name" },
+    effect: "read",
     logged: "refusals",
     decode: generatedCodec(LeaseTimeToLiveRequest, LeaseTimeToLiveResponse).decode,
     encode: (parts) => parts,
@@ -168,6 +171,7 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
         keys.checkAllLeasesRead(identity);
       },
     },
+    effect: "read",
     logged: "refusals",
     decode: generatedCodec(LeaseLeasesRequest, LeaseLeasesResponse).decode,
     encode: (parts) => parts,

@@ -64,6 +64,7 @@ function unlockMethod(member: Member): ServiceMethod {
     json: ["lock/unlock"],
     needs: { voter: true, caller: "its keys" },
     keys: ({ key }) => changing(oneKey(key)),
+    effect: "write",
     logged: "changes of keys",
     failsAsClient: true,
     checkShape: ({ key }) => {

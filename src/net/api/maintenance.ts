@@ -34,12 +34,14 @@ export function maintenanceMethods(member: Member, options: MaintenanceOptions):
     unary(MaintenanceDefinition, "status", {
       json: ["maintenance/status"],
       needs: { voter: false, caller: "name" },
+      effect: "read",
       logged: "refusals",
       handle: () => statusOf(member, options),
     }),
     unary(MaintenanceDefinition, "defragment", {
       json: ["maintenance/defragment"],
       needs: { voter: false, caller: "admin" },
+      effect: "write",
       logged: "each",
       handle: async () => {
         await options.whileDefragmenting(() => member.upkeep.defragment());
@@ -76,11 +78,16 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
   for (const alarm of member.upkeep.alarms()) errors.push(`memberID:${alarm.memberId} alarm:${alarm.alarm} `);
   const { backup, apart } = status;
   const kinds: TroubleKind[] = [];
+  const troubles: { kind: TroubleKind }[] = [];
   if (apart !== undefined) kinds.push({ $case: "apart", value: apart });
   const reason = degradationText(member.health);
   // A member without a leader has said so above, and the links show why.
-  if (reason !== undefined && status.leader !== 0n)
-    kinds.push({ $case: "degraded", value: { reason, isMitigated: member.health.mitigates } });
+  if (reason !== undefined && status.leader !== 0n) {
+    const kind = { $case: "degraded", value: { reason, isMitigated: member.health.mitigates } } as const;
+    // Orchestrators replace a member that has errors.
+    if (member.health.canServe) troubles.push({ kind });
+    else kinds.push(kind);
+  }
   if (backup?.problem !== undefined) kinds.push({ $case: "backup", value: backup.problem });
   const response = {
     header: generatedHeader(member),
@@ -100,14 +107,15 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
       targetVersion: status.downgradeTarget ?? "",
     },
     backup: backup === undefined ? undefined : { ageSeconds: BigInt(backup.ageSeconds ?? -1) },
-    troubles: [],
+    troubles,
   };
   return withTroubles(response, kinds);
 }
 
 function hashMethods(member: Member): readonly ServiceMethod[] {
-  const row: Pick<CallRow<unknown>, "needs" | "logged"> = {
+  const row: Pick<CallRow<unknown>, "needs" | "effect" | "logged"> = {
     needs: { voter: false, caller: "admin" },
+    effect: "read",
     logged: "refusals",
   };
   return [
@@ -143,6 +151,7 @@ function alarmMethod(member: Member): ServiceMethod {
       caller: ({ action }, identity, { auth }) =>
         asksOnly(action) ? checkIdentified(auth, identity) : checkAdmin(auth, identity),
     },
+    effect: ({ action }) => (asksOnly(action) ? "read" : "write"),
     logged: ({ action }) => (asksOnly(action) ? "refusals" : "each"),
     handle: async (request, caller) => {
       const body = AlarmRequest.encode(request).finish();

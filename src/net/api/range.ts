@@ -209,9 +209,10 @@ async function answerLater(
 }
 
 /** Of both calls that read a range. */
-export const rangeRow: Pick<CallRow<Received<RangeRequest>>, "needs" | "keys" | "logged"> = {
+export const rangeRow: Pick<CallRow<Received<RangeRequest>>, "needs" | "keys" | "effect" | "logged"> = {
   needs: { voter: ({ message }) => !message.serializable, caller: "its keys" },
   keys: ({ message }) => reading(message),
+  effect: "read",
   logged: "refusals",
 };
 

@@ -41,6 +41,7 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     json: ["maintenance/snapshot"],
     needs: { voter: false, caller: "admin" },
     // It changes nothing, but the client gets everything, also the hashes of the passwords.
+    effect: "read",
     logged: "each",
     decode: generatedCodec(SnapshotRequest, SnapshotResponse).decode,
     encode: encodeResponse,

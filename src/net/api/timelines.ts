@@ -1,5 +1,5 @@
 /** The service quorate.v1.Timelines: tells a client whether what it has seen is still part of the store's history. */
-import { isNamed, type Location, locate, positionOf } from "../../core/timeline/history.js";
+import { isNamed, type Location, locate, positionOf } from "../../core/replication/timelines.js";
 import { TimelinesDefinition, TimelineVerdict } from "../../gen/timeline.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
@@ -17,6 +17,7 @@ export function timelineMethods(member: Member): readonly ServiceMethod[] {
     unary(TimelinesDefinition, "timelineCheck", {
       json: ["timeline/check"],
       needs: { voter: true, caller: "name" },
+      effect: "read",
       logged: "refusals",
       check: ({ revision }) => {
         if (revision < 0n) throw new RpcStatus(StatusCode.InvalidArgument, "the revision is negative");

@@ -4,6 +4,7 @@ import type { Trouble } from "../../gen/trouble.js";
 
 export type TroubleKind = NonNullable<Trouble["kind"]>;
 
+/** The last troubles correspond to the last errors. A trouble that is no error must come before them. */
 export function withTroubles(status: StatusResponse, kinds: readonly TroubleKind[]): StatusResponse {
   return {
     ...status,

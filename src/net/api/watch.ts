@@ -37,8 +37,7 @@ import type { CallContext, RequestStream, ResponseSink } from "../../http2/rpc.j
 import type { HeaderFields, Member } from "../../member/contract.js";
 import { reading } from "./call-row.js";
 import { errorText, goErrorText } from "./error-table.js";
-import type { Handover, MovableTaker } from "./routing/streams.js";
-import { watchHandover } from "./routing/watch-handover.js";
+import type { ResumableTaker } from "./routing/streams.js";
 import type { Admit, BidiService, ServiceMethod } from "./service.js";
 
 export interface WatchOptions {
@@ -85,6 +84,7 @@ export function watchMethods(
     json: ["watch"],
     needs: { voter: true, caller: "its keys" },
     keys: (request) => reading(watchedKeys(request)),
+    effect: "read",
     logged: "refusals",
     decode: decodeWatchRequest,
     encode: (parts) => parts,
@@ -104,7 +104,7 @@ const refusalReasons: Readonly<Record<WatchRefusal, string>> = {
   duplicateId: "mvcc: duplicate watch ID provided on the WatchStream",
 };
 
-class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
+class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   private readonly stream: WatchStream;
   private readonly eventsSent: Counter;
   private waiting: Promise<void> | undefined;
@@ -112,11 +112,7 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
   private waitingEvents = 0;
   private stopNotifying: (() => void) | undefined;
   private handled = 0;
-  /** Ends the wait after the last request. */
-  private leave: (() => void) | undefined;
-  private hasMoved = false;
-  /** The request that waits for `admit`; undefined again when the stream has ended or moved. */
-  private unadmitted: WatchRequest | undefined;
+  private hasEnded = false;
   private readonly openedRevision: Revision;
   /** What the watches of this call are charged. */
   private watchBytes = 0;
@@ -140,12 +136,9 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
     try {
       await requests.takeEach(this);
       // A client that has ended its side of the stream still gets events.
-      await new Promise<void>((resolve) => {
-        this.leave = resolve;
-        call.onCancel(resolve);
-      });
+      await new Promise<void>((resolve) => call.onCancel(resolve));
     } finally {
-      this.unadmitted = undefined;
+      this.hasEnded = true;
       this.stopNotifying?.();
       this.clearBacklog();
       await inSteps(this.stream.close());
@@ -162,16 +155,6 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
   private beforeNext(): Promise<void> | undefined {
     if (this.waiting !== undefined) return this.waiting;
     return ++this.handled % limits.watchRequestsPerTurn === 0 ? nextTurn() : undefined;
-  }
-
-  handOver(): Handover<WatchRequest> {
-    this.hasMoved = true;
-    this.stream.pause();
-    this.leave?.();
-    const { requests, isNews } = watchHandover(this.stream.continuations());
-    const { unadmitted } = this;
-    this.unadmitted = undefined;
-    return { requests: unadmitted === undefined ? requests : [...requests, unadmitted], isNews };
   }
 
   /**
@@ -253,15 +236,9 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
       this.create(request.create);
       return undefined;
     }
-    this.unadmitted = request;
-    const answer = (reply: () => void): void => {
-      if (this.unadmitted === undefined) return;
-      this.unadmitted = undefined;
-      reply();
-    };
     return caller.then(
-      () => answer(() => this.create(request.create)),
-      (error: unknown) => answer(() => this.deny(error)),
+      () => (this.hasEnded ? undefined : this.create(request.create)),
+      (error: unknown) => (this.hasEnded ? undefined : this.deny(error)),
     );
   }
 
@@ -330,7 +307,7 @@ class WatchCall implements WatchOutlet, MovableTaker<WatchRequest> {
       () => {
         this.waiting = undefined;
         this.clearBacklog();
-        if (!this.hasMoved) this.stream.resume();
+        this.stream.resume();
       },
       // The call is over. Its requests end too, and then `run` closes the event stream.
       () => {

@@ -56,18 +56,30 @@ export type Asker = "member" | "visitor" | "anyone";
 /** Throws Refusal if the caller is not such an asker, or takes this member for another one. */
 export async function admit(caller: PeerCaller, asker: Asker, deps: AdmissionDeps): Promise<void> {
   if (asker === "anyone") return;
-  const { from = noMember, lineage, featureVersion } = caller;
-  if (caller.clusterId !== deps.clusterId) throw otherCluster(caller, deps);
-  const { directory } = deps;
-  // Before a look at its data: a member with other data was removed to be repaired, and waits for this answer.
-  if (asker === "member" && directory.isRemoved(from)) throw new Refusal("removed", removedText);
-  const objection = from === noMember ? undefined : deps.meet(from, lineage, featureVersion);
-  if (objection !== undefined) throw new Refusal("mismatch", objection);
+  const from = checkData(caller, asker, deps);
   if (asker === "visitor") return;
 
+  const { directory } = deps;
   const isKnown = directory.isEmpty || directory.isMember(from) || (await directory.isKnownElsewhere(from));
   if (!isKnown) throw unknownSender();
   if (caller.to !== deps.memberId) throw new Refusal("mismatch", otherMemberText);
+}
+
+/** For a call that is meant for another member. Returns the caller. Throws Refusal unless this member's own log names it. */
+export function admitListed(caller: PeerCaller, deps: AdmissionDeps): MemberId {
+  const from = checkData(caller, "member", deps);
+  if (!deps.directory.isMember(from)) throw unknownSender();
+  return from;
+}
+
+function checkData(caller: PeerCaller, asker: Asker, deps: AdmissionDeps): MemberId {
+  const { from = noMember, lineage, featureVersion } = caller;
+  if (caller.clusterId !== deps.clusterId) throw otherCluster(caller, deps);
+  // Before a look at its data: a member with other data was removed to be repaired, and waits for this answer.
+  if (asker === "member" && deps.directory.isRemoved(from)) throw new Refusal("removed", removedText);
+  const objection = from === noMember ? undefined : deps.meet(from, lineage, featureVersion);
+  if (objection !== undefined) throw new Refusal("mismatch", objection);
+  return from;
 }
 
 /** These three are etcd's. */

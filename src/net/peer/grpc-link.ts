@@ -5,7 +5,7 @@ import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { encodeParts } from "../../core/raft/message-codec.js";
 import { askAt, askThrough, connectToAny } from "./ask.js";
-import { type ConnectPeer, Lane, type PeerCall } from "./lane.js";
+import { type ConnectPeer, Lane, type PeerCall, type PeerChannel } from "./lane.js";
 import type { Link, LinkDeps } from "./link.js";
 import { introductionMetadata, type LaneName } from "./metadata.js";
 import { streamSnapshot } from "./snapshots.js";
@@ -14,6 +14,8 @@ export interface GrpcLinkDeps extends LinkDeps {
   readonly connect: ConnectPeer;
   /** A server answers at the peer's URL, but not in gRPC. */
   readonly otherProtocol: () => void;
+  /** A connection that this member had opened has ended. */
+  readonly broke: () => void;
 }
 
 export class GrpcLink implements Link {
@@ -45,6 +47,17 @@ export class GrpcLink implements Link {
 
   get program(): "quorate" | undefined {
     return this.active ? "quorate" : undefined;
+  }
+
+  /** False if the peer is known to take no part in relaying. */
+  get mayRelay(): boolean {
+    return this.lanes.short.relays !== false;
+  }
+
+  /** Undefined unless this member's own connection stands, and the peer takes part in relaying. */
+  relayChannel(name: LaneName): PeerChannel | undefined {
+    const { relays, channel } = this.lanes[name];
+    return relays === true ? channel : undefined;
   }
 
   /** The peer has made its call for messages. */
@@ -104,6 +117,6 @@ export class GrpcLink implements Link {
 }
 
 /** Only these messages have entries. */
-function laneOf({ type }: Message): LaneName {
+export function laneOf({ type }: Message): LaneName {
   return type === "MsgApp" || type === "MsgProp" ? "long" : "short";
 }

@@ -25,6 +25,10 @@ import { messageInReply } from "./reply.js";
 export type ConnectPeer = (url: string, timeoutMs?: number) => Promise<GrpcChannel>;
 
 export const raftPath = pathOf(PeersDefinition, "raft");
+export const echoPath = pathOf(PeersDefinition, "echo");
+
+/** Makes calls to a peer, directly or through a relay. */
+export type PeerChannel = Pick<GrpcChannel, "openStream" | "unary">;
 
 /** The call of the peer, on which this member can reply. */
 export interface PeerCall {
@@ -46,11 +50,23 @@ export interface LaneDeps extends LinkDeps {
   readonly connect: ConnectPeer;
   /** A server answers at the peer's URL, but not in gRPC. */
   readonly otherProtocol: () => void;
+  /** The call of this member has ended after it was accepted. */
+  readonly broke: () => void;
   readonly sent: Counter;
   readonly received: Counter;
 }
 
+/** Throws RpcStatus if this member must not speak with the sender of this first reply. Returns whether that one takes part in relaying. */
+export function checkAccepted({ content }: Reply, meet: LinkDeps["meet"]): boolean {
+  const said = content?.$case === "accepted" ? content.value : undefined;
+  const objection = meet(readLineage(said?.lineage), said?.level || firstFeatureVersion);
+  if (objection !== undefined) throw new RpcStatus(StatusCode.FailedPrecondition, objection);
+  return said?.relays === true;
+}
+
 export class Lane {
+  /** True if the peer takes part in relaying, as of the last call that it has accepted. */
+  relays: boolean | undefined;
   private own: OwnCall | undefined;
   private theirs: PeerCall | undefined;
   private readonly redial: Redial;
@@ -157,10 +173,8 @@ export class Lane {
     if (failpoints.raftDropHeartbeat?.() === undefined) this.deps.events.message(decodeMessage(message));
   }
 
-  private accepted(own: OwnCall, { content }: Reply): void {
-    const said = content?.$case === "accepted" ? content.value : undefined;
-    const objection = this.deps.meet(readLineage(said?.lineage), said?.level || firstFeatureVersion);
-    if (objection !== undefined) throw new RpcStatus(StatusCode.FailedPrecondition, objection);
+  private accepted(own: OwnCall, reply: Reply): void {
+    this.relays = checkAccepted(reply, this.deps.meet);
     own.isAccepted = true;
     this.redial.succeeded();
     this.deps.events.changed();
@@ -172,7 +186,9 @@ export class Lane {
     // Other than after a failure, the peer may still answer RPCs, also those of a member that it has removed.
     own.channel.drain();
     this.failed(own.url, status.code === StatusCode.Ok ? new Error("the peer has ended the call") : status);
-    if (own.isAccepted) this.deps.events.unreachable();
+    if (!own.isAccepted) return;
+    this.deps.events.unreachable();
+    this.deps.broke();
   }
 
   private failed(url: string, error: Error): void {

@@ -10,19 +10,23 @@ import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import type { Introduction } from "./introduction.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 
-export interface Link {
-  /** Messages reach the peer, and what comes back proves that it is there. */
-  readonly active: boolean;
-  /** The peer has called this member, and the call stands. */
-  readonly isCalled: boolean;
-  /** As the peer has said itself; undefined until then. */
-  readonly program: PeerProgram | undefined;
+/** Takes messages, snapshots and RPCs to a peer. */
+export interface Carrier {
   /** Sends the messages now if there is room. Otherwise they wait, within bounds; the rest is dropped and reported. */
   send(messages: readonly Message[]): void;
   /** Sends `message` and then the store. Resolves when the peer works on the store. Rejects if it refuses it or leaves. */
   deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void>;
   /** Rejects if the peer does not answer in time or cannot. Errors: NotCapable if it does not know the RPC. */
   ask<Name extends PeerRpc>(rpc: Name, request: RequestOf<Name>, timeoutMs: number): Promise<AnswerOf<Name>>;
+}
+
+export interface Link extends Carrier {
+  /** Messages reach the peer, and what comes back proves that it is there. */
+  readonly active: boolean;
+  /** The peer has called this member, and the call stands. */
+  readonly isCalled: boolean;
+  /** As the peer has said itself; undefined until then. */
+  readonly program: PeerProgram | undefined;
   /** The peer is there: a long pause before the next call ends at once. */
   wake(): void;
   close(): void;

@@ -70,15 +70,17 @@ function keyOf({ publicKey }: X509Certificate): Buffer {
 }
 
 /** Anybody may call it: a public key is no secret. */
-export function callerKeyMethod(own: () => X509Certificate | undefined): UnaryMethod<Uint8Array, Uint8Array> {
+export function callerKeyMethod(
+  own: () => Promise<X509Certificate | undefined>,
+): UnaryMethod<Uint8Array, Uint8Array> {
   return {
     kind: "unary",
     path: callerKeyPath,
     decode: (bytes) => bytes,
     encode: (bytes) => bytes,
     requestBytesMax: limits.peerRpcBytesMax,
-    handle: () => {
-      const certificate = own();
+    handle: async () => {
+      const certificate = await own();
       return CallerKeyResponse.encode({ key: certificate ? keyOf(certificate) : emptyBytes }).finish();
     },
   };

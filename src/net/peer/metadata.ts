@@ -1,4 +1,5 @@
 /** How a member introduces itself in the metadata of its calls (proto/peer.proto). */
+import type { MemberId } from "../../base/brand.js";
 import { ownFeatureVersion } from "../../core/apply/own-requests.js";
 import type { CallMetadata } from "../../http2/client.js";
 import type { CallContext } from "../../http2/rpc.js";
@@ -22,6 +23,8 @@ const urlsKey = "x-peer-urls";
 const lineageKey = "x-lineage";
 const featureVersionKey = "x-log-level";
 const laneKey = "x-lane";
+const relayedPathKey = "x-relayed-path";
+const relayKey = "x-relay-member-id";
 
 export function introductionMetadata(
   { clusterId, from, to, urls, lineage }: Introduction,
@@ -49,6 +52,27 @@ export function readCaller(call: Pick<CallContext, "metadata">): PeerCaller {
     lineage: readLineage(call.metadata(lineageKey)),
     featureVersion: readFeatureVersion(call.metadata(featureVersionKey)),
   };
+}
+
+/** Asks a relay to make the call `path`, on its connection for `lane`. */
+export function relayMetadata(introduction: CallMetadata, path: string, lane: LaneName): CallMetadata {
+  return { ...introduction, [laneKey]: lane, [relayedPathKey]: path };
+}
+
+export function readRelayedPath(call: Pick<CallContext, "metadata">): string {
+  return call.metadata(relayedPathKey) ?? "";
+}
+
+/** What `relay` passes on of a call: the introduction and nothing else. */
+export function passedMetadata(call: Pick<CallContext, "metadata">, relay: MemberId): CallMetadata {
+  const keys = [clusterKey, fromKey, toKey, urlsKey, lineageKey, featureVersionKey];
+  const introduction = Object.fromEntries(keys.map((key) => [key, call.metadata(key) ?? ""]));
+  return { ...introduction, [relayKey]: relay.toString(16) };
+}
+
+/** Undefined for a direct call. */
+export function readRelay(call: Pick<CallContext, "metadata">): MemberId | undefined {
+  return readId(call.metadata(relayKey));
 }
 
 export function readLane(call: Pick<CallContext, "metadata">): LaneName {

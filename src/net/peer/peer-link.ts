@@ -12,17 +12,19 @@ import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { clusterMismatchText } from "./admission.js";
 import { GrpcLink } from "./grpc-link.js";
-import type { ConnectPeer, PeerCall } from "./lane.js";
+import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, LinkDeps, LinkEvents, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
 import { PeerClock } from "./peer-clock.js";
 import { isPortClosed } from "./refusal-status.js";
+import { type Relaying, RoutedLink } from "./routed-link.js";
 
 const caller = "transport/peer";
 
 export interface PeerLinkDeps<Other extends Link>
   extends Omit<LinkDeps, "events" | "nextUrl" | "peer" | "urls"> {
   readonly connect: ConnectPeer;
+  readonly relaying: Relaying;
   readonly openOther: OpenOtherLink<Other>;
   readonly events: Pick<LinkEvents, "message" | "unreachable" | "removed">;
   /** The peer has ended its last call to this member. */
@@ -36,6 +38,7 @@ export interface PeerLinkDeps<Other extends Link>
 export class PeerLink<Other extends Link> {
   /** In the list of members, for the next connection. One that works stays, because the peer moves only when it starts again. */
   urls: readonly string[];
+  readonly routed: RoutedLink;
   private readonly grpc: GrpcLink;
   /** The link in the other protocol, while the peer speaks that. */
   other: Other | undefined;
@@ -52,6 +55,7 @@ export class PeerLink<Other extends Link> {
   private problem: LinkProblem | undefined;
   /** The same since it was last active. */
   private readonly reasons = new LoggedReasons();
+  private roundTripMs: number | undefined;
   private readonly roundTrips: Histogram;
   private readonly peerClock: PeerClock;
   private readonly linkDeps: LinkDeps;
@@ -70,12 +74,27 @@ export class PeerLink<Other extends Link> {
       nextUrl: () => this.nextUrl(),
       events: {
         ...deps.events,
+        message: (message) => {
+          this.routed.route.received(message);
+          deps.events.message(message);
+        },
         changed: () => this.noteActivity(),
         failed: (url, error, isRefusal) => this.noteFailure(url, error, isRefusal),
       },
     };
-    const { connect } = deps;
-    this.grpc = new GrpcLink({ ...this.linkDeps, connect, otherProtocol: () => this.openOther() });
+    this.routed = new RoutedLink({
+      ...deps,
+      peer: peer.id,
+      direct: () => this.link,
+      activeMs: () => this.activeMs,
+      unreachable: deps.events.unreachable,
+    });
+    this.grpc = new GrpcLink({
+      ...this.linkDeps,
+      connect: deps.connect,
+      otherProtocol: () => this.openOther(),
+      broke: () => this.routed.route.broke(),
+    });
   }
 
   get active(): boolean {
@@ -87,17 +106,27 @@ export class PeerLink<Other extends Link> {
   }
 
   get state(): PeerState {
-    const { active, sinceMs, problem } = this;
+    const { active, activeMs, problem } = this;
     const { program } = this.link;
-    return {
+    return this.routed.state({
       isActive: active,
       isUncallable: this.grpc.isUncallable || undefined,
-      activeMs: sinceMs === undefined ? 0 : this.deps.clock.monotonicMs() - sinceMs,
+      activeMs,
       problem,
+      roundTripMs: this.roundTripMs,
       clockAheadMs: active ? this.peerClock.aheadMs : undefined,
       // A member of etcd that joins gets messages before its link is up.
       program: active || program === "etcd" ? program : undefined,
-    };
+    });
+  }
+
+  /** False for etcd, and for a peer that has said that it takes no part in relaying. */
+  get mayRelay(): boolean {
+    return this.other === undefined && this.grpc.mayRelay;
+  }
+
+  relayChannel(lane: LaneName): PeerChannel | undefined {
+    return this.grpc.relayChannel(lane);
   }
 
   /** The peer is there, and says where. */
@@ -121,15 +150,17 @@ export class PeerLink<Other extends Link> {
   }
 
   send(messages: readonly Message[]): void {
-    this.link.send(messages);
+    this.routed.send(messages);
   }
 
   async deliver(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<void> {
-    await this.deps.metrics.snapshot("send", this.peer.id, this.link.deliver(message, snapshot));
+    await this.deps.metrics.snapshot("send", this.peer.id, this.routed.deliver(message, snapshot));
   }
 
   ask<Name extends PeerRpc>(rpc: Name, request: RequestOf<Name>, timeoutMs: number): Promise<AnswerOf<Name>> {
-    return this.link.ask(rpc, request, timeoutMs);
+    const answer = this.routed.ask(rpc, request, timeoutMs);
+    if (rpc === "clock" || rpc === "vitals") this.measure(answer);
+    return answer;
   }
 
   /** Measures how long the peer takes to answer, and compares its clock. */
@@ -148,14 +179,30 @@ export class PeerLink<Other extends Link> {
   }
 
   close(): void {
+    this.routed.close();
     this.grpc.close();
     this.other?.close();
     this.isClosed = true;
     this.deps.metrics.active(this.peer.id).set(0);
   }
 
+  private get activeMs(): number {
+    return this.sinceMs === undefined ? 0 : this.deps.clock.monotonicMs() - this.sinceMs;
+  }
+
   private get link(): Link {
     return this.other ?? this.grpc;
+  }
+
+  private measure(answer: Promise<unknown>): void {
+    const { clock } = this.deps;
+    const startedMs = clock.monotonicMs();
+    answer.then(
+      () => {
+        this.roundTripMs = clock.monotonicMs() - startedMs;
+      },
+      () => {}, // The link notices a peer that is gone.
+    );
   }
 
   private openOther(): Other {
@@ -186,7 +233,7 @@ export class PeerLink<Other extends Link> {
     this.wasCalled = isCalled;
     if (this.life === "refused" && !isCalled && !active) {
       this.life = "gone";
-      deps.gone();
+      this.routed.route.portClosed();
     }
     deps.metrics.active(peer.id).set(active ? 1 : 0);
   }
@@ -200,6 +247,7 @@ export class PeerLink<Other extends Link> {
       this.life = "up";
       this.problem = undefined;
       this.reasons.forget();
+      if (this.roundTripMs === undefined) void this.ask("clock", undefined, limits.peerProbeMs);
       logger.info(caller, "peer became active", fields);
       // The start script of Bitnami's image waits for this line.
       logger.info(caller, "established TCP streaming connection with remote peer", this.endsInLog);

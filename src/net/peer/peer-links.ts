@@ -9,6 +9,7 @@
 import type { MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
+import type { RouteTimers } from "../../core/health/peer-route.js";
 import type { Acquaintances, Lineage } from "../../core/membership/lineage.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -23,11 +24,12 @@ import {
 } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
-import type { ConnectPeer, PeerCall } from "./lane.js";
+import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
+import type { Relaying } from "./routed-link.js";
 import type { CalledLinks } from "./service.js";
 
 const caller = "transport/peer";
@@ -38,6 +40,9 @@ export interface PeerLinksOptions {
   readonly memberId: MemberId;
   /** The peer URLs of this member, for members that do not know it yet. */
   readonly urls: readonly string[];
+  /** False: this member neither relays, nor uses a relay. */
+  readonly relays: boolean;
+  readonly timers: RouteTimers;
 }
 
 export interface PeerLinksDeps<Other extends Link> {
@@ -57,7 +62,7 @@ export interface PeerLinksDeps<Other extends Link> {
   readonly events: Pick<PeerEvents, "message" | "unreachable" | "gone" | "removed">;
 }
 
-export class PeerLinks<Other extends Link = Link> implements PeerTransport, PeerAsker, CalledLinks {
+export class PeerLinks<Other extends Link = Link> implements PeerTransport, PeerAsker, CalledLinks, Relaying {
   private readonly links = new Map<MemberId, PeerLink<Other>>();
   /** Those in the list of members. The others are visitors. */
   private listed: ReadonlySet<MemberId> = new Set();
@@ -99,6 +104,36 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
 
   detach(peer: Peer, lane: LaneName, call: PeerCall): void {
     this.links.get(peer.id)?.detach(lane, call);
+  }
+
+  attachRelayed(peer: MemberId, relay: MemberId, call: PeerCall): (() => void) | undefined {
+    return this.links.get(peer)?.routed.attach(relay, call);
+  }
+
+  received(peer: MemberId, message: Message): void {
+    this.links.get(peer)?.routed.route.received(message);
+  }
+
+  get relays(): boolean {
+    return this.options.relays;
+  }
+
+  get timers(): RouteTimers {
+    return this.options.timers;
+  }
+
+  relayChannel(peer: MemberId, lane: LaneName): PeerChannel | undefined {
+    return this.relays ? this.links.get(peer)?.relayChannel(lane) : undefined;
+  }
+
+  relaysTo(peer: MemberId): readonly MemberId[] {
+    if (this.links.get(peer)?.mayRelay !== true) return [];
+    const isConnected = (id: MemberId) => this.relayChannel(id, "short") && this.relayChannel(id, "long");
+    return [...this.listed].filter((id) => id !== peer && isConnected(id));
+  }
+
+  tick(nowMs: number): void {
+    if (this.relays) for (const link of this.links.values()) link.routed.route.tick(nowMs);
   }
 
   /** A peer calls in the other protocol, and gets a link for it. Undefined if it gets none. */
@@ -230,6 +265,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     const link = new PeerLink(peer, {
       ...this.deps,
       introduction,
+      relaying: this,
       meet: (lineage, featureVersion) => this.meet(peer.id, lineage, featureVersion),
       refused: (reason) => {
         this.deps.acquaintances.refusal = reason;

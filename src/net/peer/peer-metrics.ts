@@ -23,9 +23,13 @@ export class PeerMetrics {
     return this.registry.histogram("etcd_network_peer_round_trip_time_seconds", hex(peer));
   }
 
-  /** 1 while messages can be sent to `peer`. */
+  /** 1 while the direct link to `peer` is up. */
   active(peer: MemberId): Gauge {
     return this.registry.gauge("etcd_network_active_peers", hex(this.local), hex(peer));
+  }
+
+  relayed(peer: MemberId): Gauge {
+    return this.registry.gauge("quorate_peer_relayed", hex(peer));
   }
 
   disconnected(peer: MemberId): Counter {

@@ -3,6 +3,7 @@
  * cluster, if it was removed, or if neither this member nor any that it can ask knows it.
  */
 import { PassThrough } from "node:stream";
+import type { MemberId } from "../../base/brand.js";
 import { failpoints, sleepAt } from "../../base/etcd/failpoint.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
@@ -12,6 +13,7 @@ import type { Lineage } from "../../core/membership/lineage.js";
 import type { AnswerOf, PeerAnswers, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { Peer, PeerEvents } from "../../core/ports/peer-transport.js";
 import type { SnapshotReceiver } from "../../core/ports/snapshot-store.js";
+import type { Message } from "../../core/raft/message.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
 import { HeldBlocks, PeersDefinition, Reply } from "../../gen/peer.js";
 import { pathOf } from "../../http2/generated-codec.js";
@@ -26,12 +28,13 @@ import type {
 } from "../../http2/rpc.js";
 import { type AdmissionDeps, type Asker, admit, Refusal, removedText } from "./admission.js";
 import { lineageText } from "./introduction.js";
-import { type PeerCall, raftPath } from "./lane.js";
-import { type LaneName, readCaller, readLane } from "./metadata.js";
+import { echoPath, type PeerCall, raftPath } from "./lane.js";
+import { type LaneName, readCaller, readLane, readRelay } from "./metadata.js";
 import { Outlet } from "./outlet.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { messageMemory, takeMessage } from "./received-message.js";
 import type { RefusalLog } from "./refusal-log.js";
+import { type RelayChannels, relayMethod } from "./relay-service.js";
 import { replyParts } from "./reply.js";
 import { type RpcCodec, rpcCodecs } from "./rpc-codecs.js";
 import { snapshotPath, takeSnapshot } from "./snapshots.js";
@@ -39,10 +42,15 @@ import { snapshotPath, takeSnapshot } from "./snapshots.js";
 const caller = "transport/peer";
 
 /** Where the calls of the others arrive. */
-export interface CalledLinks {
+export interface CalledLinks extends RelayChannels {
+  /** True if this member takes part in relaying. */
+  readonly relays: boolean;
   /** A member has made its call for messages. False: it gets no link. */
   attach(peer: Peer, lane: LaneName, call: PeerCall): boolean;
   detach(peer: Peer, lane: LaneName, call: PeerCall): void;
+  /** As `attach`, for a call through a relay. Returns the function that detaches it, or undefined if the peer has no link. */
+  attachRelayed(peer: MemberId, relay: MemberId, call: PeerCall): (() => void) | undefined;
+  received(peer: MemberId, message: Message): void;
 }
 
 export interface PeerServiceDeps extends AdmissionDeps {
@@ -58,7 +66,13 @@ export interface PeerServiceDeps extends AdmissionDeps {
 
 export function peerMethods(deps: PeerServiceDeps): readonly RpcMethod[] {
   const rpcs = Object.keys(rpcCodecs) as PeerRpc[];
-  return [raftMethod(deps), snapshotMethod(deps), ...rpcs.map((rpc) => rpcMethod(rpc, deps))];
+  return [
+    raftMethod(deps),
+    snapshotMethod(deps),
+    relayMethod(deps),
+    echoMethod(deps),
+    ...rpcs.map((rpc) => rpcMethod(rpc, deps)),
+  ];
 }
 
 const rawBytes = { decode: (bytes: Uint8Array) => bytes, encode: (parts: MessageParts) => parts };
@@ -89,30 +103,55 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
     memory: messageMemory,
     handle: async (requests, call, sink) => {
       const peer = await admitted(call, "member", deps);
-      const lane = readLane(call);
       const lineage = lineageText(deps.lineage);
       sink.write([
         Reply.encode({
-          content: { $case: "accepted", value: { lineage, level: ownFeatureVersion } },
+          content: {
+            $case: "accepted",
+            value: { lineage, level: ownFeatureVersion, relays: deps.links.relays },
+          },
         }).finish(),
       ]);
       const own = new RepliedCall(sink, deps.metrics.counter("etcd_network_peer_sent_bytes_total", peer.id));
-      if (!deps.links.attach(peer, lane, own)) return;
+      const detach = attach(peer, call, own, deps.links);
+      if (detach === undefined) return;
       const received = deps.metrics.counter("etcd_network_peer_received_bytes_total", peer.id);
       try {
         const take = (bytes: Uint8Array): undefined => {
           received.add(bytes.length);
           // As in etcd, this failpoint drops all messages of the stream, not only heartbeats.
           takeMessage(bytes, (message) => {
+            deps.links.received(peer.id, message);
             if (failpoints.raftDropHeartbeat?.() === undefined) deps.events.message(message);
           });
         };
         const taking = requests.takeEach({ take });
         await Promise.race([taking, own.dismissed]);
       } finally {
-        deps.links.detach(peer, lane, own);
+        detach();
       }
       if (deps.directory.isRemoved(peer.id)) throw new Refusal("removed", removedText);
+    },
+  };
+}
+
+/** Returns the function that detaches the call; undefined if the peer gets no link. */
+function attach(peer: Peer, call: CallContext, own: PeerCall, links: CalledLinks): (() => void) | undefined {
+  const [lane, relay] = [readLane(call), readRelay(call)];
+  if (relay !== undefined) return links.attachRelayed(peer.id, relay, own);
+  return links.attach(peer, lane, own) ? () => links.detach(peer, lane, own) : undefined;
+}
+
+function echoMethod(deps: PeerServiceDeps): UnaryMethod<Uint8Array, Uint8Array> {
+  return {
+    kind: "unary",
+    path: echoPath,
+    decode: (bytes) => bytes,
+    encode: (bytes) => bytes,
+    requestBytesMax: limits.peerRpcBytesMax,
+    handle: async (padding, call) => {
+      await admitted(call, "member", deps);
+      return padding;
     },
   };
 }

@@ -16,7 +16,7 @@ import { chunkParts, readChunk } from "./reply.js";
 export const snapshotPath = pathOf(PeersDefinition, "image");
 
 export interface SnapshotSending {
-  readonly channel: GrpcChannel;
+  readonly channel: Pick<GrpcChannel, "openStream">;
   readonly metadata: CallMetadata;
   readonly clock: Pick<Clock, "after">;
   readonly sent: Counter;

@@ -6,7 +6,7 @@
 import { isTestedEtcd } from "../../base/etcd/version.js";
 import type { Logger } from "../../base/logger.js";
 import { formatId } from "../../member/ids.js";
-import type { MemberIdentity } from "../../member/settings.js";
+import { type MemberIdentity, stretched } from "../../member/settings.js";
 import type { Founder } from "../../member/start/bootstrap.js";
 import { describeByHttp } from "../../net/etcd-peer/etcd-rpcs.js";
 import { askAt } from "../../net/peer/ask.js";
@@ -131,7 +131,8 @@ export class Bootstrap {
     return { cluster: await findInitialCluster(this.config, resolveHost, logger), resolveHost };
   }
 
-  private asker(timeoutMs: number): AskDirectory {
+  private asker(defaultMs: number): AskDirectory {
+    const timeoutMs = stretched(defaultMs, this.config.member);
     const { connect, openRequest } = this.deps;
     return async (url) => {
       try {

@@ -88,7 +88,9 @@ export class EtcdDiscoveryService implements DiscoveryService {
     const isSecure = this.config.usesTls || usesTls(url);
     const channel = await connectGrpc({
       ...socketAddress(url),
-      tls: isSecure ? dialTls(this.config.tls, this.policy, silentLogger)(certifiedName(url)) : undefined,
+      tls: isSecure
+        ? await dialTls(this.config.tls, this.policy, silentLogger)(certifiedName(url))
+        : undefined,
       receiveBytesMax: answerBytesMax,
       connectTimeoutMs: dialTimeoutMs,
       keepaliveIntervalMs,

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import type { Logger } from "../../base/logger.js";
 import { directoryMode, makeDirectory } from "../../storage/directory.js";
 import { ConfigError } from "../flags/config-error.js";
+import { givenUpFolder } from "./diverged-writes-file.js";
 import { refuseEtcdData } from "./etcd-guard.js";
-import { givenUpFolder } from "./given-up-file.js";
 
 /** The root of an ext4 file system has this folder from the beginning. */
 const folderOfVolume = "lost+found";

@@ -4,9 +4,11 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { crc32c } from "../../base/crc32c.js";
 import { DamageError } from "../../base/etcd/errors.js";
+import type { Logger } from "../../base/logger.js";
+import { oneAtATime } from "../../base/one-at-a-time.js";
 import { Acquaintances, type LineageRecord } from "../../core/membership/lineage.js";
 import { makeDirectory } from "../../storage/directory.js";
-import { replaceFileNow } from "../../storage/replace-file.js";
+import { replaceFile, replaceFileNow } from "../../storage/replace-file.js";
 import { ConfigError } from "../flags/config-error.js";
 
 export const newDataId = (): string => randomBytes(8).toString("hex");
@@ -17,12 +19,44 @@ interface MemberLocation {
 }
 
 export function writeLineage({ memberDir }: MemberLocation, record: LineageRecord): void {
+  replaceFileNow(join(memberDir, "lineage"), contentOf(record));
+}
+
+function contentOf(record: LineageRecord): string {
   const text = JSON.stringify(record);
-  replaceFileNow(join(memberDir, "lineage"), `${checksumOf(text)} ${text}\n`);
+  return `${checksumOf(text)} ${text}\n`;
+}
+
+/**
+ * The file of a running member. It is written in the background, because a member with a stalled disk must still accept a new peer. After
+ * a crash before the write, the member learns that peer's lineage again.
+ */
+export class LineageFile implements MemberLocation {
+  readonly memberDir: string;
+  /** Resolves when the last change is written. Never rejects. */
+  saved = Promise.resolve();
+  private content = "";
+  private readonly write = oneAtATime(() =>
+    replaceFile(join(this.memberDir, "lineage"), this.content).catch((error: unknown) =>
+      this.logger.warn("server/data-dir", "failed to save the lineage of the other members", { error }),
+    ),
+  );
+
+  constructor(
+    dataDir: string,
+    private readonly logger: Logger,
+  ) {
+    this.memberDir = join(dataDir, "member");
+  }
+
+  keep(record: LineageRecord): void {
+    this.content = contentOf(record);
+    this.saved = this.write();
+  }
 }
 
 /** The lineage of a member without a log, which is about to get one. A start that was interrupted has written it already. */
-export function newLineage(location: MemberLocation): Acquaintances {
+export function newLineage(location: LineageFile): Acquaintances {
   const record = readLineage(location) ?? {
     dataId: newDataId(),
     backupId: undefined,
@@ -39,7 +73,7 @@ export function newLineage(location: MemberLocation): Acquaintances {
  * it would be replayed over them.
  */
 export function existingLineage(
-  location: MemberLocation,
+  location: LineageFile,
   { walDir, loggedId }: { readonly walDir: string; readonly loggedId: string | undefined },
 ): Acquaintances {
   let record = readLineage(location);
@@ -57,8 +91,8 @@ export function existingLineage(
   return keeping(location, record);
 }
 
-function keeping(location: MemberLocation, record: LineageRecord): Acquaintances {
-  return new Acquaintances(record, (changed) => writeLineage(location, changed));
+function keeping(file: LineageFile, record: LineageRecord): Acquaintances {
+  return new Acquaintances(record, (changed) => file.keep(changed));
 }
 
 function readLineage({ memberDir }: MemberLocation): LineageRecord | undefined {

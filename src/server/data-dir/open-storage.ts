@@ -23,11 +23,12 @@ import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { clusterInLog, withAdvice } from "./damage-advice.js";
 import { keepEtcdOut } from "./etcd-guard.js";
-import { existingLineage, newLineage } from "./lineage-file.js";
+import { existingLineage, type LineageFile, newLineage } from "./lineage-file.js";
 
 interface OpenStorageDeps {
   readonly storeDeps: RevisionStoreDeps;
   readonly headroom: ReservedHeadroom;
+  readonly lineage: LineageFile;
   readonly wal: Omit<WalDeps, "releaseReserve">;
   /** Says which member this is if there is no log yet. */
   readonly bootstrap: Pick<Bootstrap, "identity">;
@@ -53,11 +54,11 @@ export async function openStorage(
   config: ServerConfig,
   deps: OpenStorageDeps,
 ): Promise<{ readonly store: RevisionStore; readonly log: Promise<OpenedLog> }> {
-  const { bootstrap, headroom, storeDeps } = deps;
+  const { bootstrap, headroom, storeDeps, lineage } = deps;
   const storeDir = storeDirectory(config);
   const wal = { ...deps.wal, releaseReserve: () => headroom.giveUp() };
   const opening = headroom.lend(() => openRevisionStore(storeDir, storeOptions, storeDeps));
-  const log = openOrCreateLog(config, opening, { bootstrap, wal }).catch((error: unknown) => {
+  const log = openOrCreateLog(config, opening, { bootstrap, lineage, wal }).catch((error: unknown) => {
     throw asRefusal(config.walDir, error);
   });
   // If the store fails to open, nobody awaits the log. Its error must not become an unhandled rejection.
@@ -95,10 +96,9 @@ function blockCacheBytes(): number {
 async function openOrCreateLog(
   config: ServerConfig,
   storeOpening: Promise<RevisionStore>,
-  { bootstrap, wal }: { readonly bootstrap: OpenStorageDeps["bootstrap"]; readonly wal: WalDeps },
+  { bootstrap, lineage, wal }: Pick<OpenStorageDeps, "bootstrap" | "lineage"> & { readonly wal: WalDeps },
 ): Promise<OpenedLog> {
   const segmentBytes = limits.walSegmentBytes;
-  const location = { memberDir: join(config.dataDir, "member") };
   const exists = await walExists(config.walDir);
   // Do not change the log before the store is open: only the store's lock keeps a second process out.
   const fromIndex = storeOpening.then(({ durableApplied }) => durableApplied.index);
@@ -106,7 +106,7 @@ async function openOrCreateLog(
   if (exists) {
     const opened = await openWal(config.walDir, { fromIndex, segmentBytes }, wal);
     const { dataId: loggedId, ...identity } = decodeIdentity(opened.recovered.metadata);
-    const acquaintances = existingLineage(location, { walDir: config.walDir, loggedId });
+    const acquaintances = existingLineage(lineage, { walDir: config.walDir, loggedId });
     return { ...opened, identity, acquaintances };
   }
   if ((await fromIndex) > 0) {
@@ -115,7 +115,7 @@ async function openOrCreateLog(
     );
   }
   const identity = await bootstrap.identity();
-  const acquaintances = newLineage(location);
+  const acquaintances = newLineage(lineage);
   const metadata = encodeIdentity(identity, acquaintances.dataId);
   return { ...(await createWal(config.walDir, { metadata, segmentBytes }, wal)), identity, acquaintances };
 }

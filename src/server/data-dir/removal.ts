@@ -5,7 +5,7 @@ import type { AlarmRecord } from "../../core/apply/alarms.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { pause } from "../../member/pause.js";
-import type { MemberIdentity } from "../../member/settings.js";
+import { type MemberIdentity, stretched, type Timers } from "../../member/settings.js";
 import { Bootstrap } from "../bootstrap/bootstrap.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
@@ -31,6 +31,7 @@ export interface RemovedMember extends MemberIdentity {
 /** Undefined: the member was removed for good. */
 export async function successorOf(
   { memberId, clusterId, cluster, upkeep, parts }: RemovedMember,
+  timers: Timers,
   { bootstrap, clock }: { readonly bootstrap: Pick<Bootstrap, "successor">; readonly clock: Clock },
 ): Promise<MemberIdentity | undefined> {
   // `member repair` is refused there.
@@ -38,7 +39,7 @@ export async function successorOf(
   const others = cluster.members().filter(({ id }) => id !== memberId);
   const urls = others.flatMap(({ peerUrls }) => peerUrls);
   const isCorrupt = upkeep.alarms().some(({ alarm }) => alarm === "CORRUPT");
-  const untilMs = clock.monotonicMs() + (isCorrupt ? corruptWaitMs : waitMs);
+  const untilMs = clock.monotonicMs() + stretched(isCorrupt ? corruptWaitMs : waitMs, timers);
   while (true) {
     const successor = await bootstrap.successor({ memberId, clusterId }, urls);
     if (successor !== undefined || clock.monotonicMs() >= untilMs) return successor;

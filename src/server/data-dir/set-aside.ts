@@ -5,8 +5,8 @@
  *   <data-dir>/member.replaced   the store, and the Raft log if it lies there
  *   <wal-dir>.replaced           the Raft log, if --wal-dir is given
  */
-import { existsSync, rmSync } from "node:fs";
-import { readdir, stat } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { readdir, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -29,7 +29,7 @@ export async function setDataAside(config: DataDirs, logger: Logger): Promise<vo
     const fields = { path, "used-bytes": usedBytes, "free-bytes": freeBytes };
     // If there are older ones, these belong to a successor that never had a vote.
     if (existsSync(aside) || freeBytes < usedBytes) {
-      rmSync(path, { recursive: true });
+      await rm(path, { recursive: true });
       await syncDirectory(dirname(path));
       logger.warn(caller, "deleted the data of the removed member", fields);
     } else {
@@ -50,11 +50,16 @@ export function dropDataAside(
 ): () => void {
   const paths = pathsOf(config).map((path) => `${path}${suffix}`);
   if (!paths.some((path) => existsSync(path))) return () => {};
+  const drop = async (): Promise<void> => {
+    for (const path of paths) await rm(path, { recursive: true, force: true });
+    logger.info(caller, "deleted the data of the removed member, because this one has all data and a vote");
+  };
   const stop = clock.every(lookIntervalMs, () => {
     if (!isVoter()) return;
     stop();
-    for (const path of paths) rmSync(path, { recursive: true, force: true });
-    logger.info(caller, "deleted the data of the removed member, because this one has all data and a vote");
+    drop().catch((error: unknown) =>
+      logger.warn(caller, "failed to delete the data of the removed member", { error }),
+    );
   });
   return stop;
 }

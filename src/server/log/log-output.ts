@@ -3,23 +3,24 @@ import { constants, fstatSync, openSync, writeSync } from "node:fs";
 import { limits } from "../../base/limits.js";
 import { setTimeout } from "../../base/timers.js";
 import type { LogRotation } from "../flags/config-parts.js";
-import { type LogOutput, RotatingFile } from "./log-rotation.js";
+import { blockUntil, FileOutput, type LogOutput } from "./log-file.js";
+import { LogRotator } from "./log-rotation.js";
 
 /** Pause before the next attempt to write to a full pipe. */
 const retryMs = 10;
 
 /** `name` is "stderr", "stdout" or the path of a file. The file is created if it does not exist. */
 export function openLogOutput(name: string, rotation: LogRotation | undefined): LogOutput {
-  if (name === "stderr" || name === "stdout") {
-    return new StreamOutput(nonBlockingDescriptor(name === "stderr" ? 2 : 1));
-  }
-  if (rotation !== undefined) return new RotatingFile(name, rotation);
-  return new StreamOutput(openSync(name, "a", 0o600));
+  const standard = name === "stderr" ? 2 : name === "stdout" ? 1 : undefined;
+  const descriptor = standard ?? openSync(name, "a", 0o600);
+  if (!fstatSync(descriptor).isFile()) return new StreamOutput(nonBlockingDescriptor(descriptor));
+  const rotates = standard === undefined && rotation !== undefined;
+  return new FileOutput(descriptor, rotates ? new LogRotator(name, rotation) : undefined);
 }
 
 /**
  * Opens a pipe a second time, in non-blocking mode. The original descriptor is not changed, because other processes may
- * share it. Files never block. Sockets and terminals cannot be opened a second time.
+ * share it. Sockets and terminals cannot be opened a second time.
  */
 function nonBlockingDescriptor(descriptor: number): number {
   try {
@@ -30,7 +31,7 @@ function nonBlockingDescriptor(descriptor: number): number {
   }
 }
 
-/** Writes to a file descriptor. While a pipe is full, lines wait in memory, up to limits.logBacklogBytesMax. */
+/** Writes to a pipe, a socket or a terminal. While a pipe is full, lines wait in memory, up to limits.logBacklogBytesMax. */
 export class StreamOutput implements LogOutput {
   private waiting: Buffer[] = [];
   private waitingBytes = 0;
@@ -38,21 +39,20 @@ export class StreamOutput implements LogOutput {
 
   constructor(private readonly descriptor: number) {}
 
-  write(batch: Buffer): void {
+  write(batch: Buffer): boolean {
     // Drop whole batches if the reader is too slow, so that no line is cut.
-    if (this.waitingBytes + batch.length > limits.logBacklogBytesMax) return;
+    if (this.waitingBytes + batch.length > limits.logBacklogBytesMax) return false;
     this.waiting.push(batch);
     this.waitingBytes += batch.length;
     this.advance();
+    return true;
   }
 
   drain(deadlineMs: number): void {
-    const pause = new Int32Array(new SharedArrayBuffer(4));
-    this.advance();
-    while (this.waiting.length > 0 && performance.now() < deadlineMs) {
-      Atomics.wait(pause, 0, 0, 1);
+    blockUntil(() => {
       this.advance();
-    }
+      return this.waiting.length === 0;
+    }, deadlineMs);
   }
 
   private advance(): void {
@@ -91,7 +91,7 @@ export class StreamOutput implements LogOutput {
     this.timer.unref();
   }
 
-  /** Called if the reader has gone or the disk is full. The store does not need the log, so it continues. */
+  /** Called if the reader has gone. The store does not need the log, so it continues. */
   private discard(): void {
     this.waiting = [];
     this.waitingBytes = 0;

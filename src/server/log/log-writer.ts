@@ -1,19 +1,19 @@
 /**
  * The log of the process: one line per event, in JSON or console format, to stderr, stdout or files.
  *
- * All lines of one turn of the event loop are written together. Writes to pipes do not block, because a pipe without a
- * reader must not stop the event loop. Lines that do not fit wait in memory, up to limits.logBacklogBytesMax. Further
- * lines are counted and dropped. `flush` writes the waiting lines. It also runs when the process exits.
+ * All lines of one turn of the event loop are written together. A pipe without a reader or a stalled disk must not stop the
+ * event loop, so lines wait in memory, up to limits.logBacklogBytesMax. Further lines are counted and dropped. `flush` writes
+ * the waiting lines, and blocks: it is for a process that ends.
  */
 
 import { limits } from "../../base/limits.js";
 import { type LogFields, type Logger, type LogLevel, logLevels } from "../../base/logger.js";
 import type { LogConfig } from "../flags/config-parts.js";
+import type { LogOutput } from "./log-file.js";
 import { formatConsoleLine, formatJsonLine, type LogLine, LogTimestamps } from "./log-format.js";
 import { openLogOutput } from "./log-output.js";
-import type { LogOutput } from "./log-rotation.js";
 
-/** Time to write the waiting lines to a full pipe when the process ends. */
+/** Time to write the waiting lines to a full pipe or a slow disk when the process ends. */
 const flushMsMax = 200;
 
 export class LogWriter implements Logger {
@@ -70,11 +70,11 @@ export class LogWriter implements Logger {
 
   private write(level: LogLevel, caller: string, message: string, fields: LogFields | undefined): void {
     if (logLevels.indexOf(level) < this.threshold) return;
-    if (this.linesLength > limits.logBacklogBytesMax) {
+    const line = this.format({ level, timestamp: this.timestamps.now(), caller, message, fields });
+    if (this.linesLength + line.length > limits.logBacklogBytesMax) {
       this.droppedLines++;
       return;
     }
-    const line = this.format({ level, timestamp: this.timestamps.now(), caller, message, fields });
     this.lines.push(line);
     this.linesLength += line.length;
     if (this.scheduled) return;
@@ -86,12 +86,16 @@ export class LogWriter implements Logger {
     this.scheduled = false;
     if (this.lines.length === 0) return;
     const batch = Buffer.from(this.lines.join(""), "utf8");
-    const dropped = this.droppedLines;
+    const count = this.lines.length;
     this.lines = [];
     this.linesLength = 0;
-    this.droppedLines = 0;
-    for (const output of this.outputs) output.write(batch);
-    if (dropped > 0) this.warn("server/log", "dropped log lines; the output is behind", { lines: dropped });
+    const accepted = this.outputs.filter((output) => output.write(batch));
+    // The warning waits until all outputs accept lines again. It would be dropped too.
+    if (accepted.length < this.outputs.length) this.droppedLines += count;
+    else if (this.droppedLines > 0) {
+      this.warn("server/log", "dropped log lines; the output is behind", { lines: this.droppedLines });
+      this.droppedLines = 0;
+    }
   }
 }
 

@@ -78,7 +78,9 @@ function peerConnector(
     const url = parseServerUrl(text);
     const channel = await connectGrpc({
       ...socketAddress(url),
-      tls: usesTls(url) ? tlsTo(certifiedName(url), (shown) => certificates.set(text, shown)) : undefined,
+      tls: usesTls(url)
+        ? await tlsTo(certifiedName(url), (shown) => certificates.set(text, shown))
+        : undefined,
       receiveBytesMax: limits.peerFrameBytesMax,
       connectTimeoutMs: handshakeMsMax,
       reachTimeoutMs: connectMsMax,
@@ -176,7 +178,7 @@ async function openConnection(
     const lookup = (name: string) => addresses.lookup(name);
     const socket = await dial("path" in to ? undefined : to.host, { open, lookup, signal: late.signal });
     cancelReach();
-    return usesTls(url) ? await secureSocket(socket, tlsTo(certifiedName(url)), late.signal) : socket;
+    return usesTls(url) ? await secureSocket(socket, await tlsTo(certifiedName(url)), late.signal) : socket;
   } finally {
     cancelReach();
     cancelHandshake();

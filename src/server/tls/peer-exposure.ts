@@ -10,9 +10,13 @@ import { WatchedFiles } from "./file-watch.js";
 import { requiresCertificates } from "./tls.js";
 
 /** Warns if the peer port admits clients. Returns a function that says why, or undefined: the CA bundles can change at any time. */
-export function watchPeerExposure(config: ServerConfig, log: Logger): () => string | undefined {
-  const exposure = exposureOf(config);
-  const reason = exposure();
+export function watchPeerExposure(config: ServerConfig, log: Logger): () => Promise<string | undefined> {
+  const files = exposureOf(config);
+  let reason: string | undefined;
+  // The listener that uses a file reports that it cannot be read.
+  try {
+    reason = files.load();
+  } catch {}
   if (reason !== undefined) {
     log.warn("server/tls", "the peer port admits clients, who can read and write all data there", {
       reason,
@@ -20,33 +24,27 @@ export function watchPeerExposure(config: ServerConfig, log: Logger): () => stri
         "use peer TLS with a CA that signs only the members' certificates, or with --peer-cert-allowed-cn",
     });
   }
-  return exposure;
+  return () => files.read().catch(() => undefined);
 }
 
-function exposureOf(config: ServerConfig): () => string | undefined {
+function exposureOf(config: ServerConfig): WatchedFiles<string | undefined> {
+  const endMs = Number.POSITIVE_INFINITY;
+  const always = (value: string | undefined) => new WatchedFiles([], () => ({ value, endMs }));
   const { clientTls, peerTls } = config;
   // File permissions protect a unix socket.
   const urls = config.listenPeerUrls.filter((url) => !isUnix(url));
-  if (urls.length === 0 || !requiresCertificates(clientTls)) return () => undefined;
-  if (!urls.every(usesTls)) return () => "it serves without TLS";
-  if (!requiresCertificates(peerTls)) return () => "it requires no certificate";
-  if (peerTls.allowedCommonNames.length + peerTls.allowedHostnames.length > 0) return () => undefined;
+  if (urls.length === 0 || !requiresCertificates(clientTls)) return always(undefined);
+  if (!urls.every(usesTls)) return always("it serves without TLS");
+  if (!requiresCertificates(peerTls)) return always("it requires no certificate");
+  if (peerTls.allowedCommonNames.length + peerTls.allowedHostnames.length > 0) return always(undefined);
   const paths = [clientTls.trustedCaFile, peerTls.trustedCaFile].filter((path) => path !== "");
-  const isShared = new WatchedFiles(paths, (files) => {
+  return new WatchedFiles(paths, (files) => {
     const casOf = ({ trustedCaFile }: TlsConfig): readonly X509Certificate[] =>
       trustedCaFile === "" ? trustedCas() : readCertificates(files[paths.indexOf(trustedCaFile)]!);
     const ofPeers = casOf(peerTls);
-    const value = casOf(clientTls).some((ca) =>
+    const isShared = casOf(clientTls).some((ca) =>
       ofPeers.some((peer) => peer.publicKey.equals(ca.publicKey) || hasIssued(peer, ca)),
     );
-    return { value, endMs: Number.POSITIVE_INFINITY };
+    return { value: isShared ? "it trusts the CA of their certificates" : undefined, endMs };
   });
-  return () => {
-    try {
-      return isShared.read().value ? "it trusts the CA of their certificates" : undefined;
-    } catch {
-      // The listener that uses the file reports it.
-      return undefined;
-    }
-  };
 }

@@ -74,7 +74,7 @@ export class Admission {
 
   /** Reads the revocation list. Throws an error of the file system, or an Error if the file is not a revocation list. */
   check(): void {
-    this.revocations?.read();
+    this.revocations?.load();
   }
 
   /**
@@ -83,7 +83,7 @@ export class Admission {
    */
   async admit(certificate: X509Certificate, remoteAddress: string): Promise<void> {
     if (!isAllowed(certificate, this.tls)) throw new Error(notAllowedText);
-    this.checkRevocation(certificate);
+    await this.checkRevocation(certificate);
     if (this.options.checksAddress) {
       // A link-local address comes with its zone: "fe80::1%eth0".
       const address = remoteAddress.replace(/^::ffff:|%.*/g, "");
@@ -91,9 +91,9 @@ export class Admission {
     }
   }
 
-  private checkRevocation(leaf: X509Certificate): void {
+  private async checkRevocation(leaf: X509Certificate): Promise<void> {
     if (this.revocations === undefined) return;
-    const { serials, intermediates } = this.revocations.read().value;
+    const { serials, intermediates } = await this.revocations.read();
     for (const { serialNumber } of withIssuers(leaf, intermediates)) {
       if (!serials.has(BigInt(`0x${serialNumber}`))) continue;
       throw new Error(`transport: certificate serial ${serialNumber.toLowerCase()} revoked`);

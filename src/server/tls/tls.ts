@@ -48,13 +48,15 @@ export function listenTls(
     const [clientCert, clientKey] = clientPair(tls).map(loadPem);
     const { chain } = readKeyPair(clientCert!, clientKey!);
     if (address.endpoint === "peer" && trustedCaFile !== "") warnOfOwnCertificate(chain, tls, deps.log);
-    return files.read().value.options;
+    return files.load().options;
   });
-  const refreshed = (): SecureContextOptions | undefined => {
-    const { value, changed } = files.latest(warnOfOldFiles(deps.log, [certFile, keyFile]));
-    if (!changed) return undefined;
+  let inUse = first;
+  const refreshed = async (): Promise<SecureContextOptions | undefined> => {
+    const { options } = await files.latest(warnOfOldFiles(deps.log, [certFile, keyFile]));
+    if (options === inUse) return undefined;
+    inUse = options;
     deps.log.info("server/tls", "read new certificates", { "cert-file": certFile });
-    return value.options;
+    return options;
   };
   const admit = (socket: TLSSocket, certificate: X509Certificate): Promise<void> =>
     admission.admit(certificate, socket.remoteAddress ?? "");
@@ -189,9 +191,9 @@ function readForStart<Value>(read: () => Value): Value {
 
 export interface DialTls {
   /** `verified` gets the certificate of the server when it is accepted. With auto TLS, it is never called. */
-  (host: string, verified?: (certificate: X509Certificate) => void): ClientTls;
+  (host: string, verified?: (certificate: X509Certificate) => void): Promise<ClientTls>;
   /** The certificate that this member shows to servers. */
-  readonly certificate: () => X509Certificate | undefined;
+  readonly certificate: () => Promise<X509Certificate | undefined>;
 }
 
 /**
@@ -203,18 +205,21 @@ export function dialTls(tls: TlsConfig, policy: TlsPolicy, log: Logger): DialTls
   const { trustedCaFile, autoTls } = tls;
   const pair = clientPair(tls);
   const files = watchedContext(pair, { trustedCaFile, verifies: !autoTls }, policyOptions(policy));
-  if (pair.length > 0 || trustedCaFile !== "") readForStart(() => files.read());
+  if (pair.length > 0 || trustedCaFile !== "") readForStart(() => files.load());
   const warn = oncePerText((text) => log.warn("server/tls", text));
-  const latest = (): TlsContext => files.latest(warnOfOldFiles(log, pair)).value;
-  const certificate = () =>
-    pair.length > 0 ? new X509Certificate(String(latest().options.cert)) : undefined;
-  const tlsTo = (host: string, verified?: (certificate: X509Certificate) => void): ClientTls => {
+  const latest = () => files.latest(warnOfOldFiles(log, pair));
+  const certificate = async () =>
+    pair.length > 0 ? new X509Certificate(String((await latest()).options.cert)) : undefined;
+  const tlsTo = async (
+    host: string,
+    verified?: (certificate: X509Certificate) => void,
+  ): Promise<ClientTls> => {
     // Like in etcd, the lists of allowed names apply to incoming and outgoing connections.
     const admit = (certificate: X509Certificate): void => {
       if (!isAllowed(certificate, tls)) throw new Error(notAllowedText);
       verified?.(certificate);
     };
-    return clientTls({ ...latest(), warn, admit }, host);
+    return clientTls({ ...(await latest()), warn, admit }, host);
   };
   return Object.assign(tlsTo, { certificate });
 }

@@ -35,7 +35,7 @@ export interface SegmentHead {
   readonly clusterId: ClusterId;
   /** The entry before the first one. */
   readonly previous: EntryId;
-  /** Of the timeline that the snapshot of this backup is on (core/timeline/history.ts). Earlier releases wrote none. */
+  /** Of the timeline that the snapshot of this backup is on (core/replication/timelines.ts). Earlier releases wrote none. */
   readonly branchPoint: string;
 }
 

@@ -3,8 +3,6 @@
  * entries of a founder would end (member/start/bootstrap.ts), so that members restored from the same file agree.
  */
 
-import { newMessage } from "../../base/new-message.js";
-import { decodeStandbyRecord, standbyKey } from "../../core/apply/standby-record.js";
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";
 import {
   confStateKey,
@@ -19,7 +17,12 @@ import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { encodeConfState } from "../../core/raft/codec.js";
 import { emptyConfState } from "../../core/raft/types.js";
-import { branch, newTimeline, reachedTimelines } from "../../core/timeline/history.js";
+import {
+  decodeReplicationRecord,
+  encodeReplicationRecord,
+  replicationKey,
+} from "../../core/replication/record.js";
+import { branch, newTimeline, reachedTimelines } from "../../core/replication/timelines.js";
 import { StandbyState, UsageLimits } from "../../gen/quorate.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { fillStore, flushStore } from "./fill-store.js";
@@ -45,7 +48,7 @@ export async function restoreStore(
   const snapshotRecord = { index: members.length, term: 1, confState: { ...emptyConfState, voters } };
   const importOther: ImportChoices["importOther"] = (bucket, pair, target) => {
     if (bucket === "quorateStandby")
-      target.setState(standbyKey, StandbyState.encode(StandbyState.decode(pair.value)).finish());
+      target.setState(replicationKey, StandbyState.encode(StandbyState.decode(pair.value)).finish());
     else importLimits(bucket, pair, target);
   };
   const choices = { keepsEmptyRecords: false, importOther };
@@ -77,16 +80,19 @@ export async function startTimeline(
   { id, bump }: { readonly id: string; readonly bump: number },
 ): Promise<void> {
   const revision = decodeNumber(store.getState(revisionKey), 1);
-  const { histories } = decodeStandbyRecord(store.getState(standbyKey));
-  const timelines = reachedTimelines({ timelines: histories, revision });
+  const { timelines: listed } = decodeReplicationRecord(store.getState(replicationKey));
+  const timelines = reachedTimelines({ timelines: listed, revision });
   // A store without a write or a timeline may still become a standby.
   if (revision + bump > 1 || timelines.length > 0) {
     const next = { ...newTimeline(id, bump > 1 ? revision + bump : 0), isProvisional: true };
     // The timeline before the restore may have had no id.
     const before = timelines.length > 0 ? timelines : [newTimeline(`before-${id}`)];
-    const record = newMessage(StandbyState, { histories: branch({ timelines: before, revision }, next, 0) });
-    store.setState(standbyKey, StandbyState.encode(record).finish());
-  } else store.setState(standbyKey, undefined);
+    const record = {
+      ...decodeReplicationRecord(undefined),
+      timelines: branch({ timelines: before, revision }, next, 0),
+    };
+    store.setState(replicationKey, encodeReplicationRecord(record));
+  } else store.setState(replicationKey, undefined);
   // Replayed entries have raised it, but the new log does not have them.
   store.setState(featureVersionKey, undefined);
   if (bump > 0) {

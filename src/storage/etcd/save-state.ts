@@ -3,7 +3,6 @@
 import { AssertionError } from "../../base/assert.js";
 import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { alarmPrefix } from "../../core/apply/alarms.js";
-import { standbyKey } from "../../core/apply/standby-record.js";
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";
 import { decodeRevision } from "../../core/auth/auth-store.js";
 import { authRecords, decodeRole, decodeUser } from "../../core/auth/records.js";
@@ -27,6 +26,7 @@ import {
 } from "../../core/membership/membership.js";
 import { revisionKeyBytes, revisionKeyMemory, writeRevisionKey } from "../../core/mvcc/revision-key.js";
 import { decodeConfState } from "../../core/raft/codec.js";
+import { replicationKey } from "../../core/replication/record.js";
 import { AlarmMember, AlarmType } from "../../gen/etcdserver.js";
 import {
   authKeys,
@@ -104,7 +104,7 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
     case featureVersionKey:
       // A restored cluster has a log of its own.
       return undefined;
-    case standbyKey:
+    case replicationKey:
       return { bucket: "quorateStandby", key: utf8Bytes("state"), value };
     case revisionKey:
       // etcd finds it in its keys, or as the compacted revision (snapshot.ts).

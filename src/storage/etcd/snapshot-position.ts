@@ -2,8 +2,12 @@
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { readRevisionKey } from "../../core/mvcc/revision-key.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
-import type { History } from "../../core/timeline/history.js";
-import { StandbyState } from "../../gen/quorate.js";
+import {
+  decodeReplicationRecord,
+  isResyncing,
+  type ReplicationRecord,
+} from "../../core/replication/record.js";
+import type { History } from "../../core/replication/timelines.js";
 import { DatabaseReader, type FileBytes } from "./bbolt/reader.js";
 import { decodeUint64, metaKeys } from "./etcd-schema.js";
 import { SnapshotError } from "./snapshot-error.js";
@@ -17,11 +21,10 @@ export interface SnapshotPosition extends History {
 export function positionOf(file: FileBytes): SnapshotPosition {
   const meta = new Map<string, Uint8Array>();
   let newest: Uint8Array | undefined;
-  let standby: StandbyState | undefined;
+  let record = decodeReplicationRecord(undefined);
   for (const bucket of DatabaseReader.open(file).buckets()) {
     if (bucket.name === "key") newest = bucket.lastKey();
-    if (bucket.name === "quorateStandby")
-      for (const { value } of bucket.pairs) standby = decodeStandby(value);
+    if (bucket.name === "quorateStandby") for (const { value } of bucket.pairs) record = decodeRecord(value);
     if (bucket.name !== "meta") continue;
     for (const { key, value } of bucket.pairs) meta.set(bytesToLatin1(key), value);
   }
@@ -32,9 +35,9 @@ export function positionOf(file: FileBytes): SnapshotPosition {
     meta.get(metaKeys.scheduledCompaction),
     meta.get(metaKeys.finishedCompaction),
   ].map((key) => (key === undefined ? undefined : readRevisionKey(key)?.main) ?? 1);
-  const timelines = standby?.histories ?? [];
-  // Earlier releases wrote no record for a timeline without writes. A standby in a resync has not reached its last timeline yet.
-  const starts = standby?.nextPart === 0n ? timelines.map(({ firstRevision }) => Number(firstRevision)) : [];
+  const { timelines } = record;
+  // Earlier releases wrote no record for a timeline without writes.
+  const starts = isResyncing(record) ? [] : timelines.map(({ firstRevision }) => Number(firstRevision));
   return {
     timelines,
     revision: Math.max(...revisions, ...starts),
@@ -42,9 +45,9 @@ export function positionOf(file: FileBytes): SnapshotPosition {
   };
 }
 
-function decodeStandby(value: Uint8Array): StandbyState {
+function decodeRecord(value: Uint8Array): ReplicationRecord {
   try {
-    return StandbyState.decode(value);
+    return decodeReplicationRecord(value);
   } catch (error) {
     // The decoder throws errors of several kinds, and only for malformed bytes.
     throw new SnapshotError(`a record in bucket "quorateStandby" is damaged: ${(error as Error).message}`);

@@ -1,6 +1,6 @@
 /** The files of large blocks in a directory: `<database>/blocks/<number>.blocks`. They are created with the first block. */
-import { closeSync, constants, fdatasync, ftruncate, openSync, read, readSync, statSync } from "node:fs";
-import { readdir, rm } from "node:fs/promises";
+import { close, constants, fdatasync, ftruncate, open, openSync, read, readSync, statSync } from "node:fs";
+import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { allocateBytes, emptyBytes } from "../../base/bytes.js";
@@ -13,6 +13,8 @@ import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js"
 import type { BlockAppend, BlockDisk, BlockFileSize } from "./block-disk.js";
 
 const namePattern = /^([1-9][0-9]{0,9})\.blocks$/;
+const openFile = promisify(open);
+const closeFile = promisify(close);
 const readPart = promisify(read);
 const syncData = promisify(fdatasync);
 const setSize = promisify(ftruncate);
@@ -25,7 +27,7 @@ interface OpenFile {
 
 /** A system allows a process at least 1,024. A store of 32 GB without lone blocks has as many files as this. */
 const openFilesMax = 512;
-/** Half of the threads that `bin/etcd` gives Node.js. One after the other, the syncs of many small files take three times as long. */
+/** One after the other, the syncs of many small files take three times as long. */
 const syncsAtOnce = 4;
 
 export class BlockDirectory implements BlockDisk {
@@ -41,6 +43,8 @@ export class BlockDirectory implements BlockDisk {
     private readonly releaseReserve: ReleaseReserve,
     /** False: what is written need not be durable before `close`, which then syncs all files at once. */
     private readonly syncsEach = true,
+    /** True: `list` runs on the event loop. */
+    private readonly listMayBlock = false,
   ) {}
 
   async list(): Promise<readonly BlockFileSize[]> {
@@ -52,7 +56,8 @@ export class BlockDirectory implements BlockDisk {
     const files: BlockFileSize[] = [];
     for (const file of numbers.sort((a, b) => a - b)) {
       // 100,000 files take a second. With a promise for each, they take nine.
-      files.push({ file, sizeBytes: statSync(this.path(file)).size });
+      const { size } = this.listMayBlock ? statSync(this.path(file)) : await stat(this.path(file));
+      files.push({ file, sizeBytes: size });
       if (files.length % limits.sliceKeysMax === 0) await nextTurn();
     }
     return files;
@@ -67,7 +72,7 @@ export class BlockDirectory implements BlockDisk {
   /** StoreError Stopped after `close`. */
   readSync(file: number, offset: number, length: number): Uint8Array {
     this.checkOpen();
-    const found = this.find(file);
+    const found = this.findNow(file);
     if (found === undefined) return emptyBytes;
     const bytes = allocateBytes(length);
     let done = 0;
@@ -92,9 +97,8 @@ export class BlockDirectory implements BlockDisk {
   /** After `close`, the next start removes the file, and this process may have opened the store again. */
   async remove(file: number): Promise<void> {
     if (this.closed) return;
-    this.closeFile(file);
     this.unsynced.delete(file);
-    await rm(this.path(file), { force: true });
+    await Promise.all([this.closeFile(file), rm(this.path(file), { force: true })]);
   }
 
   async close(): Promise<void> {
@@ -105,14 +109,13 @@ export class BlockDirectory implements BlockDisk {
       await Promise.all(Array.from({ length: syncsAtOnce }, () => this.syncFiles(files)));
       if (this.unsynced.size > 0) await syncDirectory(this.directory);
     } finally {
-      for (const file of this.open.keys()) this.closeFile(file);
+      for (const file of this.open.keys()) await this.closeFile(file);
     }
   }
 
   private async syncFiles(files: Iterable<number>): Promise<void> {
     for (const file of files) {
-      const found = this.find(file)!;
-      found.uses++;
+      const found = await this.use(file);
       await syncData(found.descriptor).finally(() => found.uses--);
     }
   }
@@ -123,11 +126,10 @@ export class BlockDirectory implements BlockDisk {
   }
 
   private async readWhole(file: number, offset: number, length: number): Promise<Uint8Array> {
-    const found = this.find(file);
+    const found = await this.use(file).catch(undefinedIfMissing);
     if (found === undefined) return emptyBytes;
     const bytes = allocateBytes(length);
     let done = 0;
-    found.uses++;
     try {
       for (let count = -1; done < length && count !== 0; done += count) {
         count = (await readPart(found.descriptor, bytes, done, length - done, offset + done)).bytesRead;
@@ -140,12 +142,12 @@ export class BlockDirectory implements BlockDisk {
 
   private async writeAll(writes: readonly BlockAppend[]): Promise<void> {
     if (writes.some(({ offset }) => offset === 0)) await makeSubdirectory(this.directory);
-    const opened = writes.map(({ file, offset, parts }) => {
-      const found = (offset === 0 ? this.create(file) : this.find(file))!;
-      found.uses++;
-      return { found, offset, parts };
-    });
+    const opened: (BlockAppend & { readonly found: OpenFile })[] = [];
     try {
+      for (const write of writes) {
+        const found = await this.use(write.file, write.offset === 0 ? constants.O_CREAT : 0);
+        opened.push({ ...write, found });
+      }
       for (const { found, offset, parts } of opened) await writeParts(found.descriptor, parts, offset);
       // Together, because the file system can sync all of them at once.
       if (this.syncsEach) await Promise.all(opened.map(({ found }) => syncData(found.descriptor)));
@@ -162,36 +164,50 @@ export class BlockDirectory implements BlockDisk {
     return join(this.directory, `${file}.blocks`);
   }
 
-  private create(file: number): OpenFile {
-    return this.open.get(file) ?? this.openFile(file, constants.O_RDWR | constants.O_CREAT);
+  /** Opens the file unless it is open, and counts a use, which the caller ends. */
+  private async use(file: number, flags = 0): Promise<OpenFile> {
+    const found =
+      this.open.get(file) ??
+      this.keep(file, await openFile(this.path(file), constants.O_RDWR | flags, 0o600));
+    found.uses++;
+    return found;
   }
 
   /** Undefined if the file is missing. */
-  private find(file: number): OpenFile | undefined {
+  private findNow(file: number): OpenFile | undefined {
     try {
-      return this.open.get(file) ?? this.openFile(file, constants.O_RDWR);
+      return this.open.get(file) ?? this.keep(file, openSync(this.path(file), constants.O_RDWR));
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-      throw error;
+      return undefinedIfMissing(error);
     }
   }
 
-  private openFile(file: number, flags: number): OpenFile {
-    const opened: OpenFile = { descriptor: openSync(this.path(file), flags, 0o600), uses: 0 };
+  private keep(file: number, descriptor: number): OpenFile {
+    const known = this.open.get(file);
+    // Another call has opened it meanwhile.
+    if (known !== undefined) {
+      close(descriptor, () => {});
+      return known;
+    }
     if (this.open.size >= openFilesMax) {
       for (const [oldest, { uses }] of this.open) {
         if (uses > 0) continue;
-        this.closeFile(oldest);
+        this.closeFile(oldest).catch(() => {});
         break;
       }
     }
+    const opened: OpenFile = { descriptor, uses: 0 };
     this.open.set(file, opened);
     return opened;
   }
 
-  private closeFile(file: number): void {
+  private async closeFile(file: number): Promise<void> {
     const opened = this.open.get(file);
-    if (opened !== undefined) closeSync(opened.descriptor);
     this.open.delete(file);
+    if (opened !== undefined) await closeFile(opened.descriptor);
   }
+}
+
+function undefinedIfMissing(error: unknown): undefined {
+  if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
 }

@@ -17,7 +17,7 @@
  * the right one.
  *
  * Prefixes of state keys, and the layers that own them (the names are defined where they are used):
- *   raft/  mvcc/  (member/core)   member/ removed/ cluster/  (membership)   alarm/ limit/ standby/ (apply)   lease/ (lease)   auth
+ *   raft/  mvcc/  (member/core)   member/ removed/ cluster/  (membership)   alarm/ limit/ (apply)   standby/ (replication)   lease/ (lease)   auth
  * Each record also has a place in backups: storage/etcd/save-state.ts and import-snapshot.ts.
  */
 import { assert } from "../../base/assert.js";

@@ -47,6 +47,8 @@ export interface LevelOptions {
   readonly releaseReserve?: ReleaseReserve;
   /** The database is used only after `close`, and deleted if the process dies before: blocks need no sync of their own. */
   readonly isReceived?: true;
+  /** The member is starting, so the files may be listed on the event loop, which is faster. */
+  readonly mayBlock?: boolean;
 }
 
 /**
@@ -60,6 +62,7 @@ export async function openLevelStore(directory: string, options: LevelOptions): 
     join(directory, "blocks"),
     releaseReserve,
     options.isReceived !== true,
+    options.mayBlock,
   );
   return new LevelStore(directory, level, { blockDisk, releaseReserve });
 }

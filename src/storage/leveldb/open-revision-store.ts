@@ -44,13 +44,15 @@ async function openActive(
   options: RevisionStoreOptions,
   deps: RevisionStoreDeps & { readonly leftovers: Leftovers },
 ): Promise<LevelRevisionStore> {
-  makeDirectory(directory);
+  const isStart = deps.leftovers !== "databases";
+  if (isStart) makeDirectory(directory);
   const active = await readActive(directory);
   const name = active ?? (await firstDatabase(directory));
   const releaseReserve = () => deps.headroom.giveUp();
   const ordered = await openLevelStore(join(directory, name), {
     create: active === undefined,
     releaseReserve,
+    mayBlock: isStart,
   });
   try {
     const store = await LevelRevisionStore.open(options, { ...deps, ordered });

@@ -14,13 +14,12 @@
  * The next start removes everything that is not active and no next store, while it holds the lock of the active LevelDB. A replaced
  * database is removed earlier, once the new one is open.
  */
-import { existsSync } from "node:fs";
 import { copyFile, link, mkdir, open, readdir, readFile, rm, stat } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { assert } from "../../base/assert.js";
 import { latin1ToBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
-import { directoryMode, makeDirectory, renameDurably, syncDirectory } from "../directory.js";
+import { directoryMode, makeSubdirectory, renameDurably, syncDirectory } from "../directory.js";
 import { refusal } from "../refusal.js";
 import { replaceFile, unfinishedEnding } from "../replace-file.js";
 import { damagedStore } from "./damage.js";
@@ -97,9 +96,9 @@ export async function keepAsNext(directory: string, incoming: Incoming, id: stri
 }
 
 /** The path of the next store with this id. Undefined if there is none. */
-export function findNext(directory: string, id: string): string | undefined {
+export async function findNext(directory: string, id: string): Promise<string | undefined> {
   const path = join(directory, `next-${id}`);
-  return existsSync(path) ? path : undefined;
+  return (await stat(path).catch(() => undefined)) && path;
 }
 
 /** LevelDB writes each of them once, and so do the files of large blocks where they are named. */
@@ -113,7 +112,7 @@ export async function copyNext(directory: string, path: string): Promise<Incomin
     const from = join(entry.parentPath, entry.name);
     const to = join(incoming.path, relative(path, from));
     if (entry.isDirectory()) {
-      makeDirectory(to);
+      await makeSubdirectory(to);
       folders.push(to);
     } else if (neverRewritten.test(entry.name)) await link(from, to);
     else if (entry.name !== "LOCK") await copyWhole(from, to);

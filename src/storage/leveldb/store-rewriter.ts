@@ -63,6 +63,7 @@ export class StoreRewriter {
         before = revisions;
         garbageBytes = await this.makeRoom(garbageBytes);
       });
+      await this.deps.headroom.measure();
       await this.moveBlocks(this.deps.headroom.isTight ? densePartMin : livePartMin);
       await this.reclaimGarbage();
       observer.compacted(clock.monotonicMs() - startedMs);
@@ -112,7 +113,9 @@ export class StoreRewriter {
   private async makeRoom(knownBytes: number): Promise<number> {
     const { files } = this.store.content;
     const mostBytes = knownBytes + limits.blockFileBytesMin * tightGarbagePart;
-    if (files.garbageBytes < mostBytes || !this.deps.headroom.isTight) return knownBytes;
+    if (files.garbageBytes < mostBytes) return knownBytes;
+    await this.deps.headroom.measure();
+    if (!this.deps.headroom.isTight) return knownBytes;
     await this.moveBlocks(densePartMin);
     return files.garbageBytes;
   }
@@ -128,8 +131,10 @@ export class StoreRewriter {
     await turns.run(() => content.files.removeUnused());
     const inLevel = { file: undefined, liveBytes: largeBytesInLevel(content.blocks.index) };
     for (const { file, liveBytes } of [...sparse, inLevel]) {
+      if (liveBytes === 0) continue;
+      await this.deps.headroom.measure();
       // A later compaction tries again.
-      if (liveBytes === 0 || !this.deps.headroom.fits(liveBytes, "used")) continue;
+      if (!this.deps.headroom.fits(liveBytes, "used")) continue;
       await this.rewrite((from) => moveSlice(content, { from, file }), this.deps.yieldTurn);
     }
   }

@@ -64,7 +64,7 @@ export class NextStoresOnDisk {
 
   /** Several readers can have the same store at once, because each opens a copy of its own. Most of it is links. */
   private async openCopy(id: string) {
-    const path = findNext(this.directory, id);
+    const path = await findNext(this.directory, id);
     if (path === undefined) return undefined;
     const copy = await copyNext(this.directory, path);
     const ordered = await openLevelStore(copy.path, { create: false });

@@ -5,7 +5,7 @@
 import { rm } from "node:fs/promises";
 import type { Clock } from "../../core/ports/clock.js";
 import type { BlockTaker } from "../../core/ports/revision-store.js";
-import { makeDirectory } from "../directory.js";
+import { makeSubdirectory } from "../directory.js";
 import { allBlocks } from "../leveldb/keys.js";
 import { openLevelStore } from "../leveldb/level-store.js";
 import { type Incoming, makeIncoming } from "../leveldb/store-directory.js";
@@ -52,7 +52,7 @@ export class PartialSnapshots {
   }
 
   private async begin(share: (target: BlockTaker) => Promise<void>): Promise<Incoming> {
-    makeDirectory(this.directory);
+    await makeSubdirectory(this.directory);
     const begun = await makeIncoming(this.directory);
     try {
       const ordered = await openLevelStore(begun.path, { create: true });

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { assert } from "../../base/assert.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import type { AppliedPosition, RevisionStore } from "../../core/ports/revision-store.js";
-import { makeDirectory } from "../directory.js";
+import { makeSubdirectory } from "../directory.js";
 import { DurableContent } from "../leveldb/durable-content.js";
 import { openLevelStore } from "../leveldb/level-store.js";
 import type { StoreMark } from "../leveldb/mark.js";
@@ -88,7 +88,7 @@ async function receive(
   write: (path: string) => Promise<AppliedPosition>,
   begun?: PartialSnapshots,
 ): Promise<SnapshotOnDisk> {
-  makeDirectory(directory);
+  await makeSubdirectory(directory);
   const incoming = begun?.take() ?? (await makeIncoming(directory));
   let applied: AppliedPosition;
   try {

@@ -5,7 +5,7 @@
 import { link } from "node:fs/promises";
 import { join } from "node:path";
 import type { BlockTaker } from "../../core/ports/revision-store.js";
-import { makeDirectory, syncDirectory } from "../directory.js";
+import { makeSubdirectory, syncDirectory } from "../directory.js";
 import type { HeldView } from "../leveldb/durable-content.js";
 import { allBlocks, decodeStoredKey } from "../leveldb/keys.js";
 import type { StoreOperation } from "../leveldb/ordered-store.js";
@@ -20,7 +20,7 @@ export async function shareBlocks(view: HeldView, from: string, to: BlockTaker):
     for (const [key, value] of slice) {
       const file = decodeStoredKey(key)?.location?.file;
       if (file === undefined) continue;
-      if (linked.size === 0) makeDirectory(files);
+      if (linked.size === 0) await makeSubdirectory(files);
       if (!linked.has(file))
         await link(join(from, "blocks", `${file}.blocks`), join(files, `${file}.blocks`));
       linked.add(file);

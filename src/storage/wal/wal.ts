@@ -182,7 +182,7 @@ export class Wal implements DurableLog {
     try {
       this.file.writeOnLoop(parts, offsetBytes);
     } catch (error) {
-      if (!isDiskFull(error) || !this.deps.releaseReserve()) throw error;
+      if (!isDiskFull(error)) throw error;
       return false;
     }
     const end = clock.monotonicMs();

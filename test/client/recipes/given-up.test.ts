@@ -144,7 +144,7 @@ test("requests for many locks that were given up cost one write each, and spare 
   const { kv } = server.client();
   const own = `workers/${session.lease.toString(16)}`;
   await kv.put(own, "", { lease: session.lease });
-  const count = 2 * clientLimits.clientPlainSeatNamesMax;
+  const count = 4 * clientLimits.clientStrayDeletesMax;
   const keys = async (): Promise<number> => Number((await kv.get("job/", { prefix: true })).count);
   const appliedIndex = async (): Promise<bigint> =>
     (await other.client.maintenance.status()).raftAppliedIndex;

@@ -3,7 +3,15 @@ import { once } from "node:events";
 import { expect, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { clientLimits } from "../../../src/client/limits.js";
-import { Election, Mutex, openSession, Services } from "../../../src/client/recipes/index.js";
+import {
+  Election,
+  type HeldLock,
+  type Leadership,
+  Mutex,
+  openSession,
+  Services,
+  type Session,
+} from "../../../src/client/recipes/index.js";
 import { startRestorableServer } from "../restorable-server.js";
 
 const ttlSeconds = 600;
@@ -49,7 +57,7 @@ test("a session releases again what it has given up, and keeps the rest", async 
   await far.kv.put(own, "", { lease: session.lease });
   const kept = await new Mutex(session, "q/kept").lock();
   const given: AsyncDisposable[] = [await new Election(far, "q/boss").campaign(session, "A")];
-  for (let at = 0; at < clientLimits.clientPlainSeatNamesMax + 2; at++)
+  for (let at = 0; at < 2 * clientLimits.clientStrayDeletesMax + 2; at++)
     given.push(await new Mutex(session, `q/${at}`).lock());
   await save();
   await far.kv.get(own);
@@ -64,3 +72,30 @@ test("a session releases again what it has given up, and keeps the rest", async 
   await expect.poll(keys).toEqual([Buffer.from(kept.key).toString(), own]);
   expect(kept.lost.aborted).toBe(false);
 });
+
+test.each<readonly [string, (session: Session) => Promise<HeldLock | Leadership>]>([
+  ["lock", (session) => new Mutex(session, "job").lock()],
+  ["campaign", (session) => new Election(session.client, "job").campaign(session, "me")],
+])(
+  "a %s does not adopt the key that a lost release has left, and waits for the successor",
+  async (_, acquire) => {
+    const { far, near, proxy, save, restore } = await startRestorableServer();
+    const session = await openSession(far, { ttlSeconds });
+    const first = await acquire(session);
+    const lease = (await near().leases.grant(ttlSeconds)).id;
+    await near().kv.put("job/successor", "", { lease });
+    await save();
+    await far.kv.get("job/");
+    await first[Symbol.asyncDispose]();
+
+    await restore();
+    const again = acquire(session);
+    proxy.resume();
+    const { kv } = near();
+    const queue = async (): Promise<string[]> =>
+      (await kv.get("job/", { prefix: true, sortBy: "create" })).kvs.map(({ key }) => String(key));
+    await expect.poll(queue).toEqual(["job/successor", Buffer.from(first.key).toString()]);
+    await kv.delete("job/successor");
+    expect((await again).fencingRevision).toBeGreaterThan(first.fencingRevision);
+  },
+);

@@ -89,6 +89,13 @@ export function testRecipes(start: () => Promise<SuiteServer>) {
       ]);
     });
 
+    test("has that key however many names the session has used", async () => {
+      await using session = await openSession(client);
+      const others = Array.from({ length: 100 }, (_, at) => new Mutex(session, `${name}-${at}`));
+      await Promise.all(others.map(async (mutex) => (await mutex.lock()).unlock()));
+      expect(text((await new Mutex(session, name).lock()).key)).toBe(keyOf(session));
+    });
+
     test("is taken or refused by tryLock without waiting", async () => {
       await using first = await openSession(client);
       await using second = await openSession(client);

@@ -4,9 +4,9 @@ import { emptyBytes } from "../../../src/base/bytes.js";
 import { mayTakeLong } from "../../../src/core/apply/long-requests.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import { changesStore, requestTable } from "../../../src/core/apply/request-table.js";
-import { storeEntryKind } from "../../../src/core/apply/store-entries.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
 import { EntryType } from "../../../src/core/raft/types.js";
+import { storeEntryKind } from "../../../src/core/replication/store-entries.js";
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../../src/gen/etcdserver.js";
 
 const alarm = { action: AlarmRequest_AlarmAction.ACTIVATE, memberID: 7n, alarm: AlarmType.NOSPACE };

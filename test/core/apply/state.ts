@@ -12,7 +12,6 @@ import { KeyAccess } from "../../../src/core/apply/key-access.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../../src/core/apply/result.js";
-import { Standby } from "../../../src/core/apply/standby.js";
 import { UsageLimits } from "../../../src/core/apply/usage-limits.js";
 import { AuthStore } from "../../../src/core/auth/auth-store.js";
 import { anonymous, type LoggedIdentity } from "../../../src/core/auth/caller.js";
@@ -20,6 +19,7 @@ import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { leaseMetrics } from "../../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../../src/core/lease/lease-table.js";
 import { Membership } from "../../../src/core/membership/membership.js";
+import { ReplicationState } from "../../../src/core/replication/state.js";
 import {
   AlarmRequest,
   type AlarmRequest_AlarmAction,
@@ -46,7 +46,8 @@ export class State {
   readonly auth = new AuthStore({ records: this.records, sessions: this.sessions });
   readonly access = new KeyAccess("log", this);
   readonly usage = new UsageLimits(this);
-  readonly standby = new Standby(this);
+  readonly standby = new ReplicationState(this);
+  readonly replication = this.standby;
   readonly applier = new Applier({ leaseTtlSecondsMin: 2, hashPassword: (text) => `hash of ${text}` }, this);
   private nextId = 1n;
 

@@ -22,7 +22,13 @@ const leader: Symptoms = { ...follower, isLeader: true, leader: 1n };
 
 function peer(id: bigint, vitals: Partial<Vitals> = {}): ProbedPeer {
   const healthy = { syncMs: 1, cpuWaitMs: 0, applied: 100, hasLeader: true, wasDegraded: false };
-  return { id, silentSteps: 0, isCallable: true, vitals: { ...healthy, degradation: undefined, ...vitals } };
+  return {
+    id,
+    silentSteps: 0,
+    delaySteps: 0,
+    isCallable: true,
+    vitals: { ...healthy, degradation: undefined, ...vitals },
+  };
 }
 const silent = (id: bigint): ProbedPeer => ({ ...peer(id), silentSteps });
 const healthy = [peer(2n), peer(3n)];
@@ -118,6 +124,19 @@ describe("a member is cut off", () => {
     expect(after(1, follower, [silent(2n), silent(3n)]).degradation).toBe("cutOff");
   });
 
+  test("only when answers are overdue for their round trip", () => {
+    const distant = (steps: number) =>
+      healthy.map((each) => ({ ...each, delaySteps: 8, silentSteps: steps }));
+    expect(after(100, follower, distant(silentSteps + 7)).degradation).toBeUndefined();
+    expect(after(1, follower, distant(silentSteps + 8)).degradation).toBe("cutOff");
+  });
+
+  test("not while the vitals of distant members still tell of the last leader", () => {
+    const distant = healthy.map((each) => ({ ...each, delaySteps: 8 }));
+    expect(after(silentSteps + 7, alone, distant).degradation).toBeUndefined();
+    expect(after(silentSteps + 8, alone, distant).degradation).toBe("cutOff");
+  });
+
   test("not in an election", () => {
     const peers = [peer(2n, { hasLeader: false }), silent(3n)];
     expect(after(100, { ...alone, leader: 0n }, peers).degradation).toBeUndefined();
@@ -143,6 +162,12 @@ describe("a member lags", () => {
       close.step({ ...follower, applied: applied - 150 }, peers);
     }
     expect([stuck.degradation, close.degradation]).toEqual(["lagging", undefined]);
+  });
+
+  test("later at a distance, where a new leader needs round trips to bring it up to date", () => {
+    const ahead = [2n, 3n].map((id) => ({ ...peer(id, { applied: 200 }), delaySteps: 8 }));
+    expect(after(healthFigures.lagSteps + 8, follower, ahead).degradation).toBeUndefined();
+    expect(after(healthFigures.lagSteps + 10, follower, ahead).degradation).toBe("lagging");
   });
 
   test("before its memory for unsynced entries runs out", () => {

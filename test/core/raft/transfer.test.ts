@@ -48,6 +48,23 @@ describe("a leadership transfer", () => {
     expect(cluster.peer(3).appliedTexts).toEqual(["x"]);
   });
 
+  it("drops proposals for a whole election timeout after a target that caught up late was asked to campaign", () => {
+    const cluster = elected();
+    const leader = cluster.node(1);
+    const { electionTicks } = leader.state.config;
+    cluster.isolate(3);
+    cluster.propose(1, "x");
+    leader.transferLeadership(3n);
+    for (let tick = 2; tick < electionTicks; tick++) cluster.beat(1);
+    cluster.heal();
+    cluster.passes = ({ type }) => type !== "MsgTimeoutNow";
+    cluster.beat(1);
+    for (let tick = 1; tick < electionTicks; tick++) cluster.beat(1);
+    expect(leader.propose(payload("y"))).toEqual({ kind: "dropped", reason: "transferring" });
+    cluster.beat(1);
+    expect(leader.propose(payload("y")).kind).toBe("accepted");
+  });
+
   it("works if the target needs a snapshot first", () => {
     const cluster = elected();
     cluster.isolate(3);

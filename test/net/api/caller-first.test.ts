@@ -17,7 +17,6 @@ import type { Member } from "../../../src/member/contract.js";
 import { heard } from "../../../src/net/api/hear.js";
 import { messagesOf } from "../../../src/net/api/json/messages.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
-import type { MovableTaker } from "../../../src/net/api/routing/streams.js";
 import { served } from "../../../src/net/api/service.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { freshAccess, identificationOf } from "../../support/access.js";
@@ -51,7 +50,6 @@ function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
   };
   const stream = {
     create: (watch: unknown) => ({ id: watches.push(watch), has: () => false }),
-    continuations: () => [],
     pause() {},
     *close() {},
   };
@@ -88,11 +86,10 @@ function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
     const write = (response: unknown) =>
       responses.push(Buffer.from(concatBytes([method.encode(response)].flat() as Uint8Array[]))) > 0;
     const sink = { write, drained: async () => {} };
-    const client = { responses, taker: undefined as MovableTaker<unknown> | undefined, cancel: () => {} };
+    const client = { responses, cancel: () => {} };
     const counts = { taken: 0, arrived };
     const takeEach = (taker: RequestTaker<unknown>) =>
       new Promise<void>((resolve, reject) => {
-        client.taker = taker as MovableTaker<unknown>;
         client.cancel = () => reject(new Error("cancelled"));
         (async () => {
           for (const request of requests) {
@@ -209,18 +206,6 @@ describe("a stream catches up before a denial", () => {
     await catchUp(undefined, storeError("Timeout"));
     expect([...alone.responses, ...unconfirmed.responses].map(isDenial)).toEqual([true, true]);
   });
-
-  test.each(["/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseKeepAlive"])(
-    "and %s takes the waiting request along if it moves to another member",
-    async (path) => {
-      const { open, catchUp, grant } = setUp();
-      const client = open(path, "app", requestOf[path]!);
-      await nextTurn();
-      expect(client.taker!.handOver().requests).toHaveLength(1);
-      await catchUp(grant);
-      expect(client.responses).toEqual([]);
-    },
-  );
 
   test("and leaves no watch behind if its client has gone meanwhile", async () => {
     const { open, catchUp, grant, watches } = setUp();

@@ -172,7 +172,12 @@ describe("a learner", () => {
 });
 
 /** Of a call that everybody may make. */
-const open = { json: [], needs: { voter: false, caller: "nothing" }, logged: "refusals" } as const;
+const open = {
+  json: [],
+  needs: { voter: false, caller: "nothing" },
+  effect: "read",
+  logged: "refusals",
+} as const;
 
 /** A put that stores nothing and passes its caller to `seen`. */
 function putFor(seen: (caller: Caller) => void): ServiceMethod {

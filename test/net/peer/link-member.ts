@@ -43,6 +43,7 @@ import { defaultOptions } from "../../http2/support.js";
 import { openRequest } from "../../support/open-request.js";
 import { freePorts } from "../../support/ports.js";
 
+export const timers = { heartbeatMs: 1_000, electionTicks: 10 };
 export const clusterId = 0xc1n;
 export const knownMembers: readonly MemberRecord[] = [
   { id: 2n, peerUrls: ["http://127.0.0.1:2"], clientUrls: ["http://c"], isLearner: false, name: "m2" },
@@ -93,6 +94,7 @@ export interface MemberOptions {
   readonly silenceFactor?: number;
   readonly open?: OpenRequest;
   readonly connect?: ConnectPeer;
+  readonly relays?: boolean;
 }
 
 export class Member {
@@ -131,6 +133,7 @@ export class Member {
 
   async open(options: MemberOptions): Promise<this> {
     const { members } = this;
+    const { relays = false } = options;
     const cluster = options.cluster ?? clusterId;
     const metrics = new PeerMetrics(this.id, this.registry);
     const isRemoved = (id: MemberId): boolean => this.removed.has(id);
@@ -201,6 +204,10 @@ export class Member {
           links: {
             attach: (peer, lane, call) => this.links.attach(peer, lane, call),
             detach: (peer, lane, call) => this.links.detach(peer, lane, call),
+            attachRelayed: (peer, relay, call) => this.links.attachRelayed(peer, relay, call),
+            received: (peer, message) => this.links.received(peer, message),
+            relayChannel: (peer, lane) => this.links.relayChannel(peer, lane),
+            relays,
           },
         }),
         mapError: withRefusals(errorMapper(silentLogger)),
@@ -228,7 +235,7 @@ export class Member {
     await this.server.listen({ host: "127.0.0.1", port: port! });
     this.url = `http://127.0.0.1:${port}`;
     this.links = new PeerLinks(
-      { clusterId: cluster, memberId: this.id, urls: options.urls ?? [this.url] },
+      { clusterId: cluster, memberId: this.id, urls: options.urls ?? [this.url], relays, timers },
       {
         connect: isEtcd ? speaksNoGrpc : (options.connect ?? connectTo(options.silenceFactor)),
         openOther: (link): EtcdLink => new SeenLink({ ...link, ...etcdDeps }),

@@ -207,6 +207,8 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       const { registry } = from;
       const roundTrips = registry.histogram("etcd_network_peer_round_trip_time_seconds", "2");
       await expect.poll(() => from.links.about(2n).isActive).toBe(true);
+      // The health detector needs the figure before the first periodic probe.
+      await expect.poll(() => from.links.about(2n).roundTripMs).toBeGreaterThan(0);
       probe();
       await expect.poll(() => roundTrips.counts.reduce((sum, count) => sum + count, 0)).toBe(1);
       await to.close();

@@ -35,7 +35,7 @@ async function join(...flags: readonly string[]): Promise<unknown> {
     connect: connectTo(),
     openRequest,
     certificateAt: () => undefined,
-    ownCertificate: () => undefined,
+    ownCertificate: async () => undefined,
     stopSignal: new AbortController().signal,
     logger: silentLogger,
   };

@@ -1,6 +1,6 @@
 /** How fast the clocks of the members and of the programs run. */
 import { Dice } from "../dice.js";
-import type { World } from "../places/world.js";
+import type { World } from "../sites/world.js";
 import type { LibraryOptions } from "./options.js";
 
 /** What docs/develop/client.md permits. It is not taken from the limits of the library, so that a smaller margin there is found. */

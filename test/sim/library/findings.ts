@@ -7,7 +7,7 @@ export const promises = {
   "right copy": "a copy is the state of the store at its revision",
   "true age":
     "a copy has every change that was acknowledged before the time that it names, or before `fresh()`",
-  "one holder": "a lock has one holder at a time",
+  "one holder": "a lock has one holder at a time, unless a failover has lost the key of one",
   "given up": "a lock that was given up is free for others",
   lease: "a program hears of the end of its lease before the store ends it",
   "leaders in order": "an observer sees the leaders of an election in their order, and none before its time",

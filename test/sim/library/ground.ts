@@ -2,8 +2,8 @@
 import { QuorateClient } from "../../../src/client/client.js";
 import { GrpcConnection } from "../../../src/client/grpc-connection.js";
 import { QuorateClientError } from "../../../src/client/index.js";
-import type { PlaceName } from "../places/line.js";
-import type { World } from "../places/world.js";
+import type { SiteName } from "../sites/link.js";
+import type { World } from "../sites/world.js";
 import type { Promised } from "./findings.js";
 import type { Journal } from "./journal.js";
 import type { Meter } from "./meter.js";
@@ -29,15 +29,11 @@ export interface Programs {
   finish(): Promise<void>;
 }
 
-/** A client in this place. It knows the members of each cluster that may take writes. */
-export function clientIn(
-  place: PlaceName,
-  { world, options, clients }: Ground,
-  meter?: Meter,
-): QuorateClient {
+/** A client in this site. It knows the members of each cluster that may take writes. */
+export function clientIn(site: SiteName, { world, options, clients }: Ground, meter?: Meter): QuorateClient {
   const { a, b } = world.clusters;
   const endpoints = options.faults.includes("change") ? [...a.urls, ...b.urls] : a.urls;
-  const dial = dialFrom(place, world.wires, { isEtcd: options.faults.includes("etcd"), meter });
+  const dial = dialFrom(site, world.wires, { isEtcd: options.faults.includes("etcd"), meter });
   const client = new QuorateClient(new GrpcConnection({ endpoints }, dial), endpoints);
   clients.push(client);
   return client;

@@ -39,8 +39,8 @@ export class Journal {
   }
 
   /** Follows the store until it is lost. */
-  async follow(client: QuorateClient): Promise<void> {
-    this.watcher = client.watch("", { prefix: true, startRevision: this.revision + 1 });
+  async follow(client: QuorateClient, startRevision = this.revision + 1): Promise<void> {
+    this.watcher = client.watch("", { prefix: true, startRevision });
     for await (const { events } of this.watcher) {
       for (const { type, kv } of events) {
         const value = type === "put" ? utf8Text(kv.value) : undefined;

@@ -3,6 +3,8 @@ import { checkSightings, checkSuccessors } from "../../../cluster-test/mix/elect
 import { checkHolds } from "../../../cluster-test/mix/locks.js";
 import { utf8Text } from "../../../src/base/bytes.js";
 import { type QuorateClient, WatchCanceledError, type Watcher } from "../../../src/client/index.js";
+import { Gaps } from "../../../src/core/mvcc/gaps.js";
+import { gapsIn } from "../../../src/core/replication/timelines.js";
 import { clientIn, type Ground, type Programs, untilAnswered } from "./ground.js";
 import { burstName, LockProgram, queueNames, sessionPrefix } from "./lock-program.js";
 
@@ -57,8 +59,11 @@ export class LockJudge implements Programs {
 
   /** All faults are over, and no program wants a lock any more. */
   async finish(): Promise<void> {
+    const lost = await this.lostRevisions();
     for (const name of queueNames) {
-      const [breach] = checkHolds(this.programs.flatMap(({ holds }) => holds[name]));
+      // The manual allows a second holder only beside one whose key a failover has lost.
+      const all = this.programs.flatMap(({ holds }) => holds[name]);
+      const [breach] = checkHolds(all.filter(({ fence }) => !lost.has(Number(fence))));
       if (breach !== undefined) this.ground.broken("one holder", breach.what);
       await this.waitUntilFree(name);
     }
@@ -66,11 +71,21 @@ export class LockJudge implements Programs {
     const leads = this.programs.flatMap(({ holds }) => holds.election);
     const sightings = this.programs.flatMap(({ sightings }) => sightings);
     const [breach] = [...checkSightings(sightings), ...checkSuccessors(leads, sightings)];
-    if (breach !== undefined) this.ground.broken("leaders in order", breach.what);
+    // After a failover, an observer sees an earlier leader again.
+    if (breach !== undefined && lost.isEmpty) this.ground.broken("leaders in order", breach.what);
     await this.ground.world.pause(quietUs);
     for (const program of this.programs) program.finish(this.ground.journal.changedBytes);
     this.isOver = true;
     this.sessions?.close();
+  }
+
+  private async lostRevisions(): Promise<Gaps> {
+    const { world, options } = this.ground;
+    if (!options.faults.includes("failover")) return new Gaps();
+    // By now, one site follows the other, and both have the same timelines.
+    const { standby } = world.client("a", world.clusters.a.urls);
+    const { histories } = await untilAnswered(world, () => standby.status());
+    return new Gaps(gapsIn(histories));
   }
 
   private async waitUntilFree(name: string): Promise<void> {

@@ -2,7 +2,7 @@
 import type { Sighting } from "../../../cluster-test/mix/elections.js";
 import type { Hold } from "../../../cluster-test/mix/locks.js";
 import { utf8Text } from "../../../src/base/bytes.js";
-import { type QuorateClient, QuorateClientError } from "../../../src/client/index.js";
+import { type QuorateClient, QuorateClientError, type TxnResponse } from "../../../src/client/index.js";
 import {
   Election,
   type HeldLock,
@@ -12,7 +12,7 @@ import {
   RecipeError,
   type Session,
 } from "../../../src/client/recipes/index.js";
-import { seatsOf } from "../../../src/client/recipes/seats.js";
+import { waitersOf } from "../../../src/client/recipes/waiters.js";
 import { Dice } from "../dice.js";
 import { clientIn, type Ground, untilAnswered } from "./ground.js";
 import { Meter } from "./meter.js";
@@ -25,6 +25,8 @@ const burstTasks = 20;
 export const sessionPrefix = "session/";
 /** A leader counts in ticks, and so ends a lease a little late. Only the longer lease drifts by more than that. */
 const ttlsSeconds = [3, 8];
+/** A session that outlasts a failover. */
+const longTtlSeconds = 20;
 
 export class LockProgram {
   /** Of the lock, and of the lead. */
@@ -45,7 +47,9 @@ export class LockProgram {
   ) {
     this.dice = Dice.of(ground.options.seed, `locks ${name}`);
     this.meter = new Meter(name, ground);
-    this.client = clientIn("b", ground, this.meter);
+    // Only beside the primary does a program see writes that the standby lacks.
+    const site = ground.options.faults.includes("failover") ? this.dice.pick(["a", "a", "b"] as const) : "b";
+    this.client = clientIn(site, ground, this.meter);
   }
 
   stop(): void {
@@ -57,7 +61,7 @@ export class LockProgram {
     const { meter, client, session } = this;
     // It observes the election, and reads a part of a queue for each change.
     meter.check(2 * changedBytes);
-    meter.checkReleased(client, session?.lost.aborted === false ? seatsOf(session) : undefined);
+    meter.checkReleased(client, session?.lost.aborted === false ? waitersOf(session) : undefined);
   }
 
   async run(): Promise<void> {
@@ -90,7 +94,10 @@ export class LockProgram {
   private async open(client: QuorateClient): Promise<void> {
     // A member would choose a random id.
     const id = BigInt(this.dice.below(2 ** 31)) + 1n;
-    const lease = await client.leases.keep(this.dice.pick(ttlsSeconds), { id });
+    const ttlSeconds = this.ground.options.faults.includes("failover")
+      ? longTtlSeconds
+      : this.dice.pick(ttlsSeconds);
+    const lease = await client.leases.keep(ttlSeconds, { id });
     const session = await openSession(client, { lease });
     const key = `${sessionPrefix}${session.lease.toString(16)}`;
     this.session = session;
@@ -136,18 +143,20 @@ export class LockProgram {
   /** `ask`: whether the store still says so. */
   private async hold(
     held: HeldLock | Leadership,
-    ask: () => Promise<{ readonly succeeded: boolean }>,
+    ask: () => Promise<TxnResponse>,
     queue: keyof LockProgram["holds"],
   ): Promise<void> {
     const { world } = this.ground;
     const startedMs = world.nowMs;
     let confirmedMs = startedMs;
+    let before: TxnResponse | undefined;
     try {
       for (let checks = this.dice.below(4); checks > 0; checks--) {
         await world.pause(this.dice.exponential(50_000));
         const askedMs = world.nowMs;
         this.meter.calls++;
-        if (!(await ask()).succeeded) break;
+        before = await ask();
+        if (!before.succeeded) break;
         confirmedMs = askedMs;
       }
     } finally {
@@ -156,6 +165,12 @@ export class LockProgram {
       this.holds[queue].push({ client: this.name, fence, ...times });
       await held[Symbol.asyncDispose]();
     }
+    if (before === undefined) return;
+    this.meter.calls++;
+    const after = await ask();
+    // Only a failover, which changes the cluster, can lose the release.
+    if (after.succeeded && after.header!.clusterId === before.header!.clusterId)
+      this.ground.broken("given up", `${this.name} has released ${utf8Text(held.key)}, and still has it`);
   }
 }
 

@@ -1,6 +1,7 @@
 /** Counts what one program asks of the library, and what the library causes for it. */
 import type { QuorateClient } from "../../../src/client/index.js";
-import type { World } from "../places/world.js";
+import { clientLimits } from "../../../src/client/limits.js";
+import type { World } from "../sites/world.js";
 import type { Promised } from "./findings.js";
 
 /** Requests that one call of a program may cause: a lock joins its queue, reads it, watches two keys, and leaves. */
@@ -15,8 +16,8 @@ const bytesPerRequest = 200;
 /** Longer than the pause between two rounds of a clean-up. */
 const quietMs = 3_000;
 
-/** The lease with its stream and a renewal, and the names that a session remembers (simulate-library.ts). */
-const sessionEntriesMax = 8;
+/** The lease with its stream and a renewal. */
+const leaseEntriesMax = 4;
 
 export class Meter {
   /** Calls of the program. */
@@ -57,6 +58,7 @@ export class Meter {
     if (performance.now() - this.listedMs < quietMs)
       broken("nothing left", `${this.name} still looks for keys`);
     const entries = entriesBelow([client, session]);
+    const sessionEntriesMax = leaseEntriesMax + clientLimits.clientReleasedLockNamesMax;
     const entriesMax = client.endpoints.length + (session === undefined ? 0 : sessionEntriesMax);
     if (entries > entriesMax) broken("nothing left", `${this.name} still has ${entries} entries in maps`);
   }

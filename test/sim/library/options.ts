@@ -1,17 +1,17 @@
 /** The options of a run with the client library. The seed chooses all of them, unless the caller overrides some. */
 import { Dice } from "../dice.js";
-import { type PlacesOptions, placesOptionsOf } from "../places/options.js";
+import { type SitesOptions, sitesOptionsOf } from "../sites/options.js";
 import type { PlantedLibraryBug } from "./planted-bugs.js";
 
 /**
- * What happens to the members (nemesis.ts), and to the line, the history and the store (trouble.ts). With "change", a second cluster follows the
+ * What happens to the members (nemesis.ts), and to the link, the history and the store (trouble.ts). With "change", a second cluster follows the
  * first, and they change places. With "drift", clocks run fast or slow (clocks.ts). With "etcd", the members cannot prove
- * their timeline.
+ * their timeline. With "failover", which needs "change" and the subject "locks", the primary is lost too, with its last writes.
  */
 const memberFaults = ["kill", "power", "pause", "partition", "slowDisk", "stop"] as const;
 export const troubles = ["cut", "outage", "reset", "compact", "restore"] as const;
 
-export const libraryFaults = [...memberFaults, ...troubles, "change", "drift", "etcd"] as const;
+export const libraryFaults = [...memberFaults, ...troubles, "change", "drift", "etcd", "failover"] as const;
 export const subjects = ["copies", "locks", "writes"] as const;
 export type LibraryFault = (typeof libraryFaults)[number];
 export type TroubleKind = (typeof troubles)[number];
@@ -46,15 +46,19 @@ export function libraryOptionsOf(seed: number, overrides: LibraryOverrides = {})
     verbose: false,
     ...given,
   };
-  if (options.subject === "copies" && !options.faults.includes("change")) return options;
-  return { ...options, faults: options.faults.filter((fault) => fault !== "restore") };
+  const hasStandby = options.faults.includes("change");
+  const isPossible = (fault: LibraryFault): boolean => {
+    if (fault === "restore") return options.subject === "copies" && !hasStandby;
+    return fault !== "failover" || (options.subject === "locks" && hasStandby);
+  };
+  return { ...options, faults: options.faults.filter(isPossible) };
 }
 
-/** The options of the cluster and of the line to it. */
-export function placesOptionsFor({ seed, members, faults, verbose }: LibraryOptions): PlacesOptions {
+/** The options of the cluster and of the link to it. */
+export function sitesOptionsFor({ seed, members, faults, verbose }: LibraryOptions): SitesOptions {
   const ofMembers = memberFaults.filter((fault) => faults.includes(fault));
-  // The operator knows a planned change alone.
-  return placesOptionsOf(seed, { members: { a: members, b: 1 }, faults: [...ofMembers, "planned"], verbose });
+  const chapter = faults.includes("failover") ? "loss" : "planned";
+  return sitesOptionsOf(seed, { members: { a: members, b: 1 }, faults: [...ofMembers, chapter], verbose });
 }
 
 /** The options as text. Everything before the bracket can be passed to the command. */

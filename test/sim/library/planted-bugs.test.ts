@@ -18,6 +18,8 @@ const expected: Readonly<Record<PlantedLibraryBug, Expectation>> = {
   "loop-too-slow": { subject: "copies", foundBy: "every change" },
   "sampled-history": { subject: "copies", foundBy: "right copy" },
   "kept-lock": { subject: "locks", foundBy: "given up" },
+  "adopted-key": { subject: "locks", faults: ["change", "failover", "cut"], foundBy: "one holder" },
+  "unchecked-unlock": { subject: "locks", faults: ["change", "failover"], foundBy: "given up" },
   "repeated-clean-up": { subject: "locks", foundBy: "small cost" },
   "endless-clean-up": { subject: "locks", foundBy: "nothing left" },
   "unproved-timeline": { subject: "copies", foundBy: "small cost" },

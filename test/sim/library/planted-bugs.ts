@@ -5,7 +5,10 @@ import { clientLimits } from "../../../src/client/limits.js";
 import { ChangeLoops } from "../../../src/client/live/change-loop.js";
 import { KeyStore } from "../../../src/client/live/key-store.js";
 import { TimelineGuard } from "../../../src/client/live/timeline-guard.js";
+import type { Waiter } from "../../../src/client/recipes/queue-key.js";
+import type { Session } from "../../../src/client/recipes/session.js";
 import { StrayKeys } from "../../../src/client/recipes/stray-keys.js";
+import { Waiters } from "../../../src/client/recipes/waiters.js";
 
 export const plantedLibraryBugs = [
   /** Changes that come at once count as changes that wait for a slow loop. */
@@ -14,6 +17,10 @@ export const plantedLibraryBugs = [
   "sampled-history",
   /** A lock that was given up stays if the request for it got no answer. */
   "kept-lock",
+  /** A waiter takes a key with its name for its own, also one that a failover has brought back. */
+  "adopted-key",
+  /** An unlock deletes nothing if its key has the last revision before a failover, and does not look at the result. */
+  "unchecked-unlock",
   /** Each lock request that was given up starts a clean-up of its own. */
   "repeated-clean-up",
   /** A session looks for the keys of requests that it gave up for as long as it lives. */
@@ -45,6 +52,18 @@ function replaceMethod(
   };
 }
 
+/** As release 0.2.0, whose members take `create < revision + 1` for false if that operand is in a gap. */
+function uncheckedLeave(usual: Methods[string]): Methods[string] {
+  return async function (this: { readonly session: Session }, ...call: [Waiter, object]) {
+    const [{ key, revision = 0n }] = call;
+    const isInGap = await this.session.client.kv.get(key, { revision: revision + 1n }).then(
+      () => false,
+      (error: Error) => error.message.includes("compacted"),
+    );
+    if (!isInGap) await usual.apply(this, call as unknown[] as never[]);
+  } as unknown as Methods[string];
+}
+
 /** The returned function takes the mistake back. */
 export function plant(bug: PlantedLibraryBug | undefined): () => void {
   switch (bug) {
@@ -72,14 +91,18 @@ export function plant(bug: PlantedLibraryBug | undefined): () => void {
       );
     case "kept-lock":
       return replaceMethod(StrayKeys.prototype, "round", () => async () => {});
+    case "adopted-key":
+      return replaceMethod(Waiters.prototype, "isOwn", () => () => true);
+    case "unchecked-unlock":
+      return replaceMethod(Waiters.prototype, "leave", uncheckedLeave);
     case "repeated-clean-up":
       return replaceMethod(
         StrayKeys.prototype,
         "expectLate",
         (usual) =>
-          function (this: StrayKeys) {
+          function (this: StrayKeys, name: never) {
             (this as unknown as { round(): Promise<void> }).round().catch(() => {});
-            return usual.call(this);
+            return usual.call(this, name);
           },
       );
     case "endless-clean-up":

@@ -1,13 +1,13 @@
 /** One run of the client library, from one seed: programs with copies, locks or writes, far from the members of their cluster. */
 import { clientLimits } from "../../../src/client/limits.js";
 import { Dice } from "../dice.js";
-import { Chronicle } from "../places/chronicle.js";
-import { startMs } from "../places/cluster.js";
-import { Findings } from "../places/findings.js";
-import { Operator } from "../places/operator.js";
-import { clusterOptionsOf, type PlacesOptions } from "../places/options.js";
-import { World } from "../places/world.js";
 import { outsidePromises } from "../scheduler.js";
+import { Chronicle } from "../sites/chronicle.js";
+import { startMs } from "../sites/cluster.js";
+import { Findings } from "../sites/findings.js";
+import { Operator } from "../sites/operator.js";
+import { clusterOptionsOf, type SitesOptions } from "../sites/options.js";
+import { World } from "../sites/world.js";
 import { supervised } from "../supervised.js";
 import type { Violation } from "../violation.js";
 import { driftClocks } from "./clocks.js";
@@ -16,7 +16,7 @@ import { broken } from "./findings.js";
 import type { Ground, Programs } from "./ground.js";
 import { Journal } from "./journal.js";
 import { LockJudge } from "./lock-judge.js";
-import { type LibraryOptions, placesOptionsFor } from "./options.js";
+import { type LibraryOptions, sitesOptionsFor } from "./options.js";
 import { plant } from "./planted-bugs.js";
 import { SetPrograms } from "./set-programs.js";
 import { Trouble } from "./trouble.js";
@@ -43,7 +43,7 @@ const smallLimits = {
   clientPageBytes: 50,
   clientComparePageBytes: 50,
   clientCompareAgainMs: 2_000,
-  clientPlainSeatNamesMax: 4,
+  clientReleasedLockNamesMax: 4,
 };
 const endingUsMax = 180_000_000;
 /** A pause before an attempt to connect runs to its end. */
@@ -60,6 +60,8 @@ export function simulateLibrary(options: LibraryOptions): Promise<LibraryResult>
   return outsidePromises(() => {
     const usual = { ...clientLimits };
     Object.assign(clientLimits, smallLimits);
+    // A session releases a lock again only if it remembers the name.
+    if (options.faults.includes("failover")) Object.assign(clientLimits, { clientReleasedLockNamesMax: 24 });
     const takeBack = plant(options.bug);
     try {
       return run(options);
@@ -71,8 +73,8 @@ export function simulateLibrary(options: LibraryOptions): Promise<LibraryResult>
 }
 
 function run(options: LibraryOptions): LibraryResult {
-  const places = placesOptionsFor(options);
-  const world = new World({ a: clusterOptionsOf(places, "a"), b: clusterOptionsOf(places, "b") });
+  const sites = sitesOptionsFor(options);
+  const world = new World({ a: clusterOptionsOf(sites, "a"), b: clusterOptionsOf(sites, "b") });
   const { scheduler, trace } = world;
   const journal = new Journal();
   const ground: Ground = {
@@ -85,7 +87,7 @@ function run(options: LibraryOptions): LibraryResult {
   const names = Array.from({ length: options.programs }, (_, at) => `p${at}`);
   const writer = new Writer(ground);
   const trouble = new Trouble(ground);
-  const operator = options.faults.includes("change") ? operatorOf(ground, places) : undefined;
+  const operator = options.faults.includes("change") ? operatorOf(ground, sites) : undefined;
   const act = (timers: ReadonlySet<unknown>): void => {
     // In virtual time, because a new client draws its first endpoint.
     const programs = programsOf[options.subject](names, ground);
@@ -108,7 +110,7 @@ function run(options: LibraryOptions): LibraryResult {
     let hasEnded = false;
     const end = async (): Promise<void> => {
       await troubled;
-      world.line.heal();
+      world.link.heal();
       for (const cluster of Object.values(world.clusters)) cluster.calm();
       await operated;
       await operator?.settle();
@@ -143,8 +145,8 @@ function run(options: LibraryOptions): LibraryResult {
   };
 }
 
-/** Its own promises are judged with two places. */
-function operatorOf({ world }: Ground, options: PlacesOptions): Operator {
+/** Its own promises are judged with two sites. */
+function operatorOf({ world }: Ground, options: SitesOptions): Operator {
   const findings = new Findings(world.trace);
   return new Operator({ world, options, findings, chronicle: new Chronicle(world.origins, findings) });
 }

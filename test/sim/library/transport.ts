@@ -15,8 +15,8 @@ import { LostStatus } from "../../../src/http2/client-call.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { toRpcStatus } from "../../../src/net/api/error-table.js";
 import type { MemberProcess } from "../member-process.js";
-import type { PlaceName } from "../places/line.js";
-import { type Seat, urlOf, type Wires } from "../places/wires.js";
+import type { SiteName } from "../sites/link.js";
+import { type Seat, urlOf, type Wires } from "../sites/wires.js";
 import { StreamCall, type StreamCallDeps } from "../stream-call.js";
 import type { Meter } from "./meter.js";
 
@@ -29,11 +29,11 @@ export interface TransportOptions {
   readonly meter: Meter | undefined;
 }
 
-/** For a program in this place. */
-export function dialFrom(place: PlaceName, wires: Wires, transport: TransportOptions): Dial {
+/** For a program in this site. */
+export function dialFrom(site: SiteName, wires: Wires, transport: TransportOptions): Dial {
   return async (options) => {
     if ("path" in options) throw new TypeError("simulated members have no unix sockets");
-    const seat: Seat = { place, process: undefined };
+    const seat: Seat = { site, process: undefined };
     const process = await wires.reach(seat, urlOf({ name: options.host }), options.connectTimeoutMs);
     if (process === undefined) throw new RpcStatus(StatusCode.Unavailable, "no connection");
     return new SimulatedTransport(seat, process, wires, transport);

@@ -1,5 +1,5 @@
-/** Cuts the line to the programs, compacts the history, and replaces the store by one from a backup or a journal. */
-import { QuorateClientError } from "../../../src/client/index.js";
+/** Cuts the link to the programs, compacts the history, and replaces the store by one from a backup or a journal. */
+import { type QuorateClient, QuorateClientError, WatchCanceledError } from "../../../src/client/index.js";
 import { Dice } from "../dice.js";
 import { clientIn, copied, type Ground, untilAnswered } from "./ground.js";
 import { type TroubleKind, troubles } from "./options.js";
@@ -22,8 +22,8 @@ export class Trouble {
 
   /** Resolves after `stop`, when the last trouble is over. */
   async run(): Promise<void> {
-    const { world, options, journal } = this.ground;
-    void journal.follow(clientIn("a", this.ground));
+    const { world, options } = this.ground;
+    void this.keepJournal(clientIn("a", this.ground));
     const kinds = troubles.filter((kind) => options.faults.includes(kind));
     while (!this.stopped && kinds.length > 0) {
       await world.pause(this.dice.exponential(everyUs));
@@ -34,19 +34,30 @@ export class Trouble {
     }
   }
 
+  /** After a failover that has lost writes, the journal continues on the new timeline. */
+  private async keepJournal(client: QuorateClient, startRevision?: number): Promise<void> {
+    const { options, journal } = this.ground;
+    try {
+      await journal.follow(client, startRevision);
+    } catch (error) {
+      if (!(error instanceof WatchCanceledError && options.faults.includes("failover"))) throw error;
+      await this.keepJournal(client, Number(error.compactRevision));
+    }
+  }
+
   private async make(kind: TroubleKind): Promise<void> {
     const { world } = this.ground;
-    const { line } = world;
+    const { link } = world;
     if (kind === "compact") return this.compact();
     if (kind === "restore") return this.restore();
     if (kind === "cut" || kind === "outage") {
-      line.cut();
+      link.cut();
       const cutUs = this.dice.exponential(this.dice.pick([100_000, 2_000_000]));
       await world.pause(kind === "cut" ? cutUs : outageUs);
       if (this.ground.options.faults.includes("compact") && this.dice.chance(0.5)) await this.compact();
     }
-    line.reset();
-    line.heal();
+    link.reset();
+    link.heal();
   }
 
   private async compact(): Promise<void> {
@@ -71,7 +82,7 @@ export class Trouble {
       wrongKey === undefined
         ? undefined
         : journal.between(0, revision, copied).findLast(({ key }) => key === wrongKey);
-    world.line.cut();
+    world.link.cut();
     journal.lost();
     const cluster = world.replace("a");
     const client = world.client("a", cluster.urls);
@@ -81,8 +92,8 @@ export class Trouble {
     );
     void journal.follow(client);
     cluster.trouble();
-    world.line.reset();
-    world.line.heal();
+    world.link.reset();
+    world.link.heal();
     world.trace.event(`the store is back with revision ${revision}`);
   }
 }

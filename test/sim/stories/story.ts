@@ -1,11 +1,11 @@
 /**
- * A story of two places, told in lines. Each line says who does what, and what comes of it:
+ * A story of two sites, told in lines. Each line says who does what, and what comes of it:
  *
  *   standby: follow
  *   first: put a 1
  *   standby: get a -> 1
  *
- * "first" and "standby" name places, and keep their names when the clusters change their roles. Without an arrow, a command must succeed. A
+ * "first" and "standby" name sites, and keep their names when the clusters change their roles. Without an arrow, a command must succeed. A
  * question is asked again until it has the expected answer, for some simulated seconds.
  */
 import { utf8Text } from "../../../src/base/bytes.js";
@@ -13,11 +13,11 @@ import type { QuorateClient } from "../../../src/client/client.js";
 import { GrpcCode, QuorateClientError } from "../../../src/client/errors.js";
 import { compare, put } from "../../../src/client/operation.js";
 import { optionsOf, type SimOptions } from "../options.js";
-import type { SimulatedCluster } from "../places/cluster.js";
-import { differenceBetween } from "../places/equal-stores.js";
-import { otherPlace, type PlaceName } from "../places/line.js";
-import { World } from "../places/world.js";
 import { outsidePromises } from "../scheduler.js";
+import type { SimulatedCluster } from "../sites/cluster.js";
+import { differenceBetween } from "../sites/equal-stores.js";
+import { otherSite, type SiteName } from "../sites/link.js";
+import { World } from "../sites/world.js";
 import { supervised } from "../supervised.js";
 import { watchFrom } from "./watch-from.js";
 
@@ -27,12 +27,12 @@ interface Line {
   readonly expected: string;
 }
 
-const places: Readonly<Record<string, PlaceName>> = { first: "a", standby: "b" };
+const sites: Readonly<Record<string, SiteName>> = { first: "a", standby: "b" };
 const done = "done";
 /** For each line. */
 const patienceMs = 20_000;
 const callMs = 5_000;
-/** Enough for the log of the first cluster to lose its beginning in a story of a few lines. */
+/** Enough for the log of the primary to lose its beginning in a story of a few lines. */
 const shortLog = { snapshotCount: 20, catchUpEntries: 5 };
 
 /** Returns the lines up to the first one that came out otherwise, with what came of it. So a story that holds comes back as it is. */
@@ -70,7 +70,7 @@ async function tell(teller: Storyteller, text: string, told: string[]): Promise<
   }
 }
 
-type Verb = (place: PlaceName, words: readonly string[]) => Promise<string | undefined>;
+type Verb = (site: SiteName, words: readonly string[]) => Promise<string | undefined>;
 
 class Storyteller {
   constructor(readonly world: World) {}
@@ -82,90 +82,90 @@ class Storyteller {
       await world.pause(10e6);
       return done;
     }
-    if (who === "line") return this.change(what);
+    if (who === "link") return this.change(what);
     if (who === "both") return this.askUntil(expected, async () => (await differenceBetween(world)) ?? done);
-    const place = places[who]!;
+    const site = sites[who]!;
     const question = this.questions[words[0]!];
-    if (question !== undefined) return this.askUntil(expected, () => question(place, words.slice(1)));
+    if (question !== undefined) return this.askUntil(expected, () => question(site, words.slice(1)));
     const command = this.commands[words[0]!];
     if (command === undefined) throw new Error(`a story has no words for "${what}"`);
-    return (await this.answerOf(() => command(place, words.slice(1)))) ?? done;
+    return (await this.answerOf(() => command(site, words.slice(1)))) ?? done;
   }
 
   private readonly questions: Readonly<Record<string, Verb>> = {
-    get: async (place, [key = ""]) => {
-      const { kvs } = await this.client(place).kv.get(key, { serializable: true, timeoutMs: callMs });
+    get: async (site, [key = ""]) => {
+      const { kvs } = await this.client(site).kv.get(key, { serializable: true, timeoutMs: callMs });
       return kvs[0] === undefined ? "nothing" : utf8Text(kvs[0].value);
     },
     /** From the revision on that comes after this one. */
-    watch: (place, [, revision = ""]) => watchFrom(this.world, place, Number(revision) + 1),
-    is: async (place) => {
-      const { role, rivals } = await this.client(place).standby.status({ timeoutMs: callMs });
+    watch: (site, [, revision = ""]) => watchFrom(this.world, site, Number(revision) + 1),
+    is: async (site) => {
+      const { role, rivals } = await this.client(site).standby.status({ timeoutMs: callMs });
       return rivals.length === 0 ? role : `${role}, and so is the other one`;
     },
-    saved: async (place, [key = ""]) => {
-      const saved = this.cluster(place).savedTexts();
+    saved: async (site, [key = ""]) => {
+      const saved = this.cluster(site).savedTexts();
       return saved.some((text) => text.includes(`"key":"${key}"`)) ? "yes" : "no";
     },
   };
 
   private readonly commands: Readonly<Record<string, Verb>> = {
-    put: async (place, [key = "", value = "", , , , revision]) => {
-      const { kv } = this.client(place);
+    put: async (site, [key = "", value = "", , , , revision]) => {
+      const { kv } = this.client(site);
       if (revision === undefined) {
         await kv.put(key, value, { timeoutMs: callMs });
         return undefined;
       }
-      const txn = this.client(place)
+      const txn = this.client(site)
         .txn()
         .if(compare(key, "mod", "=", Number(revision)));
       const { succeeded } = await txn.then(put(key, value)).commit({ timeoutMs: callMs });
       return succeeded ? undefined : "another revision";
     },
-    fill: async (place, [count = ""]) => {
+    fill: async (site, [count = ""]) => {
       for (let at = 0; at < Number(count); at++)
-        await this.client(place).kv.put(`filled/${at % 10}`, "x".repeat(1_000));
+        await this.client(site).kv.put(`filled/${at % 10}`, "x".repeat(1_000));
       return undefined;
     },
-    compact: async (place) => {
-      const { kv } = this.client(place);
+    compact: async (site) => {
+      const { kv } = this.client(site);
       const { header } = await kv.get("a", { timeoutMs: callMs });
       await kv.compact(header!.revision, { timeoutMs: callMs });
       return undefined;
     },
     /** The members start with the flag if they do not run. */
-    follow: async (place) => {
-      const cluster = this.cluster(place);
-      const { urls } = this.cluster(otherPlace(place));
+    follow: async (site) => {
+      const cluster = this.cluster(site);
+      const { urls } = this.cluster(otherSite(site));
       if (cluster.running.length === 0) cluster.restart(urls);
-      else await this.client(place).standby.begin(urls, { timeoutMs: callMs });
+      else await this.client(site).standby.begin(urls, { timeoutMs: callMs });
       return undefined;
     },
-    promote: async (place, words) => {
+    promote: async (site, words) => {
       const afterLastWrite = words.join(" ") === "after the last write";
-      await this.client(place).standby.promote({ afterLastWrite }, { timeoutMs: patienceMs });
+      await this.client(site).standby.promote({ afterLastWrite }, { timeoutMs: patienceMs });
       return undefined;
     },
-    resume: async (place) => {
-      await this.client(place).standby.handOver([], { timeoutMs: callMs });
+    resume: async (site) => {
+      await this.client(site).standby.handOver([], { timeoutMs: callMs });
       return undefined;
     },
-    lose: async (place) => {
-      this.cluster(place).lose();
+    lose: async (site) => {
+      this.cluster(site).lose();
       return undefined;
     },
-    start: async (place) => {
-      this.cluster(place).standbyOf = [];
-      this.cluster(place).comeBack();
+    start: async (site) => {
+      this.cluster(site).standbyOf = [];
+      this.cluster(site).comeBack();
       return undefined;
     },
   };
 
   private change(what: string): string {
-    const { line } = this.world;
-    if (what === "cut") line.cut();
-    else if (what === "heal") line.heal();
-    else line.conditions.bytesPerSecond = 5_000;
+    const { link } = this.world;
+    if (what === "cut") link.cut();
+    else if (what === "heal") link.heal();
+    else link.conditions.bytesPerSecond = 5_000;
     return done;
   }
 
@@ -195,11 +195,11 @@ class Storyteller {
     }
   }
 
-  private cluster(place: PlaceName): SimulatedCluster {
-    return this.world.clusters[place];
+  private cluster(site: SiteName): SimulatedCluster {
+    return this.world.clusters[site];
   }
 
-  private client(place: PlaceName): QuorateClient {
-    return this.world.client(place, this.cluster(place).urls);
+  private client(site: SiteName): QuorateClient {
+    return this.world.client(site, this.cluster(site).urls);
   }
 }

@@ -4,13 +4,13 @@ import { utf8Text, zeroByte } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { clientMethod } from "../../../src/client/method.js";
 import { WatchCreateRequest, WatchRequest, WatchResponse } from "../../../src/gen/etcdserver.js";
-import type { PlaceName } from "../places/line.js";
-import type { World } from "../places/world.js";
+import type { SiteName } from "../sites/link.js";
+import type { World } from "../sites/world.js";
 
 export const watchMethod = clientMethod("/etcdserverpb.Watch/Watch", "read", WatchRequest, WatchResponse);
 
-export async function watchFrom(world: World, place: PlaceName, startRevision: number): Promise<string> {
-  const connection = world.connection(place, world.clusters[place].urls);
+export async function watchFrom(world: World, site: SiteName, startRevision: number): Promise<string> {
+  const connection = world.connection(site, world.clusters[site].urls);
   let stop = (): void => {};
   const first = new Promise<string>((resolve) => {
     const onMessage = ({ compactRevision, events }: WatchResponse): void => {

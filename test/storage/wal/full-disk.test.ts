@@ -7,10 +7,12 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { createWal, openWal } from "../../../src/storage/wal/open.js";
+import { SegmentFile } from "../../../src/storage/wal/segment-file.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { entry, metadata } from "./memory-log.js";
 
 const { writevSync } = fs;
+const { write } = SegmentFile.prototype;
 const segmentBytes = 8_192;
 const noSpace = () => Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
 
@@ -39,11 +41,16 @@ beforeEach(async () => {
     if (isFull) throw noSpace();
     return writevSync(...args);
   }) as typeof writevSync;
+  SegmentFile.prototype.write = async function (...args) {
+    if (isFull) throw noSpace();
+    return write.apply(this, args);
+  };
   syncBuiltinESMExports();
 });
 afterEach(async () => {
   failpoints.walBeforeSync = undefined;
   fs.writevSync = writevSync;
+  SegmentFile.prototype.write = write;
   syncBuiltinESMExports();
   await parent.remove();
 });

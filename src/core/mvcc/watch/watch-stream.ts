@@ -2,7 +2,7 @@
 
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
-import { bytesToLatin1, latin1ToBytes } from "../../../base/bytes.js";
+import { bytesToLatin1 } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
 import type { Steps } from "../../../base/steps.js";
 import type { EncodedEvents } from "./event-batch.js";
@@ -111,28 +111,6 @@ export class WatchStream implements StreamOfWatch {
   resume(): void {
     this.behind = false;
     this.hub.unpark(this);
-  }
-
-  /**
-   * Returns the requests that continue the running watches at another member, each with its id and after its last event. The watch with
-   * id 0 comes first, because that id can only be given by the member.
-   */
-  continuations(): readonly WatchCreate[] {
-    const creates: WatchCreate[] = [];
-    for (const { id, key, rangeEnd, options, state, next } of this.watches.values()) {
-      if (state === "ended") continue;
-      const startRevision = state === "live" ? Math.max(next, this.hub.deliveredRevision + 1) : next;
-      const create = {
-        key: latin1ToBytes(key),
-        rangeEnd: latin1ToBytes(rangeEnd),
-        startRevision,
-        watchId: id,
-        options,
-      };
-      if (id === 0) creates.unshift(create);
-      else creates.push(create);
-    }
-    return creates;
   }
 
   /** True if the history has been compacted beyond `revision`. */

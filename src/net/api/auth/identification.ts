@@ -83,6 +83,12 @@ export function identityOf(token: string, tokens: Pick<Tokens, "identify">): Ide
   return identity;
 }
 
+/** True if the call has a valid token. That counts as a use of it. */
+export function useToken(call: CallContext, tokens: Pick<Tokens, "identify">): boolean {
+  const token = tokenOf(call);
+  return token !== undefined && tokens.identify(withoutScheme(token)) !== undefined;
+}
+
 function withoutScheme(token: string): string {
   return token.startsWith(bearer) ? token.slice(bearer.length) : token;
 }

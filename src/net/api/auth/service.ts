@@ -63,6 +63,7 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
     return unary(AuthDefinition, name, {
       json: method.json,
       needs: { voter: true, caller: method.caller ?? "admin" },
+      effect: method.says === undefined ? "read" : "write",
       logged: method.says === undefined ? "refusals" : "each",
       about: method.about,
       handle: async (request, caller, call) => {
@@ -250,6 +251,7 @@ function authenticateMethod({ member, passwords, tokens, logger }: AuthDeps): Se
   return unary(AuthDefinition, "authenticate", {
     json: ["auth/authenticate"],
     needs: { voter: true, caller: "nothing" },
+    effect: "read",
     logged: "failures",
     handle: async ({ name, password }, caller, call) => {
       while (true) {

@@ -13,7 +13,7 @@ import { onlyGet, respond, respondError, respondText } from "../../../http2/resp
 import type { HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
 import type { Member } from "../../../member/contract.js";
 import { corruptionAdvice } from "../../../member/corruption/corruption-checks.js";
-import { unreadyText } from "../degradation.js";
+import { degradationText, unreadyText } from "../degradation.js";
 import { toRpcStatus } from "../error-table.js";
 
 const caller = "api/health";
@@ -24,7 +24,7 @@ type CheckList = readonly (readonly [name: string, check: Check])[];
 
 /** Not in etcd, so scripts see it only where it fails. Without it, `/readyz` says whether a member of a standby is ready. */
 const takesWrites = "takes_writes";
-/** The same. A degraded member still works, so neither `/livez` nor `/health` has this check: a restart would not help it. */
+/** The same. In `/readyz` it fails only if the member cannot serve, and at its own path for every degradation. */
 const notDegraded = "not_degraded";
 
 const livezChecks: CheckList = [["serializable_read", ({ member }) => readFailure(member, "serializable")]];
@@ -113,7 +113,8 @@ export function healthEndpoints(deps: HealthDeps): ReadonlyMap<string, Endpoint>
     endpoints.set(`/${type}`, checksEndpoint(deps, type, checks));
     for (const check of checks) endpoints.set(`/${type}/${check[0]}`, checksEndpoint(deps, type, [check]));
   }
-  return endpoints;
+  const anyDegradation: CheckList = [[notDegraded, async ({ member }) => degradationText(member.health)]];
+  return endpoints.set(`/readyz/${notDegraded}`, checksEndpoint(deps, "readyz", anyDegradation));
 }
 
 function healthEndpoint({ member, registry, log, refusal }: HealthDeps): Endpoint {

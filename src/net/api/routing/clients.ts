@@ -1,32 +1,42 @@
-/** What each kind of client does with a call that a server turns down. */
+/** Which calls may be redirected, and the status that does it. */
+import { StoreError } from "../../../base/etcd/errors.js";
 import { type CallContext, RefusedStatus, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import type { ServiceMethod } from "../service.js";
 
 type Sender = Pick<CallContext, "metadata">;
+type Call = { readonly method: Pick<ServiceMethod, "kind" | "path">; readonly call: Sender };
 
 /** True for etcd's clientv3, and so for etcdctl and Kubernetes. No other client sends this. */
 export function isGoClient(call: Sender): boolean {
   return call.metadata("client-api-version") !== undefined;
 }
 
-/** True if the client says that it has another endpoint, and repeats a refused call there. */
+/** True if the client says that it has another endpoint, and repeats a redirected call there. */
 export function wantsRedirects(call: Sender): boolean {
   return call.metadata("quorate-redirect") === "true";
 }
 
-/** True if the client sends a call once more after `refused`: gRPC's own libraries do (gRFC A6, transparent retries). */
-export function repeatsRefused(call: Sender): boolean {
-  return isGoClient(call) || wantsRedirects(call) || gRpcLibrary.test(call.metadata("user-agent") ?? "");
+export function repeatsUnaryCalls(call: Sender): boolean {
+  return isGoClient(call) || wantsRedirects(call);
 }
 
-const gRpcLibrary = /\bgrpc-(?:go|java|c|node-js)\b/;
+export function isKeepAlive({ method }: Call): boolean {
+  return method.path === "/etcdserverpb.Lease/LeaseKeepAlive";
+}
+
+/** True if the client loses nothing by a redirect of this new call. A reopened watch of clientv3 may miss or repeat events. */
+export function followsRedirects(routed: Call): boolean {
+  const { method, call } = routed;
+  return method.kind === "unary" || isKeepAlive(routed) ? repeatsUnaryCalls(call) : wantsRedirects(call);
+}
 
 /** Resets the stream of a gRPC call that has had no effect. Other callers get the text. */
 export function refused(text: string): RefusedStatus {
   return new RefusedStatus(StatusCode.Unavailable, text);
 }
 
-/**
- * All releases of clientv3 repeat a unary call at their next endpoint after this status, also a write, because it says that the call was
- * never sent (retry.go, isSafeRetryMutableRPC). They make 100 attempts, and pause for 25 ms after a majority of their endpoints.
- */
+/** clientv3 repeats a unary call at its next endpoint after this status, also a write, because it says that the call was never sent. */
 export const noConnection = new RpcStatus(StatusCode.Unavailable, "there is no connection available");
+
+/** The same status, as the failure of a waiting request that was taken back before it had any effect. */
+export const withdrawn = new StoreError({ code: "Other", status: "Unavailable", text: noConnection.message });

@@ -1,13 +1,27 @@
 /** What each call needs from the member that serves it, derived from its row. */
 import { StoreError } from "../../../base/etcd/errors.js";
-import { isTxnReadOnly, isTxnSerializable } from "../../../core/mvcc/checks.js";
+import { isTxnSerializable } from "../../../core/mvcc/checks.js";
 import type { TxnRequest } from "../../../core/mvcc/requests.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
 import type { CallRow } from "../call-row.js";
 import type { Received } from "../received.js";
-import type { Need } from "./decide.js";
 
-type Row = Pick<CallRow<unknown>, "path" | "needs" | "keys" | "logged">;
+/** What a call needs from the member that serves it. */
+export type Need =
+  /** This member itself: its status, its health, the list of members. Such a call is never passed on. */
+  | "member"
+  /** A copy of the store, however old: a serializable read. */
+  | "copy"
+  /** A copy that receives new writes: a watch. */
+  | "updates"
+  /** A quorum of this cluster, which may be a standby: a read of users or roles. */
+  | "quorum"
+  /** A quorum too, but better that of the primary: a login, whose token goes with the writes. */
+  | "preferPrimary"
+  /** A quorum of the primary: writes, linearizable reads and keep-alives. */
+  | "primary";
+
+type Row = Pick<CallRow<unknown>, "path" | "needs" | "keys" | "effect">;
 
 /** The services about the contents of the store. All others are about a member or its own cluster. */
 const ofStore =
@@ -28,7 +42,7 @@ export function isRouted({ path, keys }: Row): boolean {
 
 /** `request`: decoded; undefined for a stream of requests. */
 export function needOf(row: Row, request: unknown): Need {
-  const { path, needs, keys, logged } = row;
+  const { path, needs, keys } = row;
   if (!isRouted(row)) return "member";
   const exception = exceptions[path];
   if (exception !== undefined) return exception;
@@ -37,14 +51,12 @@ export function needOf(row: Row, request: unknown): Need {
   if (!needsVoter || (txn !== undefined && isTxnSerializable(txn))) return "copy";
   // Only the primary's leader knows the time that a lease has left.
   if (keys !== undefined || path.startsWith("/etcdserverpb.Lease/")) return "primary";
-  return logged === "refusals" ? "quorum" : "primary";
+  return isRepeatable(row, request) ? "quorum" : "primary";
 }
 
 /** True if a second attempt of a unary call does no harm, whatever became of the first. */
-export function isRepeatable(row: Row, request: unknown): boolean {
-  const txn = txnIn(row.path, request);
-  if (txn !== undefined) return isTxnReadOnly(txn);
-  return row.logged === "refusals" || needOf(row, request) === "preferPrimary";
+export function isRepeatable({ effect }: Row, request: unknown): boolean {
+  return (typeof effect === "function" ? effect(request) : effect) === "read";
 }
 
 function txnIn(path: MethodPath, request: unknown): TxnRequest | undefined {

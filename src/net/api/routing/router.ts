@@ -1,5 +1,5 @@
 /**
- * Stands before the methods of the client API, and serves, forwards or redirects each call (decide.ts). It comes before every check of the
+ * Stands before the methods of the client API, and serves, forwards or redirects each call (policy.ts). It comes before every check of the
  * caller, so permissions, limits and the audit log see a call once, at the member that serves it.
  */
 import { assert } from "../../../base/assert.js";
@@ -17,13 +17,12 @@ import type {
   UnaryMethod,
 } from "../../../http2/rpc.js";
 import type { ServiceMethod } from "../service.js";
-import type { Detour } from "./detour.js";
+import { CallRouter, type CallRouterDeps, type Plan } from "./call-router.js";
 import { greetingPath, originalPath } from "./forwarded.js";
-import { Journey, type JourneyDeps, type Plan } from "./journey.js";
 import { isRepeatable, isRouted, needOf } from "./needs.js";
+import { isLongLived, type RoutingPolicy } from "./policy.js";
 import { onlyResponse } from "./relay.js";
-import { StreamJourney } from "./stream-journey.js";
-import { accepted } from "./streams.js";
+import { accepted, routeStream } from "./streams.js";
 
 /** Returns a forwarded call as its client has made it. Throws the error for a member that may not forward it. */
 export type AdmitForwarded = (call: CallContext, row: ServiceMethod) => CallContext | Promise<CallContext>;
@@ -45,14 +44,14 @@ interface Entry<Method = RpcMethod> {
 }
 
 export class Router {
-  /** True while no detour is active: all that the call of a healthy member reads. */
+  /** True while no policy is active: all that the call of a healthy member reads. */
   private isPlain = true;
   private readonly entries = new Map<string, Entry>();
-  private readonly deps: JourneyDeps;
+  private readonly deps: CallRouterDeps;
 
-  constructor(detours: readonly Detour[], deps: Pick<JourneyDeps, "clock" | "registry">) {
-    this.deps = { detours, reviews: new Set(), clock: deps.clock, registry: deps.registry };
-    for (const detour of detours) detour.onChange(() => this.review());
+  constructor(policies: readonly RoutingPolicy[], deps: Pick<CallRouterDeps, "clock" | "registry">) {
+    this.deps = { policies, reviews: new Set(), clock: deps.clock, registry: deps.registry };
+    for (const policy of policies) policy.onChange(() => this.review());
     this.review();
   }
 
@@ -97,7 +96,7 @@ export class Router {
   }
 
   private review(): void {
-    this.isPlain = this.deps.detours.every(({ isActive }) => !isActive);
+    this.isPlain = this.deps.policies.every(({ isActive }) => !isActive);
     for (const review of [...this.deps.reviews]) review();
   }
 
@@ -115,7 +114,7 @@ export class Router {
           this.isPlain && call.way === "grpc"
             ? method.handle(decoded(method, bytes), call)
             : routed(bytes, call);
-        return { ...method, ...codec, handle: lasts(row) ? routed : handle };
+        return { ...method, ...codec, handle: isLongLived(row) ? routed : handle };
       }
       case "serverStream":
         return {
@@ -136,35 +135,21 @@ export class Router {
 
   private unary(entry: Entry<Unary>, borrowed: Uint8Array, call: CallContext): unknown {
     const { row, method } = entry;
-    // After a late refusal, a call is forwarded or served again only in these cases.
-    const mayBeNeeded =
-      call.way === "json" || this.deps.detours.some(({ isActive, target }) => isActive && target);
-    const bytes = method.borrowsRequest && mayBeNeeded ? copyBytes(borrowed) : borrowed;
+    // The call may be forwarded or served again after its handler has returned.
+    const bytes = method.borrowsRequest ? copyBytes(borrowed) : borrowed;
     const request = decoded(method, bytes);
-    const journey = this.journey(entry, call, bytes, request);
-    const isLost = bytes === borrowed && method.borrowsRequest === true;
-    if (!lasts(row) && journey.plan() === undefined) {
-      return orElse(
-        () => method.handle(request, call),
-        (error) => {
-          if (!journey.isLateRefusal(error)) throw error;
-          return isLost ? journey.redirectOr(error) : this.travel(entry, journey, request);
-        },
-      );
-    }
-    if (!isLost) return this.travel(entry, journey, request);
-    const kept = copyBytes(bytes);
-    const again = decoded(method, kept);
-    return this.travel(entry, this.journey(entry, call, kept, again), again);
-  }
-
-  private travel({ row, method }: Entry<Unary>, journey: Journey, request: unknown): Promise<unknown> {
-    return journey.run<unknown>({
-      serve: () => serveOne(row, journey, () => method.handle(request, journey.routed.call)),
-      forward: async (plan) =>
-        new Relayed(await onlyResponse((sink) => forwardOne(row, journey, plan, sink))),
-      isRepeatable: isRepeatable(row, request),
-    });
+    const router = this.routerOf(entry, call, bytes, request);
+    const run = (): Promise<unknown> =>
+      router.run<unknown>({
+        serve: () => router.interruptible(method.handle(request, call)),
+        forward: async (plan) => new Relayed(await onlyResponse((sink) => forwardOne(router, plan, sink))),
+        isRepeatable: isRepeatable(row, request),
+      });
+    if (isLongLived(row) || router.plan() !== undefined) return run();
+    return orElse(
+      () => method.handle(request, call),
+      (error) => (router.isLateRefusal(error) ? run() : Promise.reject(error)),
+    );
   }
 
   private serverStream(
@@ -173,13 +158,12 @@ export class Router {
     call: CallContext,
     sink: Sink,
   ): Promise<void> {
-    const { row, method } = entry;
+    const { method } = entry;
     const request = decoded(method, bytes);
-    if (this.isPlain && !lasts(row)) return method.handle(request, call, sink);
-    const journey = this.journey(entry, call, bytes, request);
-    return journey.run({
-      serve: () => serveOne(row, journey, () => method.handle(request, call, sink)),
-      forward: (plan) => forwardOne(row, journey, plan, relayingTo(sink)),
+    const router = this.routerOf(entry, call, bytes, request);
+    return router.run({
+      serve: () => router.interruptible(method.handle(request, call, sink)),
+      forward: (plan) => forwardOne(router, plan, relayingTo(sink)),
       // The client may have a part of the answer.
       isRepeatable: false,
     });
@@ -193,57 +177,32 @@ export class Router {
   ): Promise<void> {
     const { row, method, isForwarded } = entry;
     assert(row.kind === "bidi" && row.encodeRequest !== undefined, "a routed stream encodes its requests");
-    return new StreamJourney(this.journey(entry, call, emptyBytes, undefined), {
+    return routeStream(this.routerOf(entry, call, emptyBytes, undefined), {
       requests,
-      serve: (switched) => {
+      serve: (observed) => {
         if (isForwarded) sink.write(new Relayed(accepted));
-        return method.handle(switched, call, sink);
+        return method.handle(observed, call, sink);
       },
       encodeRequest: row.encodeRequest,
       sink: relayingTo(sink),
-    }).run();
+    });
   }
 
-  private journey(
+  private routerOf(
     { row, isForwarded }: Entry<unknown>,
     call: CallContext,
     bytes: Uint8Array,
     request: unknown,
-  ): Journey {
-    return new Journey(
+  ): CallRouter {
+    return new CallRouter(
       { method: row, call, need: needOf(row, request), request: bytes, isForwarded },
       this.deps,
     );
   }
 }
 
-/** Calls of the lock and election services wait for other clients. */
-function lasts(row: ServiceMethod): boolean {
-  return row.failsAsClient === true;
-}
-
-async function serveOne<Result>(
-  row: ServiceMethod,
-  journey: Journey,
-  handle: () => Result,
-): Promise<Awaited<Result>> {
-  if (!lasts(row)) return await handle();
-  const review = (): void => {
-    const error = journey.interruption();
-    if (error !== undefined) journey.routed.call.abort(error);
-  };
-  return await journey.reviewing(review, handle());
-}
-
-async function forwardOne(
-  row: ServiceMethod,
-  journey: Journey,
-  plan: Plan,
-  sink: ResponseSink<Uint8Array>,
-): Promise<void> {
-  const forwarding = await journey.open(plan, sink);
-  const ended = forwarding.relayed.only(journey.routed.request);
-  return lasts(row) ? journey.reviewing(() => journey.recall(plan, forwarding), ended) : ended;
+async function forwardOne(router: CallRouter, plan: Plan, sink: ResponseSink<Uint8Array>): Promise<void> {
+  return (await router.open(plan, sink)).only(router.routed.request);
 }
 
 function relayingTo(sink: Sink): ResponseSink<Uint8Array> {

@@ -1,40 +1,30 @@
-/** The detour of a member that stops or was removed. It forwards nothing, because it might be gone before the answer comes. */
-import { notBegunError } from "../../../base/etcd/errors.js";
-import type { Obstacle } from "./decide.js";
-import type { Detour } from "./detour.js";
+/** The routing policy of a member that stops or was removed. It forwards nothing, because it might be gone before the answer comes. */
+import type { Health } from "../../../member/contract.js";
+import { followsRedirects, noConnection, repeatsUnaryCalls, withdrawn } from "./clients.js";
+import type { RoutedCall, Routes, RoutingPolicy } from "./policy.js";
 
-const obstacle: Obstacle = {
-  blocks: ["quorum", "preferPrimary", "primary"],
-  tolerates: [],
-  canForward: false,
-};
-
-export class StoppingDetour implements Detour {
+export class StoppingPolicy implements RoutingPolicy {
   readonly reason = "stopping";
   isActive = false;
   private listener: (() => void) | undefined;
 
-  /** Call this after GOAWAY was sent: a refused call then goes to another member. */
+  constructor(private readonly health: Pick<Health, "withdraw">) {}
+
+  /** Call this after GOAWAY was sent: a redirected call then goes to another member. */
   begin(): void {
     this.isActive = true;
     this.listener?.();
+    this.health.withdraw(({ oneStepCall: call }) => call !== undefined && repeatsUnaryCalls(call), withdrawn);
   }
 
-  obstacle(): Obstacle | undefined {
-    return this.isActive ? obstacle : undefined;
-  }
-
-  followsRedirects(): boolean {
-    return true;
+  routes(routed: RoutedCall): Routes | undefined {
+    const { need, isForwarded } = routed;
+    if (need === "member" || need === "copy" || need === "updates") return undefined;
+    return { serve: !isForwarded, forward: false, redirect: followsRedirects(routed) };
   }
 
   redirect(): Promise<never> {
-    return Promise.reject(notBegunError());
-  }
-
-  /** The transport ends the streams, and other calls may still get their answers. */
-  interruption(): undefined {
-    return undefined;
+    return Promise.reject(noConnection);
   }
 
   onChange(listener: () => void): void {

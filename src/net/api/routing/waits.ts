@@ -1,6 +1,6 @@
 import type { Clock } from "../../../core/ports/clock.js";
 
-/** Calls that wait for a detour to change. */
+/** Calls that wait for a policy to change. */
 export class Waits {
   private readonly ends = new Set<() => void>();
 

@@ -20,6 +20,7 @@ import (
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
 	"go.uber.org/zap"
 	"google.golang.org/grpc/metadata"
 )
@@ -29,7 +30,7 @@ type request struct {
 	Credentials credentials `json:"credentials"`
 	// For all but watch.
 	TimeoutMs int64 `json:"timeoutMs"`
-	// range, put, txn, watch or lease.
+	// range, put, txn, watch, lease or lock.
 	Kind         string `json:"kind"`
 	Key          string `json:"key"`
 	Value        string `json:"value"`
@@ -42,7 +43,9 @@ type request struct {
 	// For watch.
 	RangeEnd      string `json:"rangeEnd"`
 	StartRevision int64  `json:"startRevision"`
-	// For lease.
+	// The watch shares its stream with others, and asks for no progress.
+	Passive bool `json:"passive"`
+	// For lease and lock.
 	TTLSeconds int64 `json:"ttlSeconds"`
 }
 
@@ -88,6 +91,7 @@ type watchAnswer struct {
 	Canceled        bool    `json:"canceled"`
 	CompactRevision int64   `json:"compactRevision"`
 	Events          []event `json:"events"`
+	Error           string  `json:"error,omitempty"`
 }
 
 // progressInterval is short, so that a reader soon knows that nothing is missing.
@@ -191,6 +195,10 @@ func (c *clients) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		req.watch(r.Context(), client, w)
 		return
 	}
+	if req.Kind == "lock" {
+		req.holdLock(r.Context(), client, w)
+		return
+	}
 	ctx, cancel := context.WithTimeout(r.Context(), time.Duration(req.TimeoutMs)*time.Millisecond)
 	defer cancel()
 	result, err := req.send(ctx, client)
@@ -263,7 +271,7 @@ func pairs(kvs []*mvccpb.KeyValue) []pair {
 }
 
 // holdLease sends the head of the response when the lease is granted, and ends the response when the lease is lost.
-// It has its own client, because all leases of one client share a stream.
+// It has its own client, because all leases of one client share a stream. A key, if given, is attached to the lease.
 func (r *request) holdLease(ctx context.Context, w http.ResponseWriter) error {
 	config, err := r.Credentials.config()
 	if err != nil {
@@ -281,6 +289,11 @@ func (r *request) holdLease(ctx context.Context, w http.ResponseWriter) error {
 	if err != nil {
 		return err
 	}
+	if r.Key != "" {
+		if _, err := client.Put(granting, r.Key, "", clientv3.WithLease(lease.ID)); err != nil {
+			return err
+		}
+	}
 	renewals, err := client.KeepAlive(ctx, lease.ID)
 	if err != nil {
 		return err
@@ -291,21 +304,41 @@ func (r *request) holdLease(ctx context.Context, w http.ResponseWriter) error {
 	return nil
 }
 
+// holdLock sends the head of the response when it has a session and a line when it has the lock. The response ends when either is lost.
+func (r *request) holdLock(ctx context.Context, client *clientv3.Client, w http.ResponseWriter) {
+	session, err := concurrency.NewSession(client, concurrency.WithTTL(int(r.TTLSeconds)), concurrency.WithContext(ctx))
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	w.(http.Flusher).Flush()
+	lines := json.NewEncoder(w)
+	if err := concurrency.NewMutex(session, r.Key).Lock(session.Ctx()); err != nil {
+		_ = lines.Encode(map[string]string{"error": err.Error()})
+		return
+	}
+	_ = lines.Encode(map[string]bool{"held": true})
+	w.(http.Flusher).Flush()
+	<-session.Done()
+}
+
 // watch ends when the caller is gone, or when the server cancels it.
 func (r *request) watch(ctx context.Context, client *clientv3.Client, w http.ResponseWriter) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	// Each watch has its own stream. In a shared one, etcd may announce a new watch before an answer about the progress of the older
-	// ones, and the client takes that for the new one's too.
-	ctx = metadata.AppendToOutgoingContext(ctx, "watch", strconv.FormatInt(watches.Add(1), 10))
+	// A watch that asks for progress has its own stream. In a shared one, etcd may announce a new watch before an answer about the
+	// progress of the older ones, and the client takes that for the new one's too.
+	var progress <-chan time.Time
+	if !r.Passive {
+		ctx = metadata.AppendToOutgoingContext(ctx, "watch", strconv.FormatInt(watches.Add(1), 10))
+		progress = time.Tick(progressInterval)
+	}
 	answers := client.Watch(ctx, r.Key, clientv3.WithRange(r.RangeEnd), clientv3.WithRev(r.StartRevision),
 		clientv3.WithPrevKV(), clientv3.WithCreatedNotify())
-	progress := time.NewTicker(progressInterval)
-	defer progress.Stop()
 	lines := json.NewEncoder(w)
 	for {
 		select {
-		case <-progress.C:
+		case <-progress:
 			// Without a connection there is no progress, and the next request may have more luck.
 			_ = client.RequestProgress(ctx)
 		case answer, ok := <-answers:
@@ -322,7 +355,11 @@ func watchAnswerOf(answer clientv3.WatchResponse) watchAnswer {
 	for _, one := range answer.Events {
 		events = append(events, event{strings.ToLower(one.Type.String()), kvOf(one.Kv), kvOf(one.PrevKv)})
 	}
-	return watchAnswer{answer.Header.Revision, answer.Created, answer.Canceled, answer.CompactRevision, events}
+	failure := ""
+	if err := answer.Err(); err != nil {
+		failure = err.Error()
+	}
+	return watchAnswer{answer.Header.Revision, answer.Created, answer.Canceled, answer.CompactRevision, events, failure}
 }
 
 func kvOf(pair *mvccpb.KeyValue) *kv {

@@ -58,7 +58,7 @@ export function fakeMember(state: MemberState): Member {
       shortage: () => state.shortage,
       status: () => state.status,
     }),
-    health: { degradation: undefined, mitigates: true } as Member["health"],
+    health: { degradation: undefined, canServe: true, mitigates: true } as Member["health"],
     cluster: only<Member["cluster"]>({ members: () => state.members }),
     requests: only<Member["requests"]>({
       linearize: () => {

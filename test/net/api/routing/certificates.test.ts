@@ -14,6 +14,7 @@ import {
 import { type ServerFlags, startServer, type TestServer } from "../../../../src/embedded/testing.js";
 import { RangeRequest } from "../../../../src/gen/etcdserver.js";
 import type { CallMetadata } from "../../../../src/http2/client.js";
+import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
 import { introductionMetadata } from "../../../../src/net/peer/metadata.js";
 import { embedMember, type RunningServer } from "../../../../src/server/embed.js";
@@ -278,8 +279,10 @@ test.each<[string, ServerFlags, ServerFlags]>([
 test("a member that is cut off and has no proof redirects, because it could serve nothing", async () => {
   const { sick, healthy, setHealth } = await startPair("http", {}, {});
   setHealth("cutOff", [healthy]);
-  const both = connect({ ...alice.options, endpoints: [...sick.clientUrls, ...healthy.clientUrls] });
-  onTestFinished(() => both.close());
-  for (const value of ["1", "2"])
-    expect((await both.kv.put("a", value)).header?.memberId).toBe(healthy.member.memberId);
+  const tls = { ca: authority.ca, cert: readFileSync(alice.cert), key: readFileSync(alice.key) };
+  const channel = await openChannel(new URL(sick.clientUrls[0]!).host, { tls });
+  onTestFinished(() => channel.close());
+  const request = RangeRequest.encode(newMessage(RangeRequest, { key: utf8Bytes("a") })).finish();
+  const asGo = { timeoutMs: 60_000, metadata: { "client-api-version": "3.7" } };
+  await expect(channel.unary("/etcdserverpb.KV/Range", request, asGo)).rejects.toThrow(noConnection.message);
 });

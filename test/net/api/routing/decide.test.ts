@@ -1,33 +1,21 @@
-/** The decision for a call. If this fails, a write is applied twice, a call circles between members, or a client with one endpoint fails. */
+/** The decision for a call. If this fails, a call circles between members, or a client with one endpoint fails. */
 import { expect, test } from "vitest";
-import {
-  type CallFacts,
-  decide,
-  degradedObstacle,
-  type Obstacle,
-} from "../../../../src/net/api/routing/decide.js";
+import { decide, type Routes } from "../../../../src/net/api/routing/policy.js";
 
-const put: CallFacts = { need: "primary", isForwarded: false, mayHaveEffect: false, followsRedirects: true };
-const [lagging, cutOff] = [degradedObstacle(true), degradedObstacle(false)];
-const standby: Obstacle = { blocks: ["primary"], tolerates: [], canForward: false };
+const none: Routes = { serve: false, forward: false, redirect: false };
 
-test.each<[string, Obstacle | undefined, Partial<CallFacts>, string]>([
-  ["a healthy member serves", undefined, {}, "serve"],
-  ["a member that reaches a healthy one forwards", lagging, { followsRedirects: false }, "forward"],
-  ["a member that reaches none redirects", cutOff, {}, "redirect"],
-  ["a client that would fail after a redirect waits", cutOff, { followsRedirects: false }, "serve"],
-  ["serializable reads are answered", cutOff, { need: "copy" }, "serve"],
-  ["the status is that of this member", lagging, { need: "member" }, "serve"],
-  ["a forwarded call makes no second hop", lagging, { isForwarded: true }, "serve"],
-  ["a proposed write is not forwarded", lagging, { mayHaveEffect: true }, "serve"],
-  ["a proposed write is not redirected", cutOff, { mayHaveEffect: true }, "serve"],
-  ["a standby redirects every client", standby, { followsRedirects: false }, "redirect"],
+test.each<[string, Partial<Routes>, boolean, string]>([
   [
-    "a standby hands a forwarded write back",
-    { ...standby, canForward: true },
-    { isForwarded: true },
-    "redirect",
+    "a member that reaches a healthy one forwards",
+    { serve: true, forward: true, redirect: true },
+    false,
+    "forward",
   ],
-])("%s", (_, obstacle, facts, route) => {
-  expect(decide(obstacle, { ...put, ...facts })).toBe(route);
+  ["a member that reaches none redirects", { serve: true, redirect: true }, false, "redirect"],
+  ["a client that would fail after a redirect waits", { serve: true }, false, "serve"],
+  ["a forwarded call makes no second hop", { serve: true, forward: true, redirect: true }, true, "serve"],
+  ["a standby redirects every client", {}, false, "redirect"],
+  ["a standby hands a forwarded write back", { forward: true }, true, "redirect"],
+])("%s", (_, routes, isForwarded, route) => {
+  expect(decide({ ...none, ...routes }, { isForwarded })).toBe(route);
 });

@@ -6,14 +6,14 @@ import { type ServerFlags, startCluster, type TestMember } from "../../../../src
 import * as pb from "../../../../src/gen/etcdserver.js";
 import { HealthCheckResponse, HealthCheckResponse_ServingStatus } from "../../../../src/gen/health.js";
 import type { CallMetadata } from "../../../../src/http2/client.js";
-import { RefusedStatus, type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
+import { type RpcStatus, StatusCode } from "../../../../src/http2/rpc.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import { forwardedPath } from "../../../../src/net/api/routing/forwarded.js";
 import type { RunningServer } from "../../../../src/server/embed.js";
 import { httpGet } from "../../../support/http-get.js";
-import { jsonLines, openPost, postJson } from "../../../support/http-post.js";
+import { postJson } from "../../../support/http-post.js";
 import { openChannel } from "../../../support/open-channel.js";
-import { eventTexts, RawClient } from "../watch-session.js";
+import { RawClient } from "../watch-session.js";
 import { takeOverHealth } from "./degrade.js";
 
 const go = { "client-api-version": "3.7" };
@@ -122,69 +122,41 @@ describe("a member that reaches a healthy one", () => {
     await expect(claimed).rejects.toMatchObject({ code: StatusCode.PermissionDenied });
   });
 
-  test("moves open watches without a lost or repeated event, and their stream takes further requests", async () => {
-    const { leader, sick, ids, raw, lag } = await start();
-    const writer = leader.client();
-    const session = raw.watch();
-    session.create("k", { rangeEnd: "l" });
-    session.create("k1", { watchId: 7n, prevKv: true, filters: [pb.WatchCreateRequest_FilterType.NOPUT] });
-    await session.takeMany(2);
-    const response = await openPost(`${sick.endpoint}/v3/watch`, '{"create_request":{"key":"azE="}}');
-    onTestFinished(() => void response.destroy());
-    const lines = jsonLines(response);
-    await lines.next();
-
-    const revisions: bigint[] = [];
-    const seen: pb.WatchResponse[] = [];
-    for (let at = 0; seen.at(-1)?.header?.memberId !== ids.leader; at++) {
-      const written = writer.kv.put(`k-${at}`, "");
-      if (at === 3) lag();
-      revisions.push((await written).header!.revision);
-      seen.push(await session.take());
-    }
-    expect(seen[0]?.header?.memberId).toBe(ids.sick);
-    expect(seen.flatMap(({ events }) => events.map(({ kv }) => kv?.modRevision))).toEqual(revisions);
-    expect(new Set(seen.map(({ watchId }) => watchId))).toEqual(new Set([0n]));
-
-    session.cancel(0n);
-    expect(await session.take()).toMatchObject({ watchId: 0n, canceled: true });
-    await writer.kv.put("k1", "old");
-    await writer.kv.delete("k1");
-    const deleted = await session.take();
-    expect([deleted.watchId, eventTexts(deleted).length, String(deleted.events[0]?.prevKv?.value)]).toEqual([
-      7n,
-      1,
-      "old",
-    ]);
-    expect((await lines.next()).value).toMatchObject({ result: { events: [{ kv: { value: "b2xk" } }] } });
+  test("serves a call itself whose token has expired only at the other member", async () => {
+    const { leader, sick, ids, lag, call } = await start({ bcryptCost: 4 });
+    const { auth } = leader.client();
+    await auth.userAdd("root", { password: "pw" });
+    await auth.userGrantRole("root", "root");
+    await auth.enable();
+    const { body } = await postJson(`${leader.endpoint}/v3/auth/authenticate`, {
+      name: "root",
+      password: "pw",
+    });
+    const metadata = { token: (body as { token: string }).token };
+    await call(putPath, putOf("a"), metadata);
+    lag();
+    const use = vi.spyOn(serverOf(sick).member.access.sessions, "use");
+    expect(pb.PutResponse.decode(await call(putPath, putOf("a"), metadata)).header?.memberId).toBe(
+      ids.leader,
+    );
+    expect(use).toHaveBeenCalledWith(metadata.token);
+    vi.spyOn(serverOf(leader).member.access.sessions, "use").mockReturnValue(undefined);
+    expect(pb.PutResponse.decode(await call(putPath, putOf("a"), metadata)).header?.memberId).toBe(ids.sick);
+    await expect(call(putPath, putOf("a"), { token: "unknown" })).rejects.toThrow("invalid auth token");
   });
 
-  test("moves a stream of keep-alives, and answers the one that was under way", async () => {
-    const { leader, sick, ids, channel, lag } = await start();
-    const { ID } = await leader.client().leases.grant(60);
-    const renew = vi
-      .spyOn(serverOf(sick).member.leases, "renew")
-      .mockReturnValue({ settle: () => {} } as never);
-    const answers: (readonly unknown[])[] = [];
-    const stream = channel.openStream(
-      "/etcdserverpb.Lease/LeaseKeepAlive",
-      {},
-      {
-        onMessage: (bytes) => {
-          const { header, TTL } = pb.LeaseKeepAliveResponse.decode(bytes);
-          answers.push([header?.memberId, TTL]);
-        },
-        onDrain: () => {},
-        onEnd: ({ code }) => answers.push([code]),
-      },
-    );
-    stream.write(pb.LeaseKeepAliveRequest.encode({ ID }).finish());
-    await expect.poll(() => renew.mock.calls.length).toBe(1);
+  test("keeps its watches, old and new", async () => {
+    const { leader, ids, raw, lag, call } = await start();
+    const old = raw.watch();
+    old.create("k");
+    await old.take();
     lag();
-    await expect.poll(() => answers.length).toBe(1);
-    stream.write(pb.LeaseKeepAliveRequest.encode({ ID }).finish());
-    stream.end();
-    await expect.poll(() => answers).toEqual([[ids.leader, 60n], [ids.leader, 60n], [StatusCode.Ok]]);
+    await call(putPath, putOf("a"));
+    const fresh = raw.watch();
+    fresh.create("k");
+    await fresh.take();
+    await leader.client().kv.put("k", "");
+    for (const session of [old, fresh]) expect((await session.take()).header?.memberId).toBe(ids.sick);
   });
 
   test("forwards a JSON read that was waiting", async () => {
@@ -216,7 +188,7 @@ describe("a member that is cut off", () => {
     await atLeader.unary(rangePath, getOf("a", true), asGo);
 
     setLeaderHealth("cutOff");
-    await expect(read).rejects.toBeInstanceOf(RefusedStatus);
+    await expect(read).rejects.toThrow(noConnection.message);
     await expect(atLeader.unary(putPath, putOf("new"), asGo)).rejects.toThrow(noConnection.message);
     cluster.heal();
     setLeaderHealth(undefined);
@@ -230,7 +202,7 @@ describe("a member that is cut off", () => {
     const { cluster, leader, sick, other, call, setHealth } = await start();
     const begun = countRequests(sick);
     cluster.partition([leader, other]);
-    const reads = [call(rangePath, getOf("a"))];
+    const reads = [call(rangePath, getOf("a"), { "user-agent": "grpc-python/1.85.1 grpc-c/56.0.0" })];
     await expect.poll(begun).toBe(1);
     setHealth("cutOff");
     const json = postJson(`${sick.endpoint}/v3/kv/range`, { key: "YQ==" });
@@ -242,25 +214,36 @@ describe("a member that is cut off", () => {
     expect((await json).status).toBe(200);
   });
 
-  test("ends the watches of clientv3, refuses a new one, and serves it if it comes back", async () => {
-    const { raw, channel, setHealth } = await start();
-    const [ofGo, ofOthers] = [raw.watch(go), raw.watch()];
-    for (const session of [ofGo, ofOthers]) {
-      session.create("k");
-      await session.take();
-    }
+  test("keeps the watches of clientv3, and ends its keep-alives with a status", async () => {
+    const { leader, raw, channel, setHealth } = await start();
+    const { ID } = await leader.client().leases.grant(60);
+    const keepAlive = (metadata: CallMetadata) => {
+      const seen: (string | RpcStatus)[] = [];
+      const events = {
+        onMessage: () => seen.push("renewed"),
+        onDrain: () => {},
+        onEnd: (end: RpcStatus) => seen.push(end.message),
+      };
+      const stream = channel.openStream("/etcdserverpb.Lease/LeaseKeepAlive", metadata, events);
+      stream.write(pb.LeaseKeepAliveRequest.encode({ ID }).finish());
+      return seen;
+    };
+    const watch = raw.watch(go);
+    watch.create("k");
+    await watch.take();
+    const streams = [keepAlive(go), keepAlive({})];
+    await expect.poll(() => streams).toEqual([["renewed"], ["renewed"]]);
     setHealth("cutOff");
-    expect((await ofGo.ended).code).toBe(StatusCode.Unavailable);
-    ofOthers.create("l");
-    expect((await ofOthers.take()).created).toBe(true);
-
-    const open = () =>
-      new Promise<RpcStatus | "served">((resolve) => {
-        const events = { onMessage: () => resolve("served"), onDrain: () => {}, onEnd: resolve };
-        channel.openStream("/etcdserverpb.Watch/Watch", go, events).write(Uint8Array.of(10, 3, 10, 1, 107));
-      });
-    const [first, second] = await Promise.all([open(), open()]);
-    expect([first instanceof RefusedStatus, second]).toEqual([true, "served"]);
+    streams.push(keepAlive(go));
+    await expect
+      .poll(() => streams)
+      .toEqual([["renewed", noConnection.message], ["renewed"], [noConnection.message]]);
+    for (const session of [watch, raw.watch(go)]) {
+      session.create("l");
+      expect((await session.take()).created).toBe(true);
+    }
+    const asked = await raw.watch({ "quorate-redirect": "true" }).ended;
+    expect([asked.code, asked.details]).toEqual([StatusCode.Unavailable, noConnection.message]);
   });
 });
 
@@ -279,15 +262,11 @@ describe("health checks", () => {
     };
   };
 
-  test("show a degraded member to load balancers, and give nobody a reason to restart all members", async () => {
+  test("show a member that cannot serve to load balancers, and give nobody a reason to restart all members", async () => {
     const started = await start();
-    const { leader, sick, setHealth } = started;
-    setHealth("slowDisk", [serverOf(leader)]);
+    started.lag();
     expect(await checks(started)).toEqual({ livez: 200, health: 200, readyz: 503, grpc: "NOT_SERVING" });
-    expect((await httpGet(`${sick.endpoint}/metrics`)).body).toContain(
-      'quorate_member_degraded{cause="slow_disk"} 1',
-    );
-    setHealth("cutOff");
+    started.setHealth("cutOff");
     expect(await checks(started)).toMatchObject({ livez: 200, readyz: 503, grpc: "SERVING" });
   });
 

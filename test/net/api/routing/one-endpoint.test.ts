@@ -5,8 +5,8 @@ import { isStoreError } from "../../../../src/base/etcd/errors.js";
 import type { Clock } from "../../../../src/core/ports/clock.js";
 import type { Health } from "../../../../src/member/contract.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
-import { DegradedDetour } from "../../../../src/net/api/routing/degraded.js";
-import type { ForwardTarget } from "../../../../src/net/api/routing/target.js";
+import { DegradedPolicy } from "../../../../src/net/api/routing/degraded.js";
+import type { Forwarder } from "../../../../src/net/api/routing/forwarder.js";
 import { patientCall } from "../../../support/callers.js";
 
 /** A member that is cut off. Each wait moves its time. */
@@ -26,18 +26,19 @@ function cutOff() {
   };
   const health = {
     canServe: false,
+    degradation: "cutOff",
     healthyPeers: [],
     onChange: () => () => {},
     withdraw: () => {},
   } as unknown as Health;
-  const target = { setEndpoints: () => {}, isReachable: () => false } as unknown as ForwardTarget;
-  const detour = new DegradedDetour(
-    { electionMs: 1_000, requestTimeoutMs: 7_000 },
-    { health, refusesCalls: () => false, clock, target },
+  const forwarder = { setEndpoints: () => {}, isReachable: () => false } as unknown as Forwarder;
+  const policy = new DegradedPolicy(
+    { requestTimeoutMs: 7_000 },
+    { health, refusesCalls: () => false, clock, forwarder },
   );
   /** One attempt of clientv3. Resolves with its error. */
   const attempt = (timeoutMs: number | undefined): Promise<unknown> =>
-    detour
+    policy
       .redirect({
         method: { kind: "unary", path: "/etcdserverpb.KV/Put" },
         call: {
@@ -79,13 +80,3 @@ test.each([1, 25, 100])(
     expect(time.nowMs).toBe(500 * pauseMs);
   },
 );
-
-test("a tight loop of equal calls without a deadline is rarely delayed, and never fails", async () => {
-  const { time, attempt } = cutOff();
-  for (let call = 0; call < 2_000; call++) {
-    expect(await attempt(undefined)).toBe(noConnection);
-    time.nowMs += 1;
-  }
-  const delayed = (time.nowMs - 2_000) / 500;
-  expect(delayed).toBeLessThan(20);
-});

@@ -1,0 +1,32 @@
+/** The texts and tables of the comparison. */
+import { alignedLines } from "../../src/cli/printers/rows.js";
+import type { Difference, Outcome, Run } from "./judge.js";
+
+const detailCharsMax = 160;
+
+export function describeSuspects(suspects: readonly Difference[]): string {
+  return [...new Set(suspects.map(({ client, subject }) => `${client} (${subject})`))].join(", ");
+}
+
+export function describeDifference({ client, subject, control, detail }: Difference): string {
+  return `${client}, ${subject}, worse than ${control}: ${detail.replace(/\s+/g, " ").slice(0, detailCharsMax)}`;
+}
+
+/** For each cluster: the failed calls and the losses of all its clients. */
+export function totalsOf({ ours, controls }: Run): readonly string[] {
+  return [ours, ...controls.values()].map((outcomes) => {
+    const sum = (count: (outcome: Outcome) => number): number =>
+      [...outcomes.values()].reduce((total, outcome) => total + count(outcome), 0);
+    return `${sum((one) => one.failures.length)} of ${sum((one) => one.calls)} / ${sum((one) => one.losses.size)}`;
+  });
+}
+
+/** A row for each client: its failed calls and its losses in each cluster. */
+export function clientTable({ ours, controls }: Run): readonly string[] {
+  const cell = ({ failures, losses }: Outcome): string => [failures.length, ...losses.keys()].join(", ");
+  const rows = [...ours.keys()].map((client) => [
+    client,
+    ...[ours, ...controls.values()].map((outcomes) => cell(outcomes.get(client)!)),
+  ]);
+  return alignedLines({ header: ["failed calls, losses", "quorate", ...controls.keys()], rows });
+}

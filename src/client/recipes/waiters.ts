@@ -1,0 +1,170 @@
+/**
+ * The waiters of one session. Each task that asks for a lock has a lock key of its own, so that the tasks of one program exclude each
+ * other as programs do. The campaigns of a session in one election share a waiter.
+ *
+ * At most two tasks of a session that call `lock()` have a key: the holder, and the next one. The others wait in memory.
+ *
+ * **A waiter never adopts a key.** A failover can bring back a key that was released, ahead of a successor that holds the lock.
+ */
+import { utf8Bytes } from "../../base/bytes.js";
+import { onAbort } from "../../base/on-abort.js";
+import { pause } from "../../base/timers.js";
+import { canceledBy } from "../errors.js";
+import type { BytesLike, CallOptions, RequestOp } from "../index.js";
+import { compare, del, GrpcCode, get, isClientError, put, QuorateClientError } from "../index.js";
+import { KeyNames } from "./key-names.js";
+import { ifStillQueued, rangeOf, type Waiter } from "./queue-key.js";
+import { sessionLost } from "./recipe-error.js";
+import type { Session } from "./session.js";
+import { StrayKeys } from "./stray-keys.js";
+
+/** Pause in ms between attempts to join. The members take about a second to elect a leader. */
+const retryPauseMs = 100;
+
+/** A call that is given up waits so many ms for the deletion of its key, so that others usually find the queue without it. */
+const leaveMsMax = 100;
+
+export class Waiters {
+  /** By the name of the key. */
+  private readonly all = new Map<string, Waiter>();
+  /** The waiters in elections, by the prefix of the queue. */
+  private readonly candidates = new Map<string, Waiter>();
+  /** By queue: resolves when all tasks have had their turn. */
+  private readonly turns = new Map<string, Promise<void>>();
+  private readonly names: KeyNames;
+  private readonly strays: StrayKeys;
+
+  constructor(private readonly session: Session) {
+    this.names = new KeyNames(session.lease);
+    this.strays = new StrayKeys(session, this.names, this.all);
+    session.onOtherServer(() => void this.strays.remove());
+  }
+
+  /** A waiter for one task. */
+  add(prefix: string): Waiter {
+    const name = this.names.next(prefix, (plain) => !this.all.has(plain) && !this.strays.expected.has(plain));
+    const waiter: Waiter = { prefix, name, key: utf8Bytes(name), revision: undefined };
+    this.all.set(name, waiter);
+    return waiter;
+  }
+
+  /** The waiter of the session in an election. */
+  candidate(prefix: string): Waiter {
+    const waiter = this.candidates.get(prefix) ?? this.add(prefix);
+    this.candidates.set(prefix, waiter);
+    return waiter;
+  }
+
+  /**
+   * Does `work` when the earlier tasks in this queue have done theirs. After an abort or the loss of the session, `work` begins at once,
+   * and must fail.
+   */
+  inTurn<Result>(
+    queue: string,
+    signal: AbortSignal | undefined,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    const { lost } = this.session;
+    const before = this.turns.get(queue) ?? Promise.resolve();
+    const stops: (() => void)[] = [];
+    const done = new Promise<void>((begin) => {
+      // On Node.js 20, `AbortSignal.any` leaves something at the session's signal for each call.
+      stops.push(onAbort(lost, begin), onAbort(signal, begin));
+      void before.then(begin);
+    }).then(() => {
+      for (const stop of stops) stop();
+      return work();
+    });
+    const turn: Promise<void> = Promise.allSettled([before, done]).then(() => {
+      if (this.turns.get(queue) === turn) this.turns.delete(queue);
+    });
+    this.turns.set(queue, turn);
+    return done;
+  }
+
+  /**
+   * Creates the waiter's key at the end of the queue. If it has its key already, nothing is written, and `existing` is the pair. The
+   * operations `also` run in the same transaction. After an error, the waiter has left the queue, or leaves it as soon as a server answers.
+   */
+  async join(waiter: Waiter, value: BytesLike, also: readonly RequestOp[], signal: AbortSignal | undefined) {
+    const { client, lease, lost } = this.session;
+    const { key } = waiter;
+    const txn = client
+      .txn()
+      .if(compare(key, "create", "=", 0))
+      .then(put(key, value, { lease }), ...also)
+      .else(get(key), ...also);
+    const { newestRevision } = this.names;
+    /** After an attempt with an unknown outcome: a key above this revision is the result of that attempt. */
+    let ownAbove: bigint | undefined;
+    for (;;) {
+      try {
+        if (signal?.aborted === true) throw canceledBy(signal);
+        if (lost.aborted) throw sessionLost(lost.reason);
+        const answer = await txn.commit({ signal });
+        const existing = answer.succeeded ? undefined : rangeOf(answer, 0).kvs[0];
+        const revision = existing?.createRevision ?? answer.header!.revision;
+        if (existing === undefined || this.isOwn(waiter, revision, ownAbove)) {
+          // An earlier campaign has lost its key, and a failover can bring that back.
+          if (existing === undefined && waiter.revision !== undefined)
+            this.names.release(waiter.name, waiter.revision);
+          waiter.revision = revision;
+          return { entry: { waiter, key, revision, header: answer.header! }, existing, answer };
+        }
+        await this.release(waiter, revision, { signal });
+      } catch (error) {
+        const isUnknown = error instanceof QuorateClientError && error.mayHaveBeenApplied;
+        if (isUnknown) this.strays.expectLate(waiter.name);
+        if (isUnknown) ownAbove = newestRevision;
+        const isLost = isUnknown && error.code === GrpcCode.Unavailable;
+        if (!isLost && !isClientError(error, GrpcCode.DeadlineExceeded)) {
+          // An earlier campaign keeps its key.
+          if (waiter.revision === undefined) await this.giveUp(waiter);
+          throw isClientError(error, GrpcCode.NotFound) ? sessionLost(error) : error;
+        }
+        await pause(retryPauseMs, signal);
+      }
+    }
+  }
+
+  private isOwn(waiter: Waiter, revision: bigint, ownAbove: bigint | undefined): boolean {
+    return revision === waiter.revision || (ownAbove !== undefined && revision > ownAbove);
+  }
+
+  /** Leaves the queue without an error. Resolves when the key is gone, or earlier if that takes long. */
+  async giveUp(waiter: Waiter): Promise<void> {
+    await Promise.race([this.leave(waiter).catch(() => {}), pause(leaveMsMax, undefined, false)]);
+  }
+
+  /** The one way out of the queue. Errors: `QuorateClientError`; the key then goes as soon as a server answers. */
+  async leave(waiter: Waiter, options: CallOptions = {}): Promise<void> {
+    const { prefix, name, revision } = waiter;
+    if (this.candidates.get(prefix) === waiter) this.candidates.delete(prefix);
+    let isDeleted = false;
+    let cleaned: Promise<void> | undefined;
+    try {
+      isDeleted = revision !== undefined && (await this.release(waiter, revision, options));
+    } finally {
+      const isFirst = this.all.get(name) === waiter && this.all.delete(name);
+      // The name may have another key: from a late request, or from an earlier waiter whose unlock was lost.
+      const mayHaveKey = this.strays.expected.has(name) || this.names.isOwn(name);
+      if (isFirst && !isDeleted && mayHaveKey) cleaned = this.strays.remove();
+      if (!this.strays.isDue) this.names.trim();
+    }
+    if (revision === undefined) await cleaned;
+  }
+
+  /** Deletes the key if it has this create revision. Returns whether it had. */
+  private async release({ name, key }: Waiter, revision: bigint, options: CallOptions): Promise<boolean> {
+    this.names.release(name, revision);
+    return (await ifStillQueued(this.session, { key, revision }, del(key), options)).succeeded;
+  }
+}
+
+const waitersOfSessions = new WeakMap<Session, Waiters>();
+
+export function waitersOf(session: Session): Waiters {
+  const waiters = waitersOfSessions.get(session) ?? new Waiters(session);
+  waitersOfSessions.set(session, waiters);
+  return waiters;
+}

@@ -1,0 +1,223 @@
+/**
+ * Chooses the route of this member's messages to one peer: the direct link, or one hop through another member, the relay (Alfatafta
+ * and others, OSDI 2020). It counts in ticks, and sends nothing while the peer answers.
+ *
+ * Example: the link from the leader A to C begins to drop packets.
+ *
+ *   tick 1   A sends a heartbeat.
+ *   tick 2   It has no response, which a slow peer explains too. A probes the current route.
+ *   tick 3   The probe has no answer. A probes all other routes, and takes the first that answers: through B. C follows.
+ *   then     A probes the direct link with large messages, and returns to it after an election timeout of prompt answers.
+ *
+ * A probe of the current route is small. It queues behind a large message that is stuck, and cannot get stuck by itself.
+ *
+ * Caveat: proposals that the old route has lost are not sent again, because they would count twice if they were only late.
+ */
+import type { MemberId } from "../../base/brand.js";
+import { type Message, noMember } from "../raft/message.js";
+
+/** The id of a relay, or `direct`. */
+export type Route = MemberId;
+export const direct: Route = noMember;
+
+/** A link that fails again soon must work twice as long before it is used, up to this many election timeouts. */
+const trialElectionsMax = 32;
+const never = Number.POSITIVE_INFINITY;
+
+export interface RouteTimers {
+  readonly heartbeatMs: number;
+  readonly electionTicks: number;
+}
+
+export interface PeerRouteDeps {
+  /** The members that can relay for this one now. */
+  readonly relays: () => readonly MemberId[];
+  /** True if this member's own connections to the peer stand. */
+  readonly isConnected: () => boolean;
+  /** Must call `done` once, later, and within an election timeout. */
+  readonly probe: (route: Route, size: "small" | "large", done: (isAnswered: boolean) => void) => void;
+  readonly changed: (route: Route) => void;
+  /** As `PeerEvents.gone`. */
+  readonly gone: () => void;
+}
+
+/** What can be overdue. Heartbeats and entries have connections of their own, so the answer to one says nothing of the other. */
+type Awaited = "short" | "long" | "rpc" | "connection";
+const noWaits: Readonly<Record<Awaited, number>> = {
+  short: never,
+  long: never,
+  rpc: never,
+  connection: never,
+};
+
+export class PeerRoute {
+  current: Route = direct;
+  private now = 0;
+  private tickedMs = -never;
+  /** The tick in which each unanswered wait began. */
+  private readonly since = { ...noWaits };
+  private readonly probed = new Set<Route>();
+  /** Of the last two probes of the current route. One pause of a process must not count. */
+  private roundTripTicks: readonly [number, number] = [0, 0];
+  private nextSearchAt = 0;
+  /** The direct link is used again after `needed` prompt answers in a row. */
+  private readonly trial = { passed: 0, needed: 0, endedAt: -never };
+  /** The peer's port refuses connections, and that is not reported yet. */
+  private isPortClosed = false;
+
+  constructor(
+    private readonly timers: RouteTimers,
+    private readonly deps: PeerRouteDeps,
+  ) {}
+
+  /** True while the current route answers no probe, and no other one was found. */
+  get isStalled(): boolean {
+    return this.overdueTicks >= 2 * this.patienceTicks;
+  }
+
+  sent(message: Message): void {
+    const { type } = message;
+    if (type === "MsgApp" ? message.isNotice !== true : type === "MsgProp") this.expect("long");
+    else if (
+      type === "MsgHeartbeat" ||
+      type === "MsgReadIndex" ||
+      type === "MsgPreVote" ||
+      type === "MsgVote"
+    )
+      this.expect("short");
+  }
+
+  received({ type }: Message): void {
+    this.since[type === "MsgAppResp" || type === "MsgApp" ? "long" : "short"] = never;
+  }
+
+  asked(): void {
+    this.expect("rpc");
+  }
+
+  answered(): void {
+    this.since.rpc = never;
+  }
+
+  /** A connection of the current route has broken. A new one would prove nothing: it may break at the next large message again. */
+  broke(): void {
+    if (this.current !== direct) this.take(direct);
+    this.search(() => this.current === direct);
+  }
+
+  /** The peer has begun to send through `relay`. It may be the only one to see the fault. */
+  follow(relay: MemberId): void {
+    if (this.current === direct && this.deps.relays().includes(relay)) this.take(relay);
+  }
+
+  /** The peer has exited, or a firewall rejects this member alone. The relays know which. */
+  portClosed(): void {
+    this.isPortClosed = true;
+    if (this.current === direct) this.broke();
+    this.reportGone();
+  }
+
+  tick(nowMs: number): void {
+    // After a pause of the process, several ticks come at once. They count as one, so that the peer gets time to answer.
+    if (nowMs - this.tickedMs < this.timers.heartbeatMs / 2) return;
+    this.tickedMs = nowMs;
+    this.now++;
+    if (this.current !== direct) this.tryDirect();
+    if (this.current !== direct || this.deps.isConnected()) this.since.connection = never;
+    else this.expect("connection");
+    const { overdueTicks, current } = this;
+    if (overdueTicks < this.patienceTicks) return;
+    if (current === direct && this.deps.relays().length === 0) {
+      this.forgetWaits();
+      return;
+    }
+    this.probe(current, "small", (ticks) => {
+      if (ticks === undefined || this.current !== current) return;
+      this.roundTripTicks = [this.roundTripTicks[1], ticks];
+      this.forgetWaits();
+    });
+    if (!this.isStalled || this.now < this.nextSearchAt) return;
+    // A peer that is down is looked for less and less often.
+    this.nextSearchAt = this.now + Math.min(overdueTicks, this.timers.electionTicks) / 2;
+    this.search(() => this.current === current && this.isStalled);
+  }
+
+  private get overdueTicks(): number {
+    const { short, long, rpc, connection } = this.since;
+    return this.now - Math.min(short, long, rpc, connection);
+  }
+
+  /** Two such waits and the change of route must fit into an election timeout. */
+  private get patienceTicks(): number {
+    return Math.max(
+      1,
+      Math.min(1 + Math.min(...this.roundTripTicks), Math.floor(this.timers.electionTicks / 4)),
+    );
+  }
+
+  private expect(awaited: Awaited): void {
+    if (this.since[awaited] === never) this.since[awaited] = this.now;
+  }
+
+  private forgetWaits(): void {
+    Object.assign(this.since, noWaits);
+    this.nextSearchAt = 0;
+  }
+
+  private search(isNeeded: () => boolean): void {
+    for (const relay of this.deps.relays()) {
+      if (relay === this.current) continue;
+      this.probe(relay, "large", (ticks) => {
+        if (ticks !== undefined && isNeeded()) this.take(relay);
+        this.reportGone();
+      });
+    }
+  }
+
+  private tryDirect(): void {
+    const { trial } = this;
+    this.probe(direct, "large", (ticks) => {
+      if (this.current === direct) return;
+      trial.passed = ticks !== undefined && ticks <= this.timers.electionTicks / 2 ? trial.passed + 1 : 0;
+      if (ticks === undefined) return;
+      this.isPortClosed = false;
+      if (trial.passed >= trial.needed || this.isStalled) this.take(direct);
+    });
+  }
+
+  /** At most one probe is in flight on each route. `ticks`: its round trip; undefined without an answer. */
+  private probe(route: Route, size: "small" | "large", done: (ticks: number | undefined) => void): void {
+    if (this.probed.has(route)) return;
+    this.probed.add(route);
+    const sentAt = this.now;
+    this.deps.probe(route, size, (isAnswered) => {
+      this.probed.delete(route);
+      done(isAnswered ? this.now - sentAt : undefined);
+    });
+  }
+
+  private take(route: Route): void {
+    const { trial } = this;
+    const { electionTicks } = this.timers;
+    const neededMax = trialElectionsMax * electionTicks;
+    if (route === direct) trial.endedAt = this.now;
+    else if (this.current === direct) {
+      trial.needed =
+        this.now - trial.endedAt < neededMax ? Math.min(2 * trial.needed, neededMax) : electionTicks;
+      trial.passed = 0;
+    }
+    this.current = route;
+    this.forgetWaits();
+    this.deps.changed(route);
+  }
+
+  /** Silent relays are not awaited once a majority cannot reach the peer. */
+  private reportGone(): void {
+    if (!this.isPortClosed || this.current !== direct) return;
+    const relays = this.deps.relays();
+    const awaited = relays.filter((relay) => this.probed.has(relay)).length;
+    if (awaited > 0 && 2 * awaited >= relays.length) return;
+    this.isPortClosed = false;
+    this.deps.gone();
+  }
+}

@@ -1,0 +1,40 @@
+/** All that the applier and a member know of replication. Roles, sites and switchovers are the business of src/replication. */
+import type { Index } from "../../base/brand.js";
+import type { Steps } from "../../base/steps.js";
+import type { StandbyTakeHead } from "../../gen/quorate.js";
+import type { RaftRequest } from "../apply/raft-request.js";
+import type { ApplyResult } from "../apply/result.js";
+import type { SavedWrites } from "./record.js";
+import type { Timeline } from "./timelines.js";
+
+/** A request of the primary that is to be applied now, and its index in the log there. */
+export interface ReplicatedRequest {
+  readonly request: RaftRequest;
+  readonly index: Index;
+}
+
+/** The store that is to replace this one in a full resync: one that the members have received, or an empty one. */
+export type Replacement = { readonly id: string; readonly head: StandbyTakeHead } | "empty";
+
+export interface Replication {
+  /** True if the writes belong to another cluster. That one also expires leases, compacts and raises alarms. */
+  readonly isReadOnly: boolean;
+  /** The store's timelines, oldest first; none until the first one is named. */
+  readonly timelines: readonly Timeline[];
+  /**
+   * True while this member knows that the stored role is current. After a start or a long time without a leader, another site may have been
+   * promoted without its knowledge (replication/standby/verification.ts).
+   */
+  isSettled: boolean;
+  /** Set until another store has replaced this one (member/switch-store.ts). The next entries wait meanwhile. */
+  replacement: Replacement | undefined;
+  /** The id of the last store that replaced another one. */
+  readonly switchedTo: string;
+
+  /** Errors: FailedPrecondition for a request that would change a read-only store. */
+  checkOpen(field: number, body: Uint8Array): void;
+  /** Applies an entry about the role or the timelines. Errors: FailedPrecondition for a switchover that has ended. */
+  apply(field: number, body: Uint8Array): ApplyResult | Steps<ApplyResult> | ReplicatedRequest;
+  /** The record for the store that replaces this one. */
+  recordAfter(replacement: Replacement, divergedWrites: SavedWrites | undefined): Uint8Array;
+}

@@ -1,0 +1,79 @@
+/** The audit log: a line for each change and each refused call, and a search in them. */
+
+import { RecordsDefinition } from "../../gen/quorate.js";
+import type { Member } from "../../member/contract.js";
+import { generatedHeader } from "../../net/api/header.js";
+import { type ServiceMethod, unary } from "../../net/api/service.js";
+import type { Extension, MemberExtensionContext } from "../../server/extension.js";
+import { choiceFlag, flag } from "../../server/flags/flag-spec.js";
+import { auditedMethod, logEndedLeases } from "./audit.js";
+import { searchAuditLog } from "./audit-reader.js";
+import { auditMetrics, openAudit } from "./audit-writer.js";
+import { AuditedRequests } from "./audited-requests.js";
+import { auditLimits } from "./limits.js";
+
+export const audit: Extension = {
+  flags: {
+    title: "Audit log",
+    flags: [
+      flag(
+        "audit-log",
+        "string",
+        "",
+        "File that gets a line for each change and each refused call. Empty: none.",
+      ),
+      choiceFlag("audit-log-calls", ["changes", "all"], "changes", "changes, or all to log reads too."),
+      flag(
+        "audit-log-key-bytes",
+        "uint",
+        "1024",
+        "Maximum logged bytes per key. Longer keys are truncated; 0: log no keys.",
+      ),
+      flag("audit-log-file-bytes", "uint", "104857600", "Size at which the file is rotated."),
+      flag("audit-log-keep", "uint", "10", "Number of rotated files to keep."),
+    ],
+  },
+  metrics: auditMetrics,
+  configure: (values) => {
+    const path = values.text("audit-log");
+    const options = {
+      path,
+      calls: values.text("audit-log-calls") === "all" ? "all" : "changes",
+      keyBytesMax: values.number("audit-log-key-bytes"),
+      fileBytesMax: values.positive("audit-log-file-bytes"),
+      filesKept: values.positive("audit-log-keep"),
+    } as const;
+    const methods = ({ member }: MemberExtensionContext) => [auditSearch(member, path)];
+    return async (context) => {
+      if (path === "") return { methods };
+      const { log, close } = await openAudit(options, context);
+      return {
+        methods,
+        close,
+        wrapRequests: (requests) => new AuditedRequests(requests, log),
+        wrapMethod: (method) => auditedMethod(method, log),
+        // Every member applies the end of a lease, and one line is enough.
+        turned: (effects, state) => {
+          if (state().isLeader) logEndedLeases(log, effects);
+        },
+      };
+    };
+  },
+};
+
+/** `path`: of the log; "" if there is none. */
+function auditSearch(member: Member, path: string): ServiceMethod {
+  return unary(RecordsDefinition, "auditSearch", {
+    json: ["audit/search"],
+    needs: { voter: false, caller: "admin" },
+    effect: "read",
+    logged: "refusals",
+    handle: async (request, _caller, call) => {
+      // The bytes that are read at once, their text, and the lines that were found.
+      call.reserve(4 * auditLimits.readBytes);
+      const header = generatedHeader(member);
+      if (path !== "") return { header, hasLog: true, ...(await searchAuditLog(path, request)) };
+      return { header, hasLog: false, lines: [], next: "", missing: 0n, unclear: 0n };
+    },
+  });
+}

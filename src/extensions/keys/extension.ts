@@ -1,0 +1,88 @@
+/** The service quorate.v1.Keys: folders of keys with their sizes, and a search for names. */
+import { bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
+import { intervalOf, type KeySpan, oneKey, prefixSpan } from "../../base/key-interval.js";
+import { type KeyListEntry, KeyListOrder, type KeyListRequest, KeysDefinition } from "../../gen/quorate.js";
+import { RpcStatus, StatusCode } from "../../http2/rpc.js";
+import type { Member } from "../../member/contract.js";
+import { reading } from "../../net/api/call-row.js";
+import { generatedHeader } from "../../net/api/header.js";
+import { resultFor } from "../../net/api/long-work.js";
+import { heapCopiesBytes } from "../../net/api/request-memory.js";
+import { type ServiceMethod, unary } from "../../net/api/service.js";
+import type { Extension } from "../../server/extension.js";
+import * as listing from "./key-list.js";
+import { keyListLimits } from "./limits.js";
+
+export const keys: Extension = {
+  configure: () => () => ({ methods: ({ member }) => [keyListMethod(member)] }),
+};
+
+const orders: Readonly<Record<number, listing.KeyListOrder>> = {
+  [KeyListOrder.NAME]: "name",
+  [KeyListOrder.SIZE]: "size",
+  [KeyListOrder.CHANGE]: "change",
+  [KeyListOrder.HISTORY]: "history",
+};
+
+function spanOf({ prefix, exact }: KeyListRequest): KeySpan {
+  return exact ? oneKey(prefix) : prefixSpan(prefix);
+}
+
+function keyListMethod(member: Member): ServiceMethod {
+  return unary(KeysDefinition, "keyList", {
+    json: ["keys/list"],
+    // It reads local state.
+    needs: { voter: false, caller: "its keys" },
+    keys: (request) => reading(spanOf(request)),
+    effect: "read",
+    logged: "refusals",
+    check: ({ order }) => {
+      if (orders[order] === undefined) throw new RpcStatus(StatusCode.InvalidArgument, "unknown order");
+    },
+    handle: async (request, caller, call) => {
+      const wanted = listingOf(request);
+      const { prefix, from, delimiter, contains } = request;
+      call.reserve(
+        wanted.limit * keyListLimits.entryBytes + heapCopiesBytes(prefix, from, delimiter, contains),
+      );
+      const steps = listing.listKeys(member.keys.names(caller), wanted);
+      const { entries, entryCount, total } = await resultFor(call, steps);
+      return {
+        header: generatedHeader(member),
+        entries: entries.map(wireEntry),
+        entryCount: BigInt(entryCount),
+        total: wireEntry(total),
+      };
+    },
+  });
+}
+
+function listingOf(request: KeyListRequest): listing.KeyListRequest {
+  const { prefix, from, delimiter, contains, order, limit, deleted, sinceRevision } = request;
+  const all = intervalOf(spanOf(request));
+  const start = bytesToLatin1(from);
+  const isLimited = limit > 0n && limit < keyListLimits.entriesMax;
+  return {
+    keys: start > all.start ? { ...all, start } : all,
+    prefixLength: prefix.length,
+    delimiter: bytesToLatin1(delimiter),
+    contains: bytesToLatin1(contains),
+    order: orders[order]!,
+    limit: isLimited ? Number(limit) : keyListLimits.entriesMax,
+    deleted,
+    sinceRevision: Number(sinceRevision),
+  };
+}
+
+function wireEntry(entry: listing.KeyListEntry): KeyListEntry {
+  const { name, isFolder, keys, bytes, historyBytes, newBytes, modRevision } = entry;
+  return {
+    name: latin1ToBytes(name),
+    isFolder,
+    keys: BigInt(keys),
+    bytes: BigInt(bytes),
+    historyBytes: BigInt(historyBytes),
+    newBytes: BigInt(newBytes),
+    modRevision: BigInt(modRevision),
+  };
+}

@@ -1,0 +1,108 @@
+/** What this member does now, and what was slow: `quorate top` and the dashboard ask each member. */
+
+import { latin1ToBytes } from "../../base/bytes.js";
+import type { DurationCounts } from "../../base/duration-counts.js";
+import { quorateCommit } from "../../base/etcd/release.js";
+import { quorateVersion } from "../../base/etcd/version.js";
+import { residentBytes } from "../../base/resident-bytes.js";
+import { isAdmin } from "../../core/auth/access.js";
+import { type BusyName, LoadDefinition, RecordsDefinition } from "../../gen/quorate.js";
+import { wireMember } from "../../net/api/cluster.js";
+import { generatedHeader } from "../../net/api/header.js";
+import { heard } from "../../net/api/hear.js";
+import { type ServiceMethod, unary } from "../../net/api/service.js";
+import type { Extension, MemberExtensionContext } from "../../server/extension.js";
+import { CpuWait } from "../../storage/wal/cpu-wait.js";
+import { BusyNames, nobody } from "./busy-names.js";
+
+export const load: Extension = {
+  configure: () => (context) => {
+    const busy = new BusyNames(context.clock);
+    const cpuWait = new CpuWait();
+    return {
+      wrapMethod: (method) => {
+        const { keys } = method;
+        if (keys === undefined) return method;
+        return heard(method, (request, { identity }, { peer }) => {
+          if (busy.isCounting) {
+            const { read, changed } = keys(request);
+            busy.count((read[0] ?? changed[0])?.key, identity, peer);
+          }
+          return undefined;
+        });
+      },
+      methods: (joined) => [memberLoad(busy, cpuWait, joined), slowRequests(joined)],
+      close: () => {
+        busy.close();
+        cpuWait.close();
+      },
+    };
+  },
+};
+
+function memberLoad(
+  busyNames: BusyNames,
+  cpuWait: CpuWait,
+  { member, clock, disk, measured, peerExposure }: MemberExtensionContext,
+): ServiceMethod {
+  return unary(LoadDefinition, "memberLoad", {
+    json: ["member/load"],
+    needs: { voter: false, caller: "name" },
+    effect: "read",
+    logged: "refusals",
+    handle: async (_request, caller) => {
+      const { sizeBytes, freeBytes } = await disk().catch(() => ({ sizeBytes: 0, freeBytes: 0 }));
+      const { user, system } = process.cpuUsage();
+      // Names and addresses are for those who may see all.
+      const maySeeNames = isAdmin(member.access.auth, caller.identity);
+      const busy = maySeeNames ? busyNames.busiest() : nobody;
+      return {
+        header: generatedHeader(member),
+        release: quorateVersion,
+        commit: quorateCommit() ?? "",
+        uptimeMs: BigInt(Math.round(process.uptime() * 1_000)),
+        processorMs: BigInt(Math.round((user + system) / 1_000)),
+        processorWaitMs: BigInt(Math.round(cpuWait.totalMs())),
+        memoryBytes: BigInt(residentBytes()),
+        diskBytes: BigInt(sizeBytes),
+        diskFreeBytes: BigInt(freeBytes),
+        reads: wireCounts(measured.reads),
+        writes: wireCounts(measured.writes),
+        syncs: wireCounts(measured.syncs),
+        syncingMs: BigInt(Math.round(clock.monotonicMs() - (measured.syncs.beganMs ?? clock.monotonicMs()))),
+        busyPrefixes: busy.prefixes.map(wireName),
+        busyUsers: busy.users.map(wireName),
+        busyAddresses: busy.addresses.map(wireName),
+        members: member.cluster.members().map(wireMember),
+        peerExposure: (await peerExposure()) ?? "",
+        brokenLinks: member.cluster.members().flatMap(({ id }) => {
+          const { isActive, relay = 0n, problem } = member.cluster.about(id);
+          const { reason = "", isRefusal = false } = problem ?? {};
+          return isActive && relay === 0n ? [] : [{ member: id, reason, isRefusal, relay }];
+        }),
+        clocks: member.cluster.members().flatMap(({ id }) => {
+          const aheadMs = member.cluster.about(id).clockAheadMs;
+          return aheadMs === undefined ? [] : [{ member: id, aheadMs: BigInt(Math.round(aheadMs)) }];
+        }),
+      };
+    },
+  });
+}
+
+function slowRequests({ member, measured }: MemberExtensionContext): ServiceMethod {
+  return unary(RecordsDefinition, "slowRequests", {
+    json: ["slow-requests"],
+    needs: { voter: false, caller: "admin" },
+    effect: "read",
+    logged: "refusals",
+    handle: async () => ({ header: generatedHeader(member), requests: [...measured.slowest.list()] }),
+  });
+}
+
+function wireCounts({ counts }: DurationCounts): bigint[] {
+  return counts.map(BigInt);
+}
+
+function wireName({ name, perSecond }: { readonly name: string; readonly perSecond: number }): BusyName {
+  return { name: latin1ToBytes(name), requestsPerSecond: perSecond };
+}

@@ -1,0 +1,172 @@
+/** Routes one call. It is decided, and decided again while it certainly has had no effect. */
+import { atMost } from "../../../base/at-most.js";
+import { isNotBegun } from "../../../base/etcd/errors.js";
+import type { MetricRegistry } from "../../../base/etcd/metrics.js";
+import type { Clock } from "../../../core/ports/clock.js";
+import { RefusedStatus, type ResponseSink } from "../../../http2/rpc.js";
+import { cancelledStatus } from "../../../http2/served-call.js";
+import { pause } from "../../../member/pause.js";
+import { refused, withdrawn } from "./clients.js";
+import { isUnvouched } from "./forwarded.js";
+import { decide, isLongLived, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
+import { isUnavailable, type RelayedCall } from "./relay.js";
+
+/** Between two attempts at a target that refuses, ms. In a switchover it is the primary a few of them later. */
+const refusedPauseMs = 20;
+/** A call is admitted and then refused at most so often: by a fence, and by a switchover. */
+const lateRefusalsMax = 2;
+
+export interface CallRouterDeps {
+  /** The first one that does not serve a call decides. */
+  readonly policies: readonly RoutingPolicy[];
+  /** Long-lived calls. Each function looks at its call again. */
+  readonly reviews: Set<() => void>;
+  readonly clock: Clock;
+  readonly registry: MetricRegistry;
+}
+
+export interface Plan {
+  readonly route: Exclude<Route, "serve">;
+  readonly policy: RoutingPolicy;
+  /** This member could serve the call too. */
+  readonly canServe: boolean;
+}
+
+/** How a kind of call is served and forwarded. */
+export interface Handlers<Result> {
+  serve(): Result | PromiseLike<Result>;
+  forward(plan: Plan): Promise<Result>;
+  /** A second attempt does no harm, whatever became of the first. */
+  readonly isRepeatable: boolean;
+}
+
+export class CallRouter {
+  /** Policies that have chosen to serve the call after all. */
+  private passed: readonly RoutingPolicy[] = [];
+  private mayForward = true;
+  /** Why the target has handed the call back. */
+  private objection: string | undefined;
+  private startedMs = 0;
+
+  constructor(
+    readonly routed: RoutedCall,
+    private readonly deps: CallRouterDeps,
+  ) {}
+
+  /** Undefined: serve. */
+  plan(): Plan | undefined {
+    for (const policy of this.deps.policies) {
+      const routes =
+        policy.isActive && !this.passed.includes(policy) ? policy.routes(this.routed) : undefined;
+      if (routes === undefined) continue;
+      const route = decide(this.mayForward ? routes : { ...routes, forward: false }, this.routed);
+      if (route !== "serve") return { route, policy, canServe: routes.serve };
+    }
+    return undefined;
+  }
+
+  /** Resolves with the result of the route that the call has taken in the end. */
+  async run<Result>(handlers: Handlers<Result>): Promise<Result> {
+    this.startedMs = performance.now();
+    for (let lateRefusals = 0; ; ) {
+      if (this.routed.call.cancelled) throw cancelledStatus();
+      const plan = this.plan();
+      if (plan?.route === "redirect") {
+        await this.redirect(plan);
+        continue;
+      }
+      try {
+        return await (plan === undefined ? handlers.serve() : this.forward(plan, handlers));
+      } catch (error) {
+        if (plan !== undefined) await this.afterFailedForward(error, plan, handlers);
+        // A withdrawal follows a change of a policy, so it cannot spin.
+        else if (error === withdrawn) continue;
+        else if (!this.isLateRefusal(error) || ++lateRefusals > lateRefusalsMax) throw error;
+      }
+    }
+  }
+
+  /** True if this member has admitted the call, and then refused it without any effect. */
+  isLateRefusal(error: unknown): boolean {
+    if (error === withdrawn || isNotBegun(error)) return true;
+    return this.deps.policies.some((policy) => policy.isLateRefusal?.(error) === true);
+  }
+
+  /** Begins the call at the target of `plan`. Errors: RefusedStatus. */
+  async open(plan: Plan, sink: ResponseSink<Uint8Array>): Promise<RelayedCall> {
+    const { routed } = this;
+    const { relayed, channel } = await plan.policy.forwarder!.open(routed, sink, this.startedMs);
+    this.count(plan);
+    if (!isLongLived(routed.method)) return relayed;
+    const review = (): void => {
+      const error = channel.closed ? plan.policy.forwardedInterruption?.(routed) : undefined;
+      if (error !== undefined) routed.call.abort(error);
+    };
+    // The caller awaits the same promise.
+    this.reviewing(review, relayed.ended).catch(() => {});
+    return relayed;
+  }
+
+  /** Returns `work`, the handler of the call at this member. A policy may end a long-lived call meanwhile, after `beforeEnd`. */
+  interruptible<Result>(
+    work: Result | PromiseLike<Result>,
+    beforeEnd?: () => void,
+  ): Result | PromiseLike<Result> {
+    const { routed, deps } = this;
+    if (!isLongLived(routed.method)) return work;
+    return this.reviewing(() => {
+      for (const policy of deps.policies) {
+        const error = policy.isActive ? policy.interruption?.(routed) : undefined;
+        if (error === undefined) continue;
+        beforeEnd?.();
+        return routed.call.abort(error);
+      }
+    }, work);
+  }
+
+  /** Calls `review` after each change of a policy, until `work` has ended. */
+  private async reviewing<Result>(review: () => void, work: Result | PromiseLike<Result>): Promise<Result> {
+    this.deps.reviews.add(review);
+    try {
+      return await work;
+    } finally {
+      this.deps.reviews.delete(review);
+    }
+  }
+
+  private async redirect(plan: Plan): Promise<void> {
+    this.count(plan);
+    // The forwarding member knows the client, and may know another target.
+    if (this.routed.isForwarded) throw refused("etcdserver: this member cannot serve a forwarded call");
+    if ((await plan.policy.redirect(this.routed, this.objection)) === "serve")
+      this.passed = [...this.passed, plan.policy];
+  }
+
+  private async forward<Result>(plan: Plan, handlers: Handlers<Result>): Promise<Result> {
+    const answer = handlers.forward(plan);
+    const { forwardMsMax } = plan.policy;
+    if (forwardMsMax === undefined || !plan.canServe || !handlers.isRepeatable) return answer;
+    await atMost(forwardMsMax, answer, this.deps.clock);
+    return Promise.race([answer, Promise.reject(refused("etcdserver: the other member is too slow"))]);
+  }
+
+  /** Throws `error` if the call may have had an effect. Otherwise prepares the next decision. */
+  private async afterFailedForward(error: unknown, plan: Plan, handlers: Handlers<unknown>): Promise<void> {
+    const forwarder = plan.policy.forwarder!;
+    if (isUnvouched(error)) this.objection = error.message.replace("etcdserver: ", "");
+    else if (!forwarder.lacksToken(error, this.routed.call)) {
+      if (!this.maySendAgain(error, handlers)) throw error;
+      if (!plan.canServe && forwarder.isWorthWaiting()) return pause(this.deps.clock, refusedPauseMs);
+    }
+    this.mayForward = false;
+  }
+
+  /** A write that was lost with its connection may have been applied. */
+  private maySendAgain(error: unknown, { isRepeatable }: Handlers<unknown>): boolean {
+    return error instanceof RefusedStatus || (isRepeatable && isUnavailable(error));
+  }
+
+  private count({ policy, route }: Plan): void {
+    this.deps.registry.counter("quorate_routed_calls_total", policy.reason, route).add();
+  }
+}

@@ -1,0 +1,129 @@
+/** The members to which this one forwards calls. It connects when the first call needs that. */
+import { emptyBytes } from "../../../base/bytes.js";
+import { failures } from "../../../base/etcd/errors.js";
+import { limits } from "../../../base/limits.js";
+import type { CallMetadata, GrpcChannel } from "../../../http2/client.js";
+import { type CallContext, type ResponseSink, RpcStatus } from "../../../http2/rpc.js";
+import { cancelledStatus } from "../../../http2/served-call.js";
+import { refused } from "./clients.js";
+import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
+import { forwardedMetadata, forwardedPath, greetingPath } from "./forwarded.js";
+import { isUnavailable, RelayedCall } from "./relay.js";
+
+export interface ForwarderOptions {
+  /** --client-cert-auth */
+  readonly byCertificate: boolean;
+  /** How long calls wait while the targets refuse them, ms. */
+  readonly patienceMs: number;
+}
+
+export interface ForwarderDeps extends ClusterLinkDeps {
+  /** How this member introduces itself at an endpoint. */
+  readonly introduction: (endpoint: string) => CallMetadata;
+  /** True if the call has a token that is valid at this member. That counts as a use. Undefined: only the target judges tokens. */
+  readonly useToken?: (call: CallContext) => boolean;
+}
+
+/** A call on its way to a target. */
+export interface Forwarding {
+  readonly relayed: RelayedCall;
+  /** Closed when its member is no target any more. */
+  readonly channel: GrpcChannel;
+}
+
+export class Forwarder {
+  /** Undefined while there is no target. */
+  private link: ClusterLink | undefined;
+  private readonly endpoints = new WeakMap<GrpcChannel, string>();
+  /** When the targets began to refuse calls, and when they last did; undefined after a success. */
+  private refusals: { readonly firstMs: number; lastMs: number } | undefined;
+
+  constructor(
+    private readonly options: ForwarderOptions,
+    private readonly deps: ForwarderDeps,
+  ) {}
+
+  /** The best first. Calls that are under way stay where they are. */
+  setEndpoints(endpoints: readonly string[]): void {
+    if (endpoints.length === 0) {
+      this.link?.drain();
+      this.link = undefined;
+    } else if (this.link === undefined) {
+      const options = { first: 0, reconnectPauseMs: limits.forwardConnectMs };
+      const connect = (endpoint: string) => this.connect(endpoint);
+      this.link = new ClusterLink(endpoints, options, { ...this.deps, connect });
+    } else this.link.setEndpoints(endpoints);
+  }
+
+  /** False if there is no target, or none took the last connection. Another attempt then begins. */
+  isReachable(): boolean {
+    return this.link?.mayConnect() ?? false;
+  }
+
+  /** Rejects with RefusedStatus if no target is reached in time. */
+  async connected(): Promise<GrpcChannel> {
+    const channel = this.link?.channel ?? (await this.link?.reached(limits.forwardConnectMs));
+    if (channel === undefined) throw refused("etcdserver: no member takes forwarded calls");
+    return channel;
+  }
+
+  /** Begins the call at a target. `startedMs`: as of `metadataOf`. Errors: those of `connected`. */
+  async open(
+    { method, call }: { readonly method: { readonly path: string }; readonly call: CallContext },
+    sink: ResponseSink<Uint8Array>,
+    startedMs: number,
+  ): Promise<Forwarding> {
+    const channel = await this.connected();
+    if (call.cancelled) throw cancelledStatus();
+    // The token must still be valid here when this member serves again.
+    this.deps.useToken?.(call);
+    const metadata = {
+      ...forwardedMetadata(call, startedMs, this.options.byCertificate),
+      ...this.deps.introduction(this.endpoints.get(channel)!),
+    };
+    const relayed = new RelayedCall(channel, { path: forwardedPath(method.path), metadata, call, sink });
+    relayed.ended.then(
+      () => {
+        this.refusals = undefined;
+      },
+      (error: unknown) => {
+        if (isUnavailable(error)) this.link?.leave(channel);
+      },
+    );
+    return { relayed, channel };
+  }
+
+  /** True if the target has rejected a token that is valid here. Each member expires a simple token by its own last use of it. */
+  lacksToken(error: unknown, call: CallContext): boolean {
+    const isRejected = error instanceof RpcStatus && error.message === failures.InvalidAuthToken[1];
+    return isRejected && this.deps.useToken?.(call) === true;
+  }
+
+  /** Notes that a call was refused. Returns true if it is worth another attempt. */
+  isWorthWaiting(): boolean {
+    const { patienceMs } = this.options;
+    const nowMs = this.deps.clock.monotonicMs();
+    if (this.refusals === undefined || nowMs - this.refusals.lastMs > patienceMs)
+      this.refusals = { firstMs: nowMs, lastMs: nowMs };
+    this.refusals.lastMs = nowMs;
+    return nowMs - this.refusals.firstMs < patienceMs;
+  }
+
+  close(): void {
+    this.link?.close();
+    this.link = undefined;
+  }
+
+  private async connect(endpoint: string): Promise<GrpcChannel> {
+    const channel = await this.deps.connect(endpoint);
+    try {
+      const asking = { timeoutMs: limits.forwardGreetingMs, metadata: this.deps.introduction(endpoint) };
+      await channel.unary(forwardedPath(greetingPath), emptyBytes, asking);
+    } catch (error) {
+      channel.close();
+      throw error;
+    }
+    this.endpoints.set(channel, endpoint);
+    return channel;
+  }
+}

@@ -1,0 +1,31 @@
+/** Generated from the rows with `effect: "read"` by test/net/api/unary-reads.test.ts, for the proxy. Do not edit. */
+import type { MethodPath } from "../../gen/descriptors.js";
+
+export const unaryReads: ReadonlySet<MethodPath> = new Set([
+  "/etcdserverpb.Auth/AuthStatus",
+  "/etcdserverpb.Auth/Authenticate",
+  "/etcdserverpb.Auth/RoleGet",
+  "/etcdserverpb.Auth/RoleList",
+  "/etcdserverpb.Auth/UserGet",
+  "/etcdserverpb.Auth/UserList",
+  "/etcdserverpb.Cluster/MemberList",
+  "/etcdserverpb.KV/Range",
+  "/etcdserverpb.Lease/LeaseLeases",
+  "/etcdserverpb.Lease/LeaseTimeToLive",
+  "/etcdserverpb.Maintenance/Hash",
+  "/etcdserverpb.Maintenance/HashKV",
+  "/etcdserverpb.Maintenance/Status",
+  "/grpc.health.v1.Health/Check",
+  "/grpc.health.v1.Health/List",
+  "/quorate.v1.Keys/KeyList",
+  "/quorate.v1.Limits/LimitList",
+  "/quorate.v1.Load/MemberLoad",
+  "/quorate.v1.Records/AuditSearch",
+  "/quorate.v1.Records/SlowRequests",
+  "/quorate.v1.Standby/StandbyConfirm",
+  "/quorate.v1.Standby/StandbyStatus",
+  "/quorate.v1.Standby/StandbyTokenUser",
+  "/quorate.v1.Standby/StandbyWait",
+  "/quorate.v1.Timelines/TimelineCheck",
+  "/v3electionpb.Election/Leader",
+]);

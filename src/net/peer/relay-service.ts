@@ -1,0 +1,122 @@
+/**
+ * The relay's side of the call `Relay` (proto/peer.proto): passes a call of one member on to another one, with the caller's own
+ * introduction. So the two ends admit or refuse each other as on a direct link. The relay reads no message, and holds none back: when
+ * one end does not keep up, it stops reading from the other.
+ */
+import type { MemberId } from "../../base/brand.js";
+import type { PeerRpc } from "../../core/ports/peer-rpcs.js";
+import { PeersDefinition } from "../../gen/peer.js";
+import type { GrpcClientStream } from "../../http2/client.js";
+import { LostStatus } from "../../http2/client-call.js";
+import { pathOf } from "../../http2/generated-codec.js";
+import { newMemory } from "../../http2/grpc-framing.js";
+import {
+  type BidiMethod,
+  type CallContext,
+  type RequestStream,
+  type ResponseSink,
+  RpcStatus,
+  StatusCode,
+} from "../../http2/rpc.js";
+import { type AdmissionDeps, admitListed } from "./admission.js";
+import { echoPath, type PeerChannel, raftPath } from "./lane.js";
+import { type LaneName, passedMetadata, readCaller, readLane, readRelayedPath } from "./metadata.js";
+import { rpcCodecs } from "./rpc-codecs.js";
+import { snapshotPath } from "./snapshots.js";
+
+export const relayPath = pathOf(PeersDefinition, "relay");
+
+/** Calls of one member at a time: for each of six peers, two streams, two probes and a dozen RPCs. */
+const callsMax = 96;
+
+/** Not `Relay`, so there is one hop. Nor calls of clients, which rely on the certificate of their connection. */
+const relayedPaths: ReadonlySet<string> = new Set([
+  ...[raftPath, snapshotPath, echoPath],
+  ...(Object.keys(rpcCodecs) as PeerRpc[]).map((rpc) => pathOf(PeersDefinition, rpc)),
+]);
+
+export interface RelayChannels {
+  /** This member's own connection to `peer`, if both take part in relaying. */
+  relayChannel(peer: MemberId, lane: LaneName): PeerChannel | undefined;
+}
+
+type RelayDeps = AdmissionDeps & { readonly links: RelayChannels };
+
+export function relayMethod(deps: RelayDeps): BidiMethod<Uint8Array, readonly Uint8Array[]> {
+  const callCounts = new Map<MemberId, number>();
+  return {
+    kind: "bidi",
+    path: relayPath,
+    decode: (bytes) => bytes,
+    encode: (parts) => parts,
+    memory: newMemory,
+    handle: async (requests, call, sink) => {
+      const caller = readCaller(call);
+      const from = admitListed(caller, deps);
+      const count = callCounts.get(from) ?? 0;
+      if (count >= callsMax) throw unavailable("too many relayed calls");
+      callCounts.set(from, count + 1);
+      try {
+        await pass({ from, to: caller.to ?? 0n, requests, call, sink }, deps);
+      } finally {
+        callCounts.set(from, callCounts.get(from)! - 1);
+      }
+    },
+  };
+}
+
+interface RelayedCall {
+  readonly from: MemberId;
+  readonly to: MemberId;
+  readonly requests: RequestStream<Uint8Array>;
+  readonly call: CallContext;
+  readonly sink: ResponseSink<readonly Uint8Array[]>;
+}
+
+function pass({ from, to, requests, call, sink }: RelayedCall, deps: RelayDeps): Promise<void> {
+  const { directory, links, memberId } = deps;
+  const path = readRelayedPath(call);
+  if (!relayedPaths.has(path)) throw new RpcStatus(StatusCode.InvalidArgument, "this call is not relayed");
+  const areMembers = (): boolean => directory.isMember(from) && directory.isMember(to);
+  const channel = areMembers() ? links.relayChannel(to, readLane(call)) : undefined;
+  if (channel === undefined) throw unavailable(`the relay has no link to member ${to.toString(16)}`);
+  return new Promise((resolve, reject) => {
+    let resume = (): void => {};
+    const onMessage = (bytes: Uint8Array): void => {
+      if (sink.write([bytes])) return;
+      stream.pause();
+      sink.drained().then(
+        () => stream.resume(),
+        () => {}, // The call is over.
+      );
+    };
+    const onEnd = (status: RpcStatus): void => {
+      if (status.code === StatusCode.Ok) resolve();
+      else reject(status instanceof LostStatus ? unavailable(status.message) : status);
+    };
+    const events = { onMessage, onEnd, onDrain: () => resume() };
+    const stream: GrpcClientStream = channel.openStream(
+      path,
+      passedMetadata(call, memberId),
+      events,
+      call.timeoutMs,
+    );
+    call.onCancel(() => stream.cancel());
+    const take = (bytes: Uint8Array): Promise<void> | undefined => {
+      if (!areMembers()) stream.cancel();
+      else if (!stream.write([bytes]))
+        return new Promise((drained) => {
+          resume = drained;
+        });
+      return undefined;
+    };
+    requests.takeEach({ take }).then(
+      () => stream.end(),
+      () => stream.cancel(),
+    );
+  });
+}
+
+function unavailable(text: string): RpcStatus {
+  return new RpcStatus(StatusCode.Unavailable, text);
+}

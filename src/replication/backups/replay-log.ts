@@ -1,0 +1,142 @@
+/**
+ * Applies the archived log to a store that was restored from a snapshot, with the code that applied it in the member. That includes
+ * failovers and switchovers. It fails rather than restore a state that the cluster never had: each batch says which revision the cluster
+ * had after it, and a full resync brought a store that is not in the log.
+ */
+
+import type { Revision } from "../../base/brand.js";
+import { MetricRegistry } from "../../base/etcd/metrics.js";
+import { limits } from "../../base/limits.js";
+import { silentLogger } from "../../base/logger.js";
+import { LongEntry } from "../../core/apply/applier.js";
+import { SessionTable } from "../../core/auth/sessions.js";
+import { leaseMetrics } from "../../core/lease/lease-metrics.js";
+import type { ReplicatedState } from "../../core/member/replicated-state.js";
+import type { Clock } from "../../core/ports/clock.js";
+import type { SnapshotRecord } from "../../core/ports/durable-log.js";
+import type { RevisionStore } from "../../core/ports/revision-store.js";
+import type { Entry } from "../../core/raft/types.js";
+import { replicationKey } from "../../core/replication/record.js";
+import { isRoleEntry, storeEntryKind } from "../../core/replication/store-entries.js";
+import { StandbyState } from "../../gen/quorate.js";
+import { restoreState } from "../../member/start/restore-state.js";
+import type { Batch } from "../../storage/backups/segment-format.js";
+import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
+import type { RestoreTarget } from "./find-state.js";
+
+export interface ReplayOptions {
+  readonly until: RestoreTarget;
+  /** Where the log of the new member begins. */
+  readonly snapshotRecord: SnapshotRecord;
+}
+
+export interface Replayed {
+  /** False if the cluster was a standby then, or had handed over: another cluster has the later writes. */
+  readonly wasPrimary: boolean;
+}
+
+/** The files are intact, but the target cannot be reached with them. */
+export class ReplayError extends SnapshotError {}
+
+/** The new cluster has no member of etcd, so nothing looks at them. A user whom etcd 3.4 has added needs a new password. */
+const flags = { learnersMax: 0, leaseTtlSecondsMin: 0, hashPassword: () => "" };
+
+/** Afterwards close the store: its memory may be ahead of its files. Errors: SnapshotError, and those of the store. */
+export async function replayLog(
+  store: RevisionStore,
+  batches: AsyncIterable<Batch>,
+  { until, snapshotRecord }: ReplayOptions,
+  clock: Clock,
+): Promise<Replayed> {
+  const state = await restoreState(store, flags, {
+    leaseMetrics: leaseMetrics(new MetricRegistry()),
+    sessions: new SessionTable({ ttlMs: Number.POSITIVE_INFINITY, nowMs: 0 }),
+    clock,
+    logger: silentLogger,
+  });
+  const replay = new Replay(
+    state,
+    snapshotRecord,
+    until.kind === "revision" ? until.revision : Number.POSITIVE_INFINITY,
+  );
+  for await (const batch of batches) {
+    if (until.kind === "time" && batch.timeMs > until.timeMs) break;
+    if (!replay.apply(batch)) break;
+    if (store.pendingBytes > limits.flushBytes) await store.flush();
+  }
+  const { follows, isHandedOver, nextPart } = StandbyState.decode(replay.sealedRole ?? new Uint8Array());
+  if (nextPart !== 0n)
+    throw new ReplayError(
+      "the cluster was a standby in the middle of a resync then. Restore an earlier state",
+    );
+  await store.flush();
+  return { wasPrimary: !follows && !isHandedOver };
+}
+
+class Replay {
+  /** The record of the replication role, as of the last seal. */
+  sealedRole: Uint8Array | undefined;
+  /** The last revision that is known to be the cluster's. */
+  private verified: Revision;
+
+  /** `last`: the revision to stop at. */
+  constructor(
+    private readonly state: ReplicatedState,
+    private readonly snapshotRecord: SnapshotRecord,
+    private readonly last: Revision,
+  ) {
+    this.verified = state.mvcc.revision;
+    this.sealedRole = state.records.getState(replicationKey);
+  }
+
+  /** Returns false at the end of the replay. Errors: SnapshotError. */
+  apply({ entries, revision }: Batch): boolean {
+    for (const entry of entries) if (isReplayed(entry) && !this.applyEntry(entry)) return false;
+    const reached = this.state.mvcc.revision;
+    if (revision !== undefined && revision !== reached)
+      throw cannotFollow(`it leads to revision ${reached}, where the cluster had ${revision}`, this.verified);
+    this.verified = revision ?? this.verified;
+    this.seal();
+    return true;
+  }
+
+  private applyEntry({ data, index }: Entry): boolean {
+    const { applier, mvcc, standby } = this.state;
+    const before = mvcc.revision;
+    // This entry may be too much. What follows this seal is written only after another one.
+    if (before === this.last) {
+      this.seal();
+      if (standby.follows) return false;
+    }
+    const begun = applier.begin(data, index, () => false);
+    if (standby.replacement !== undefined)
+      throw cannotFollow(
+        `at entry ${index}, a full resync replaced the store with that of the primary`,
+        before,
+      );
+    if (begun instanceof LongEntry) while (begun.step() === undefined);
+    if (mvcc.revision <= this.last) return true;
+    if (before === this.last) return false;
+    const leap = `the cluster went from revision ${before} to ${mvcc.revision} in a failover or a resync`;
+    throw new ReplayError(`revision ${this.last} is not in these backups: ${leap}`);
+  }
+
+  private seal(): void {
+    this.state.seal(this.snapshotRecord);
+    this.sealedRole = this.state.records.getState(replicationKey);
+  }
+}
+
+function cannotFollow(reason: string, lastGood: Revision): ReplayError {
+  const advice = `--to-revision ${lastGood} restores the state before that`;
+  return new ReplayError(`the archived log cannot be replayed to its end: ${reason}; ${advice}`);
+}
+
+/** Errors: SnapshotError for a request of a newer release, whose effect would be missing. */
+function isReplayed(entry: Entry): boolean {
+  const kind = storeEntryKind(entry);
+  if (kind !== "newer") return kind === "store" || isRoleEntry(entry);
+  throw new SnapshotError(
+    `entry ${entry.index} has a request of a newer release. Use that release to restore it`,
+  );
+}

@@ -1,0 +1,231 @@
+/** The commands that change a cluster's role: `standby promote`, `follow` and `resume`. Each can be repeated, at any member. */
+import { shell } from "../../base/printed-text.js";
+import type { QuorateClient } from "../../client/client.js";
+import { QuorateClientError } from "../../client/errors.js";
+import type { Caller } from "../../core/auth/caller.js";
+import { writesElsewhere } from "../../core/replication/errors.js";
+import { commonPosition, type Timeline } from "../../core/replication/timelines.js";
+import {
+  type StandbyBeginRequest,
+  type StandbyBeginResponse,
+  StandbyDefinition,
+  type StandbyHandOverRequest,
+  type StandbyHandOverResponse,
+  type StandbyPromoteRequest,
+  type StandbyPromoteResponse,
+} from "../../gen/quorate.js";
+import { randomId } from "../../member/timelines.js";
+import { administration } from "../../net/api/call-row.js";
+import { generatedHeader } from "../../net/api/header.js";
+import { type ServiceMethod, unary } from "../../net/api/service.js";
+import type { Conditions } from "./conditions.js";
+import { promoteWithGap, type TimelineDeps } from "./new-timeline.js";
+import { primaryAmong, survey, tryLogin, withRemedy } from "./other-site.js";
+import type { StandbyPorts } from "./ports.js";
+import { nameTimeline } from "./primary.js";
+import type { Replicator } from "./replicator.js";
+import type { RoleMachine } from "./role-machine.js";
+import type { Source } from "./source.js";
+import type { StandbyStatus } from "./status.js";
+import { beginToFollow, clientUrlsOf, refused, writeRoleStep, writeStep } from "./steps.js";
+import type { Switchover } from "./switchover.js";
+
+/** For each call to the other cluster. */
+const timeoutMs = 3_000;
+/** A fence lifts sooner, unless TLS fails. */
+const fenceMsMax = 4_500;
+
+export interface CommandsDeps extends TimelineDeps, Pick<StandbyPorts, "connect"> {
+  readonly conditions: Conditions;
+  readonly roles: RoleMachine;
+  readonly source: Source;
+  readonly status: Pick<StandbyStatus, "lag">;
+  readonly replicator: Pick<Replicator, "primaryRevision">;
+  readonly switchover: Pick<Switchover, "demotePrimary">;
+}
+
+export class StandbyCommands {
+  /** `isPractice`: --standby-practice. */
+  constructor(
+    private readonly options: { readonly isPractice: boolean },
+    private readonly deps: CommandsDeps,
+  ) {}
+
+  get methods(): readonly ServiceMethod[] {
+    const row = { ...administration, limited: false } as const;
+    return [
+      unary(StandbyDefinition, "standbyPromote", {
+        json: ["standby/promote"],
+        ...row,
+        handle: (request, caller) => this.promote(request, caller),
+      }),
+      unary(StandbyDefinition, "standbyBegin", {
+        json: ["standby/begin"],
+        ...row,
+        handle: (request, caller) => this.follow(request, caller),
+      }),
+      unary(StandbyDefinition, "standbyHandOver", {
+        json: ["standby/hand-over"],
+        ...row,
+        handle: (request, caller) => this.switchOver(request, caller),
+      }),
+    ];
+  }
+
+  private async promote(
+    { afterLastWrite, isPractice }: StandbyPromoteRequest,
+    caller: Caller,
+  ): Promise<StandbyPromoteResponse> {
+    const { member, random, status, replicator, switchover } = this.deps;
+    await member.requests.linearize(caller);
+    const { follows, isPartial } = member.access.standby;
+    if (isPartial) throw refused("FailedPrecondition", "this standby has not completed its full resync yet");
+    // Somebody else has typed it too, or the answer was lost.
+    if (!follows) return this.promotedBefore();
+    if (this.options.isPractice && afterLastWrite)
+      throw refused(
+        "FailedPrecondition",
+        "a copy with --standby-practice must not end the writes of the primary",
+      );
+    if (isPractice || this.options.isPractice) return this.promoteDrill(caller);
+    if (afterLastWrite) {
+      if (!(await switchover.demotePrimary(caller))) return this.promotedBefore();
+      const value = { history: randomId(random), firstRevision: 0n, isPractice: false };
+      await writeStep(member, { $case: "promotion", value }, caller);
+    } else {
+      const revision = Math.max(member.header().revision, replicator.primaryRevision);
+      await promoteWithGap(this.deps, { revision, ageMs: status.lag().ageMs }, caller);
+    }
+    return this.promoted({ wasPromoted: false });
+  }
+
+  /** Succeeds only at a cluster that accepts writes. */
+  private async promotedBefore(): Promise<StandbyPromoteResponse> {
+    const { member, conditions, roles } = this.deps;
+    await conditions.until(() => roles.role.kind !== "fenced", { limitMs: fenceMsMax });
+    const { isDemoted, others, timelines } = member.access.standby;
+    const nothing = "this cluster follows no other one, so there is nothing to promote";
+    const resume = "to let it accept writes again: quorate standby resume";
+    if (isDemoted)
+      throw refused("FailedPrecondition", `${nothing}; it has handed over to ${others.join(",")}; ${resume}`);
+    if (roles.role.kind === "fenced")
+      throw refused("FailedPrecondition", `${nothing}; it cannot ask whether it was replaced; ${resume}`);
+    if (!roles.acceptsWrites || !wasPromoted(timelines)) throw refused("FailedPrecondition", nothing);
+    return this.promoted({ wasPromoted: true });
+  }
+
+  /** The copy becomes a standalone cluster. The primary continues with its other standbys, and forgets this one. */
+  private async promoteDrill(caller: Caller): Promise<StandbyPromoteResponse> {
+    const { member, source, random } = this.deps;
+    const { timelines, logPosition } = member.access.standby;
+    const left = clientUrlsOf(member);
+    const value = { history: randomId(random), firstRevision: 0n, isPractice: true };
+    // First, while the connection is in use.
+    await source.confirm?.({ history: timelines.at(-1)?.id ?? "", revision: 0n, left }).catch(() => {});
+    await writeRoleStep(member, { $case: "promotion", value }, caller);
+    const header = generatedHeader(member);
+    return { header, revision: header.revision, timeMs: BigInt(logPosition.timeMs), wasPromoted: false };
+  }
+
+  private promoted(how: { readonly wasPromoted: boolean }): StandbyPromoteResponse {
+    const { member } = this.deps;
+    const ended = member.access.standby.timelines.at(-2);
+    const [revision, timeMs] = [ended?.lastRevision ?? 0n, ended?.endedMs ?? 0n];
+    return { header: generatedHeader(member), revision, timeMs, ...how };
+  }
+
+  private async follow({ endpoints }: StandbyBeginRequest, caller: Caller): Promise<StandbyBeginResponse> {
+    const { member, connect } = this.deps;
+    if (endpoints.length === 0)
+      throw refused("InvalidArgument", "name the client URLs of a cluster to follow");
+    await member.requests.linearize(caller);
+    try {
+      await using other = connect(endpoints);
+      await tryLogin(other, timeoutMs);
+      const { role, histories, others } = await other.standby.status({ timeoutMs });
+      if (role === "standby") throw writesElsewhere({ others, follows: true });
+      this.checkRelated(histories);
+      const diverged = this.divergedRevision(histories);
+      // Before clients are sent there. The few writes that come meanwhile fall into the gap, too.
+      if (role === "active") await reportDiverged(other, diverged);
+      await beginToFollow(this.deps, { endpoints, theirs: histories }, caller);
+      const urls = clientUrlsOf(member);
+      // It had handed over to this cluster, which is now its standby.
+      if (role === "handed over" && others.some((url) => urls.includes(url))) {
+        await other.standby.handOver([], { force: true, timeoutMs });
+        await reportDiverged(other, diverged);
+      }
+      return { header: generatedHeader(member) };
+    } catch (error) {
+      if (!(error instanceof QuorateClientError)) throw error;
+      throw refused("FailedPrecondition", `the cluster at ${endpoints.join(",")}: ${withRemedy(error)}`);
+    }
+  }
+
+  private checkRelated(theirs: readonly Timeline[]): void {
+    const { member } = this.deps;
+    const own = member.timelines.history;
+    const isSame = !member.access.standby.isReadOnly && theirs.at(-1)?.id === own.timelines.at(-1)?.id;
+    if (isSame && theirs.length > 0) throw refused("InvalidArgument", "a cluster cannot follow itself");
+    if (own.revision > 1 && commonPosition(own, theirs) === undefined)
+      throw refused(
+        "FailedPrecondition",
+        "both clusters have data of their own; a standby of another cluster begins with empty data directories",
+      );
+  }
+
+  /** The last revision of this cluster, if the other one lacks it. No client of the primary has seen those of a drill. */
+  private divergedRevision(theirs: readonly Timeline[]): bigint | undefined {
+    const own = this.deps.member.timelines.history;
+    const common = commonPosition(own, theirs)?.revision ?? own.revision;
+    return common < own.revision && !this.options.isPractice ? BigInt(own.revision) : undefined;
+  }
+
+  /** A step of a switchover, a demotion by an operator, or `standby resume`. */
+  private async switchOver(
+    request: StandbyHandOverRequest,
+    caller: Caller,
+  ): Promise<StandbyHandOverResponse> {
+    const { member, clock, roles } = this.deps;
+    const { successors, id, isFinal, force = false } = request;
+    const isResume = successors.length === 0 && id === "";
+    await nameTimeline(this.deps);
+    if (isResume && !force && !roles.acceptsWrites) await this.checkNoOtherPrimary();
+    if (isResume && roles.role.kind === "demoted") {
+      // The other cluster may have given out the next revisions.
+      await promoteWithGap(this.deps, { revision: member.header().revision, ageMs: 0 }, caller);
+    } else {
+      const value = { successors, id, isFinal, atMs: BigInt(clock.nowMs()), ofHistory: "" };
+      await writeStep(member, { $case: "handOver", value }, caller);
+    }
+    if (isResume) roles.dispatch({ type: "verified" });
+    return { header: generatedHeader(member), index: BigInt(member.log.applied) };
+  }
+
+  /** A site that does not answer is lost, for all that the operator and this cluster know. */
+  private async checkNoOtherPrimary(): Promise<void> {
+    const { member, roles } = this.deps;
+    const { answers } = await survey([...roles.primaryEndpoints, ...roles.otherSites], this.deps);
+    const own = member.timelines.history;
+    const forks = answers.filter(
+      ({ status: { histories } }) =>
+        histories.at(-1)?.id !== own.timelines.at(-1)?.id && commonPosition(own, histories) !== undefined,
+    );
+    const other = primaryAmong(forks).join(",");
+    if (other === "") return;
+    const advice = shell`to make this one its standby: quorate standby follow ${other}`;
+    const text = `the cluster at ${other} is a primary, so resuming here would cause a split brain`;
+    throw refused("FailedPrecondition", `${text}; ${advice}; to resume anyway: --force`);
+  }
+}
+
+/** A timeline that a restore or a resume has ended has no time at its end. */
+function wasPromoted(timelines: readonly Timeline[]): boolean {
+  return (timelines.at(-2)?.endedMs ?? 0n) !== 0n;
+}
+
+/** The other cluster then continues above the revisions that clients have seen here (new-timeline.ts). */
+async function reportDiverged(other: QuorateClient, divergedRevision: bigint | undefined): Promise<void> {
+  if (divergedRevision === undefined) return;
+  await other.standby.confirm({ history: "", revision: 0n, left: [], divergedRevision }, { timeoutMs });
+}

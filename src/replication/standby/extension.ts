@@ -1,0 +1,175 @@
+/**
+ * Replication between two sites. A standby replicates a primary (replicator.ts, primary.ts) and can replace it (commands.ts). Both are
+ * quorate clusters, and each can become the other. transition.ts is the state machine that says what a member does in each role.
+ */
+import type { Clock } from "../../core/ports/clock.js";
+import type { StatusResponse } from "../../gen/etcdserver.js";
+import type { Tokens } from "../../net/api/auth/tokens.js";
+import { checked, type ServiceMethod } from "../../net/api/service.js";
+import { type TroubleKind, withTroubles } from "../../net/api/troubles.js";
+import type { Extension, ExtensionInstance, MemberExtensionContext } from "../../server/extension.js";
+import { StandbyCommands } from "./commands.js";
+import { Conditions } from "./conditions.js";
+import { DirectorySource } from "./directory-source.js";
+import { type StandbyPorts, serverPorts } from "./ports.js";
+import { Primary } from "./primary.js";
+import { forwardingOf } from "./primary-link.js";
+import { PrimaryTokens, tokenUserMethod } from "./primary-tokens.js";
+import { Probe } from "./probe.js";
+import { Replicator } from "./replicator.js";
+import { RoleMachine, type Tasks } from "./role-machine.js";
+import { type Forwarding, StandbyPolicy } from "./routing-policy.js";
+import { readStandbySettings, standbyFlags } from "./settings.js";
+import { ClusterSource, type Remembered, type Source, type SourceSettings } from "./source.js";
+import { StandbyStatus, standbyMetrics } from "./status.js";
+import { checkUrlLists } from "./steps.js";
+import { Switchover } from "./switchover.js";
+import type { Flag } from "./transition.js";
+import { Verification } from "./verification.js";
+
+export const standby: Extension = {
+  flags: standbyFlags,
+  metrics: standbyMetrics,
+  configure: (values) => {
+    const settings = readStandbySettings(values);
+    return (context) =>
+      standbyInstance(
+        settings,
+        { ...serverPorts(settings), clock: context.clock },
+        { forwarding: forwardingOf(settings, context), ttlMs: settings.tokenTtlMs },
+      );
+  },
+};
+
+/** `primarySide`: absent in the simulator, which forwards no calls between sites. */
+export function standbyInstance(
+  settings: SourceSettings,
+  ports: StandbyPorts & { readonly clock: Clock },
+  primarySide?: { readonly forwarding: Forwarding; readonly ttlMs: number },
+): ExtensionInstance {
+  let parts: Parts | undefined;
+  const partsOn = (context: MemberExtensionContext): Parts => {
+    if (parts?.member !== context.member) parts = partsOf(settings, context, ports);
+    return parts;
+  };
+  const routingPolicy = new StandbyPolicy(ports.clock, primarySide?.forwarding);
+  let ownTokens: Tokens | undefined;
+  return {
+    routingPolicy,
+    refusal: () => routingPolicy.refusal?.message,
+    turned: () => {
+      parts?.roles.turned();
+      parts?.conditions.check();
+    },
+    wrapRequests: (requests) => ({
+      propose: (field, body, caller) => {
+        parts?.member.access.standby.checkOpen(field, body, parts.roles.awaited);
+        return requests.propose(field, body, caller);
+      },
+      linearize: (caller) => requests.linearize(caller),
+    }),
+    wrapTokens: (own, member) => {
+      ownTokens = own;
+      if (primarySide === undefined) return own;
+      return new PrimaryTokens(primarySide, {
+        own,
+        member,
+        issuer: () => routingPolicy.tokenIssuer(),
+        clock: ports.clock,
+      });
+    },
+    wrapMethod: (method) =>
+      method.path === "/etcdserverpb.Maintenance/Status"
+        ? reporting(method, () => parts?.status.troubles() ?? [])
+        : method,
+    methods: (context) => {
+      const { primary, status, commands } = partsOn(context);
+      return [
+        ...primary.methods,
+        status.method,
+        ...commands.methods,
+        tokenUserMethod(context.member, () => ownTokens),
+      ].map((method) => checked(method, checkUrlLists));
+    },
+    join: (context) => {
+      const joined = partsOn(context);
+      const { roles, status, switchover, conditions, source } = joined;
+      routingPolicy.follow(context.member, roles);
+      roles.start(tasksOf(joined));
+      return {
+        refreshMetrics: () => status.showMetrics(context.registry.with(standbyMetrics)),
+        close: async () => {
+          roles.stop();
+          routingPolicy.close();
+          switchover.close();
+          conditions.close();
+          await source.close?.();
+        },
+      };
+    },
+  };
+}
+
+/** Adds the troubles of replication to etcd's status. */
+function reporting(method: ServiceMethod, troubles: () => readonly TroubleKind[]): ServiceMethod {
+  if (method.kind !== "unary") return method;
+  return {
+    ...method,
+    handle: async (...call: Parameters<typeof method.handle>) => {
+      const response = (await method.handle(...call)) as StatusResponse;
+      return withTroubles(response, troubles());
+    },
+  };
+}
+
+type Parts = ReturnType<typeof partsOf>;
+
+function partsOf(settings: SourceSettings, context: MemberExtensionContext, ports: StandbyPorts) {
+  const { urls } = settings;
+  const conditions = new Conditions(context.clock);
+  const source = sourceOf(settings, context, ports);
+  const roles = new RoleMachine({ flag: flagOf(settings), urls }, { ...context, conditions });
+  const common = { ...context, ...ports, conditions, source, roles };
+  const primary = new Primary(common);
+  const replicator = new Replicator(common);
+  const verification = new Verification({ ...common, urls, hasStandby: () => primary.hasStandby });
+  const probe = new Probe(common);
+  const status = new StandbyStatus({ ...common, primary, replicator, verification, probe });
+  const switchover = new Switchover({ ...common, status, replicator });
+  const commands = new StandbyCommands(settings, { ...common, status, replicator, switchover });
+  return {
+    ...{ member: context.member, conditions, source, roles },
+    ...{ primary, replicator, verification, probe, status, switchover, commands },
+  };
+}
+
+function tasksOf({ verification, replicator, switchover, probe }: Parts): Tasks {
+  return {
+    catchUp: (signal) => verification.catchUp(signal),
+    join: (signal) => verification.join(signal),
+    findSuccessor: (signal) => verification.findSuccessor(signal),
+    rejoin: (signal) => verification.rejoin(signal),
+    checkFlag: (signal) => verification.checkFlag(signal),
+    replicate: (signal) => replicator.run(signal),
+    abortSwitchover: (signal) => switchover.abort(signal),
+    probe: (signal) => probe.run(signal),
+  };
+}
+
+function flagOf({ urls: [first] }: SourceSettings): Flag {
+  if (first === undefined) return "nothing";
+  return first.includes("/") && !first.includes("://") ? "directory" : "urls";
+}
+
+function sourceOf(
+  settings: SourceSettings,
+  { clock, member }: MemberExtensionContext,
+  { connect }: StandbyPorts,
+): Source {
+  if (flagOf(settings) === "directory") return new DirectorySource(settings.urls[0]!, clock);
+  const remembered = (): Remembered => {
+    const { follows, others, timelines } = member.access.standby;
+    return follows ? { urls: others, history: timelines.at(-1)?.id ?? "" } : { urls: [], history: "" };
+  };
+  return new ClusterSource(settings, { remembered, connect, clock });
+}

@@ -1,0 +1,75 @@
+/** A cluster that accepts writes after another one starts a timeline above every revision that clients may have seen there. */
+import type { Revision } from "../../base/brand.js";
+import { StoreError } from "../../base/etcd/errors.js";
+import type { Logger } from "../../base/logger.js";
+import type { Random } from "../../base/prng.js";
+import type { Caller } from "../../core/auth/caller.js";
+import type { Clock } from "../../core/ports/clock.js";
+import { firstUnusedRevision, type LastKnown } from "../../core/replication/first-revision.js";
+import type { TimelineStarted } from "../../gen/quorate.js";
+import type { Member } from "../../member/contract.js";
+import { randomId } from "../../member/timelines.js";
+import { standbyLimits } from "./limits.js";
+import { clientUrlsOf, refused, writeRoleStep, writeSite, writeStep } from "./steps.js";
+
+export interface TimelineDeps {
+  readonly member: Member;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** Makes a standby or a demoted cluster the primary, on a new timeline well above the last known revision. */
+export async function promoteWithGap(
+  { member, clock, random }: TimelineDeps,
+  known: LastKnown,
+  caller: Caller,
+): Promise<void> {
+  const firstRevision = BigInt(firstUnusedRevision(known, clock.nowMs()));
+  const value = { history: randomId(random), firstRevision, isPractice: false };
+  await writeRoleStep(member, { $case: "promotion", value }, caller);
+}
+
+/**
+ * The other side of a split brain gives up its diverged writes, up to `revision`. Its clients come here, and must not see revisions fall.
+ * So this primary continues above them, unless it is there already. Errors: InvalidArgument, and those of `Requests.propose`.
+ */
+export async function continueAbove(deps: TimelineDeps, revision: Revision, caller: Caller): Promise<void> {
+  const { member, clock, random, logger } = deps;
+  if (revision > standbyLimits.reportedRevisionMax)
+    throw refused("InvalidArgument", `revision ${revision} is too large`);
+  await member.requests.linearize(caller);
+  if (member.access.standby.isReadOnly || member.header().revision > revision) return;
+  const firstRevision = BigInt(firstUnusedRevision({ revision, ageMs: 0 }, clock.nowMs()));
+  const value = { history: randomId(random), firstRevision, divergedRevision: BigInt(revision) };
+  try {
+    await writeSite(member, { $case: "timelineStarted", value }, caller);
+  } catch (error) {
+    if (!(error instanceof StoreError) || error.shown[0] !== "FailedPrecondition") throw error;
+    await startTimelineByPause(member, value, caller);
+  }
+  logger.warn("extras/standby", "started a new timeline above the diverged writes of the other cluster", {
+    "diverged-revision": revision,
+    revision: member.header().revision,
+  });
+}
+
+/**
+ * The first entry of feature version 4 is rejected while a member is down, because its release is unknown. Two older entries have the same
+ * effect: a pause as in a switchover, and a promotion. Writes are rejected between both, and the pause ends by itself if the second fails.
+ */
+async function startTimelineByPause(
+  member: Member,
+  { history, firstRevision }: TimelineStarted,
+  caller: Caller,
+): Promise<void> {
+  const { timelines, relatedSites } = member.access.standby;
+  const successors = relatedSites.at(-1)?.endpoints ?? clientUrlsOf(member);
+  const pause = { successors, id: history, isFinal: false, atMs: 0n, ofHistory: timelines.at(-1)?.id ?? "" };
+  await writeStep(member, { $case: "handOver", value: pause }, caller);
+  await writeRoleStep(
+    member,
+    { $case: "promotion", value: { history, firstRevision, isPractice: false } },
+    caller,
+  );
+}

@@ -1,0 +1,141 @@
+/**
+ * A client that lists both sites has one token for both. It logs in at the primary, and may then watch or ask for the status at a standby.
+ * Logins are not replicated, so a member that is not the primary asks the primary whose token it is, once.
+ */
+import { equalBytes } from "../../base/bytes.js";
+import { limits } from "../../base/limits.js";
+import { anonymous, type Identity } from "../../core/auth/caller.js";
+import type { Clock } from "../../core/ports/clock.js";
+import { StandbyDefinition, StandbyTokenUserRequest, StandbyTokenUserResponse } from "../../gen/quorate.js";
+import { pathOf } from "../../http2/generated-codec.js";
+import { RpcStatus } from "../../http2/rpc.js";
+import type { Member } from "../../member/contract.js";
+import { expiryOf } from "../../net/api/auth/jwt.js";
+import type { LoggedIn, Tokens } from "../../net/api/auth/tokens.js";
+import type { Forwarder } from "../../net/api/routing/forwarder.js";
+import { type ServiceMethod, unary } from "../../net/api/service.js";
+import { standbyLimits } from "./limits.js";
+
+interface Session {
+  readonly name: string;
+  /** A new password ends the sessions of a user, here as at the primary. */
+  readonly passwordHash: Uint8Array;
+  /** By the wall clock. Use does not extend the life of a signed token. */
+  readonly expiresMs: number;
+  usedMs: number;
+}
+
+export interface PrimaryTokensDeps {
+  readonly own: Tokens;
+  readonly member: Pick<Member, "access">;
+  readonly issuer: () => Forwarder | undefined;
+  readonly clock: Pick<Clock, "monotonicMs" | "nowMs">;
+}
+
+/** The tokens of this cluster, and those of the primary that were used here. */
+export class PrimaryTokens implements Tokens {
+  /** The one that was learned first comes first. */
+  private readonly sessions = new Map<string, Session>();
+  private readonly lookUps = new Map<string, Promise<void>>();
+
+  /** `ttlMs`: --auth-token-ttl. */
+  constructor(
+    private readonly options: { readonly ttlMs: number },
+    private readonly deps: PrimaryTokensDeps,
+  ) {}
+
+  draft(): string {
+    return this.deps.own.draft();
+  }
+
+  issue(user: LoggedIn): string | Promise<string> {
+    return this.deps.own.issue(user);
+  }
+
+  identify(token: string): Identity | undefined {
+    return this.deps.own.identify(token) ?? this.ofPrimary(token);
+  }
+
+  mayComeLater(token: string): boolean {
+    return !this.sessions.has(token) && this.deps.own.mayComeLater(token);
+  }
+
+  lookUp(token: string): Promise<void> | undefined {
+    const { member, issuer } = this.deps;
+    if (!member.access.auth.enabled) return undefined;
+    const primary = issuer();
+    if (primary?.isReachable() !== true || this.identify(token) !== undefined) return undefined;
+    const running =
+      this.lookUps.get(token) ?? this.ask(token, primary).finally(() => this.lookUps.delete(token));
+    this.lookUps.set(token, running);
+    return running;
+  }
+
+  private ofPrimary(token: string): Identity | undefined {
+    const session = this.sessions.get(token);
+    if (session === undefined) return undefined;
+    const { auth } = this.deps.member.access;
+    const user = auth.user(session.name);
+    const nowMs = this.deps.clock.monotonicMs();
+    const hasEnded = user === undefined || !equalBytes(user.passwordHash, session.passwordHash);
+    if (
+      hasEnded ||
+      this.deps.clock.nowMs() >= session.expiresMs ||
+      nowMs - session.usedMs >= this.options.ttlMs
+    ) {
+      this.sessions.delete(token);
+      return undefined;
+    }
+    session.usedMs = nowMs;
+    return { kind: "user", name: session.name, authRevision: auth.revision };
+  }
+
+  /** Without an answer the token stays unknown, and its client logs in again. */
+  private async ask(token: string, primary: Forwarder): Promise<void> {
+    const { member, clock } = this.deps;
+    const { auth } = member.access;
+    const { revision } = auth;
+    let answer: Uint8Array;
+    try {
+      const request = StandbyTokenUserRequest.encode({ token }).finish();
+      const asking = { timeoutMs: standbyLimits.primaryAnswerMsMax, metadata: {} };
+      answer = await (await primary.connected()).unary(
+        pathOf(StandbyDefinition, "standbyTokenUser"),
+        request,
+        asking,
+      );
+    } catch (error) {
+      if (error instanceof RpcStatus) return;
+      throw error;
+    }
+    const { name } = StandbyTokenUserResponse.decode(answer);
+    const user = auth.user(name);
+    // A password that has changed meanwhile may be newer than the answer.
+    if (user === undefined || auth.revision !== revision) return;
+    this.sessions.set(token, {
+      name,
+      passwordHash: user.passwordHash,
+      expiresMs: expiryOf(token),
+      usedMs: clock.monotonicMs(),
+    });
+    const [oldest] = this.sessions.keys();
+    if (this.sessions.size > limits.sessionsMax) this.sessions.delete(oldest!);
+  }
+}
+
+/** At the primary. It tells no more than any call with that token would. `own`: the tokens that this cluster has issued. */
+export function tokenUserMethod(member: Member, own: () => Tokens | undefined): ServiceMethod {
+  return unary(StandbyDefinition, "standbyTokenUser", {
+    json: [],
+    needs: { voter: false, caller: "nothing" },
+    effect: "read",
+    logged: "refusals",
+    handle: async ({ token }, caller) => {
+      if (own()?.mayComeLater(token)) await member.requests.linearize(caller);
+      const identity = own()?.identify(token) ?? anonymous;
+      // A signed token from before a change of users is no longer good.
+      const isValid = identity.kind === "user" && identity.authRevision === member.access.auth.revision;
+      return { name: isValid ? identity.name : "" };
+    },
+  });
+}

@@ -1,0 +1,65 @@
+/**
+ * How a cluster that accepts no writes sends each kind of client to its next endpoint. The text names the primary, for people and for
+ * quorate/client.
+ *
+ * Go's clientv3 repeats a write only after `noConnection`, which names nothing. So a call that has no other endpoint, such as one of
+ * etcdctl, gets the text in the end.
+ */
+import type { StoreError } from "../../base/etcd/errors.js";
+import type { Clock } from "../../core/ports/clock.js";
+import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
+import { isGoClient, noConnection, refused, wantsRedirects } from "../../net/api/routing/clients.js";
+import type { RoutedCall } from "../../net/api/routing/policy.js";
+import { Retries } from "../../net/api/routing/retries.js";
+import { standbyLimits } from "./limits.js";
+
+/** A login that has been coming back for so long is served here, ms: its client knows no other site. */
+const loginMsMax = 200;
+/** What comes sooner after a reset is the same call, ms. */
+const immediateMsMax = 15;
+
+export class Refusals {
+  private readonly retries: Retries;
+
+  constructor(clock: Pick<Clock, "monotonicMs">) {
+    this.retries = new Retries(clock);
+  }
+
+  /** The error for a call that has had no effect. */
+  ofNewCall(refusal: StoreError, routed: RoutedCall): Error {
+    const { method, call } = routed;
+    if (!isGoClient(call) || method.kind === "bidi") return this.ofOpenCall(refusal, routed);
+    const attempts = this.retries.note(routed);
+    const { wasReset, ageMs, pauseMs } = attempts;
+    // A loop of equal calls under one deadline can be as old. But only a single call comes back at once after a reset.
+    const isOld = call.timeoutMs !== undefined && ageMs >= standbyLimits.redirectedMsMax;
+    // clientv3 never repeats a call with a stream of responses.
+    const isStream = method.kind === "serverStream";
+    attempts.wasReset = !wasReset && (isOld || isStream);
+    if (wasReset && (isStream || (isOld && pauseMs < immediateMsMax))) return refusal;
+    return attempts.wasReset ? refused(refusal.shown[1]) : noConnection;
+  }
+
+  /** The error that ends a stream, or a call that waits for a lock. */
+  ofOpenCall(refusal: StoreError, { method, call }: RoutedCall): Error {
+    if (method.kind !== "bidi" && call.way === "grpc") {
+      if (isGoClient(call)) return noConnection;
+      if (readsText(call)) return refusal;
+    }
+    // Patroni and npm's etcd3 try another endpoint after this code alone, and all clients open a stream again.
+    return new RpcStatus(StatusCode.Unavailable, refusal.shown[1]);
+  }
+
+  /** True if a login of clientv3 keeps coming back. Otherwise it is better off at the primary, which knows no token of a standby. */
+  insistsOnLogin(routed: RoutedCall): boolean {
+    const attempts = this.retries.note(routed);
+    const insists = attempts.ageMs >= loginMsMax;
+    if (insists) attempts.restart();
+    return insists;
+  }
+}
+
+/** True for quorate/client, which finds the primary by the text. All libraries of gRPC send a user agent. */
+function readsText(call: CallContext): boolean {
+  return wantsRedirects(call) || call.metadata("user-agent") === undefined;
+}

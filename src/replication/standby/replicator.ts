@@ -1,0 +1,314 @@
+/**
+ * Replicates the primary while this member leads the standby. What it receives goes into the standby's log, which decides what is new
+ * (core/replication/state.ts). So after a crash or a leader change, the next leader continues from what is applied.
+ */
+import type { Revision } from "../../base/brand.js";
+import { StoreError } from "../../base/etcd/errors.js";
+import { LoggedReasons } from "../../base/logged-reasons.js";
+import type { Logger } from "../../base/logger.js";
+import type { Random } from "../../base/prng.js";
+import { AuthError, QuorateClientError, TlsError } from "../../client/errors.js";
+import { RequestField } from "../../core/apply/raft-request.js";
+import { ownServer } from "../../core/auth/caller.js";
+import { EntryType } from "../../core/raft/types.js";
+import type { ReplicationState } from "../../core/replication/state.js";
+import { storeEntryKind } from "../../core/replication/store-entries.js";
+import { commonPosition } from "../../core/replication/timelines.js";
+import {
+  type FollowedEntry,
+  StandbyEntry,
+  type StandbyTakeHead,
+  type StandbyTakeResponse,
+} from "../../gen/quorate.js";
+import type { Member } from "../../member/contract.js";
+import { randomId } from "../../member/timelines.js";
+import type { Conditions } from "./conditions.js";
+import { FullResync, type Progress } from "./full-resync.js";
+import { withRemedy } from "./other-site.js";
+import type { StandbyPorts } from "./ports.js";
+import { type Followed, LogGone, type Source } from "./source.js";
+import { clientUrlsOf, type StandbyStep, writeRoleStep } from "./steps.js";
+import { StoreTaker } from "./store-receiver.js";
+
+const caller = "extras/standby";
+const retryMs = 500;
+/** After a stream that ended without an error. */
+const reconnectMs = 50;
+
+export interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {
+  readonly member: Member;
+  readonly conditions: Conditions;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly source: Source;
+}
+
+export class Replicator {
+  /** The primary's newest revision; 0 while it is not known, as on a member that does not lead. */
+  primaryRevision: Revision = 0;
+  /** Why replication makes no progress; "" if it does. */
+  problem = "";
+  /** Of a full resync. */
+  readonly progress: Progress = { takenBytes: 0, wholeBytes: 0 };
+  /** Codes and texts of failures since the last success. */
+  private readonly failures = new LoggedReasons();
+  /** Of the next store. An attempt that failed gets the same id, so that its remains are replaced. */
+  private nextId: string;
+  /** This member could not replicate, and has transferred its leadership. */
+  private hasPassedOn = false;
+
+  constructor(private readonly deps: ReplicatorDeps) {
+    this.nextId = randomId(deps.random);
+  }
+
+  /** `signal` aborts with this leadership, with a promotion, and with the member. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { conditions, source } = this.deps;
+    while (!signal.aborted) {
+      try {
+        await this.follow(signal);
+        await conditions.sleep(reconnectMs, signal);
+      } catch (error) {
+        if (signal.aborted) break;
+        source.leave?.();
+        this.noteFailure(error);
+        await conditions.sleep(retryMs, signal);
+      }
+    }
+    this.primaryRevision = 0;
+    this.problem = "";
+  }
+
+  /** Another object after the store was replaced. */
+  private get standby(): ReplicationState {
+    return this.deps.member.access.standby;
+  }
+
+  private get endpoints(): readonly string[] {
+    return clientUrlsOf(this.deps.member);
+  }
+
+  private async follow(signal: AbortSignal): Promise<void> {
+    const { member, source } = this.deps;
+    await member.requests.linearize(ownServer);
+    if (signal.aborted) return;
+    if (this.standby.logPosition.index === 0) await this.take(signal);
+    await this.rememberNames();
+    const { logPosition, timelines } = this.standby;
+    const history = timelines.at(-1)!.id;
+    const { endpoints } = this;
+    try {
+      for await (const followed of source.follow({ ...logPosition, history, endpoints }, signal)) {
+        if (signal.aborted) return;
+        await this.apply(followed.entries);
+        await this.rememberNames();
+        this.noteSuccess(followed.revision);
+        await this.confirm(followed);
+        // The primary remembers these URLs, to ask later whether this cluster was promoted.
+        if (this.endpoints.join() !== endpoints.join()) return;
+      }
+    } catch (error) {
+      if (!(error instanceof LogGone)) throw error;
+      await this.take(signal);
+    }
+  }
+
+  /** In the store, for clients, for the next leader, and after a restart. */
+  private async rememberNames(): Promise<void> {
+    const { names, hasUrls } = this.deps.source;
+    const { others } = this.standby;
+    if ((hasUrls || others.length === 0) && others.join() !== names.join())
+      await this.write([{ $case: "followedCluster", value: { endpoints: [...names] } }]);
+  }
+
+  /** Gets what the store lacks. Errors: those of the source, and if the two clusters are strangers. */
+  private async take(signal: AbortSignal): Promise<void> {
+    const { member, source, logger, random } = this.deps;
+    const own = member.timelines.history;
+    const shared = commonPosition(own, await source.timelines(signal));
+    if (shared === undefined && own.revision > 1) throw strangers(own.timelines.length === 0);
+    logger.info(caller, "starting a resync of the store", { of: source.names, ...shared });
+    const { timeline: history = "", revision = own.revision } = shared ?? {};
+    const { endpoints } = this;
+    const lacking = await headOf(
+      source.take({ history, revision, lastRevision: own.revision, endpoints }, signal),
+    );
+    // Both have compacted since their timelines diverged. What this one has dropped, it needs as long as the primary has it.
+    const isUsable = this.standby.compactedRevision <= Number(lacking.head.compactRevision);
+    if (!isUsable) await lacking.rest[Symbol.asyncIterator]().return?.();
+    const { head, rest } = isUsable
+      ? lacking
+      : await headOf(source.take({ history: "", revision: 0, endpoints }, signal));
+    if (shared === undefined && own.timelines.length > 0) throw strangers(false);
+    if (Number(head.fromRevision) !== own.revision) return this.switchTo(head, rest, signal);
+    await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
+    this.noteStore();
+  }
+
+  /** Errors: if the log has not accepted the store. */
+  private noteStore(): void {
+    const { member, logger } = this.deps;
+    if (this.standby.logPosition.index === 0) throw new Error("the store has changed meanwhile");
+    logger.info(caller, "completed the resync of the store", { revision: member.header().revision });
+  }
+
+  /** All members get the new store, and switch to it together. The old one serves until then. */
+  private async switchTo(
+    head: StandbyTakeHead,
+    answers: AsyncIterable<StandbyTakeResponse>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { member, source, conditions, random, openLog } = this.deps;
+    const { stores, upkeep } = member;
+    const id = this.nextId;
+    const resync = new FullResync({
+      ...{ source, openLog, endpoints: this.endpoints, progress: this.progress },
+      openOld: () => upkeep.openStore(),
+      pauseAfter: async (error) => {
+        source.leave?.();
+        this.noteFailure(error);
+        await conditions.sleep(retryMs, signal);
+      },
+      noteArrival: () => {
+        this.problem = "";
+      },
+    });
+    try {
+      await stores.make(id, (store) => resync.fill(store, head, answers, signal));
+      await stores.offer(id);
+      if (signal.aborted) return;
+      this.nextId = randomId(random);
+      if (!(await this.commitSwitch(id, resync.newest, signal))) return;
+      resync.endProgress();
+      this.noteStore();
+      for await (const { entries } of resync.later()) {
+        if (signal.aborted) return;
+        await this.write(entries.map((value) => ({ $case: "followed", value })));
+      }
+    } finally {
+      await resync.close();
+    }
+  }
+
+  /** Proposes the switch until it is applied; a second entry with the same id has no effect. Returns false if `signal` aborts first. */
+  private async commitSwitch(id: string, head: StandbyTakeHead, signal: AbortSignal): Promise<boolean> {
+    const { member, conditions } = this.deps;
+    const isApplied = (): boolean => this.standby.switchedTo === id;
+    while (!signal.aborted) {
+      try {
+        await writeRoleStep(member, { $case: "storeSwitched", value: { id, head } }, ownServer);
+      } catch (error) {
+        ignoreAnswer(error);
+        // The switch to a large store may outlast the request timeout.
+        const isSwitching = isApplied() || this.standby.replacement !== undefined;
+        if (!isSwitching && !signal.aborted) this.noteFailure(error);
+      }
+      if (await conditions.until(isApplied, { signal, limitMs: retryMs })) return true;
+    }
+    return false;
+  }
+
+  /** Errors: if the log of the standby has gone on without them, after a change of leader. */
+  private async apply(entries: readonly FollowedEntry[]): Promise<void> {
+    for (const { index, data } of entries) {
+      if (storeEntryKind({ type: EntryType.Normal, data }) !== "newer") continue;
+      throw new Error(`entry ${index} is of a newer release; upgrade the standby first`);
+    }
+    await this.write(entries.map((value) => ({ $case: "followed", value })));
+    const last = entries.at(-1);
+    if (last !== undefined && this.standby.logPosition.index < Number(last.index))
+      throw new Error(`entry ${last.index} did not get into the log of the standby`);
+  }
+
+  /** Resolves when all have an outcome. An error of the primary's log is one, too. */
+  private async write(steps: readonly StandbyStep[]): Promise<void> {
+    const { requests } = this.deps.member;
+    const outcomes = steps.map((step) =>
+      requests.propose(RequestField.Standby, StandbyEntry.encode({ step }).finish(), ownServer),
+    );
+    for (const outcome of outcomes) {
+      try {
+        await outcome;
+      } catch (error) {
+        ignoreAnswer(error);
+      }
+    }
+  }
+
+  /** Somebody at the primary waits until a revision is on the disks here. What is applied is on those of a majority. */
+  private async confirm({ awaitedRevision }: Followed): Promise<void> {
+    const { revision } = this.deps.member.header();
+    if (awaitedRevision === 0 || revision < awaitedRevision) return;
+    const history = this.standby.timelines.at(-1)!.id;
+    const standby = { endpoints: [...this.endpoints] };
+    await this.deps.source.confirm?.({ history, revision: BigInt(revision), left: [], standby });
+  }
+
+  /** Each attempt asks another member, and an outage may last for days. So the log has each kind of failure once. */
+  private noteFailure(error: unknown): void {
+    const { logger, source } = this.deps;
+    this.primaryRevision = 0;
+    this.problem = error instanceof Error ? withRemedy(error) : String(error);
+    const kind = error instanceof QuorateClientError ? `${error.code}` : this.problem;
+    if (this.failures.isNew(kind))
+      logger.warn(caller, "cannot replicate the primary", { of: source.names, error: this.problem });
+    if (
+      !this.hasPassedOn &&
+      (!source.isConfigured || error instanceof AuthError || error instanceof TlsError)
+    )
+      void this.passLeadOn();
+  }
+
+  /** This member lacks a flag, a user or a certificate that another one may have. */
+  private async passLeadOn(): Promise<void> {
+    const { member, logger } = this.deps;
+    const { cluster, memberId } = member;
+    const heir = cluster
+      .members()
+      .find(({ id, isLearner }) => id !== memberId && !isLearner && cluster.about(id).isActive);
+    if (heir === undefined) return;
+    this.hasPassedOn = true;
+    const advice = "give all members of a standby the same --standby flags";
+    logger.warn(caller, "transfers its leadership, because this member cannot replicate the primary", {
+      to: heir.name,
+      error: this.problem,
+      advice,
+    });
+    await cluster.moveLeader(heir.id, ownServer).catch(() => {});
+  }
+
+  private noteSuccess(revision: Revision): void {
+    this.primaryRevision = revision;
+    this.hasPassedOn = false;
+    if (this.problem === "") return;
+    this.problem = "";
+    this.failures.forget();
+    this.deps.logger.info(caller, "replicates the primary again", { of: this.deps.source.names });
+  }
+}
+
+/** What the log has answered to an entry is an outcome, also if it came too late. */
+function ignoreAnswer(error: unknown): void {
+  if (!(error instanceof StoreError)) throw error;
+}
+
+async function headOf(
+  answers: AsyncIterable<StandbyTakeResponse>,
+): Promise<{ readonly head: StandbyTakeHead; readonly rest: AsyncIterable<StandbyTakeResponse> }> {
+  const iterator = answers[Symbol.asyncIterator]();
+  const first = await iterator.next();
+  const head = first.done === true ? undefined : first.value.head;
+  if (head === undefined) throw new Error("the primary has sent no store");
+  return { head, rest: { [Symbol.asyncIterator]: () => iterator } };
+}
+
+/**
+ * A primary that was bootstrapped again, for example after it lost its disks, must not empty its standby. One that was restored from a
+ * backup still knows its timelines.
+ */
+function strangers(isOwn: boolean): Error {
+  const text = isOwn
+    ? "this cluster has data of its own"
+    : "the cluster there has other data than the one that this standby has followed, and the standby keeps its own";
+  return new Error(`${text}; to follow it, start the standby with empty data directories`);
+}

@@ -1,0 +1,253 @@
+/**
+ * The routing policy of a cluster that is not the primary (net/api/routing/policy.ts). Only the primary can answer writes, keep-alives and
+ * linearizable reads: with --standby-forward they go there, and otherwise their clients do. A standby serves watches and all other reads.
+ *
+ * In a switchover, calls that last end, and writes that were on their way are refused when they are applied (core/replication/state.ts).
+ */
+import { StoreError, storeError } from "../../base/etcd/errors.js";
+import { ownServer } from "../../core/auth/caller.js";
+import { decodeRangeRequest } from "../../core/mvcc/codec.js";
+import type { Clock } from "../../core/ports/clock.js";
+import { WritesElsewhereError } from "../../core/replication/errors.js";
+import type { CallContext } from "../../http2/rpc.js";
+import type { Member } from "../../member/contract.js";
+import { wantsLeader } from "../../net/api/leader-loss.js";
+import { isGoClient, noConnection, wantsRedirects } from "../../net/api/routing/clients.js";
+import type { Forwarder } from "../../net/api/routing/forwarder.js";
+import type { Need } from "../../net/api/routing/needs.js";
+import type { RoutedCall, Routes, RoutingPolicy } from "../../net/api/routing/policy.js";
+import { Waits } from "../../net/api/routing/waits.js";
+import { standbyLimits } from "./limits.js";
+import { Refusals } from "./refusals.js";
+import type { RoleMachine } from "./role-machine.js";
+
+export interface Forwarding {
+  /** Leads to the primary while one is known and heard. */
+  readonly target: Forwarder;
+  /** --standby-forward */
+  readonly isOn: boolean;
+  /** True if this member shows the primary a certificate, which may be all that a client needs there. */
+  readonly hasCertificate: boolean;
+  /** --client-cert-auth */
+  readonly checksClients: boolean;
+}
+
+const notForwardedText =
+  "the call is not forwarded, because a client without a certificate would get the rights of --standby-cert-file";
+
+export class StandbyPolicy implements RoutingPolicy {
+  readonly reason = "standby";
+  readonly forwardMsMax = standbyLimits.primaryAnswerMsMax;
+  readonly forwarder: Forwarder | undefined;
+  private site: { readonly member: Member; readonly roles: RoleMachine } | undefined;
+  private readonly refusals: Refusals;
+  private readonly waits: Waits;
+  private listener: (() => void) | undefined;
+  /** All that the decisions depend on. The role machine also reports each sign of life of the primary. */
+  private seen = "";
+  /** Since when this cluster has accepted no writes; undefined while it does. */
+  private closedMs: number | undefined;
+  /** The last primary other than this cluster. */
+  private former: readonly string[] = [];
+  /** Set when this cluster has become the primary: until when, and with which users, the tokens of `former` are good here. */
+  private grace: { readonly untilMs: number; readonly authRevision: number } | undefined;
+
+  constructor(
+    private readonly clock: Clock,
+    private readonly forwarding: Forwarding | undefined,
+  ) {
+    this.forwarder = forwarding?.isOn ? forwarding.target : undefined;
+    this.refusals = new Refusals(clock);
+    this.waits = new Waits(clock);
+  }
+
+  /** To be called before `roles` starts. */
+  follow(member: Member, roles: RoleMachine): void {
+    roles.onChange(() => {
+      this.site ??= { member, roles };
+      this.update();
+    });
+  }
+
+  get isActive(): boolean {
+    return this.site !== undefined && this.site.roles.role.kind !== "standalone";
+  }
+
+  /** Why this cluster accepts no writes; undefined if it does. */
+  get refusal(): StoreError | undefined {
+    if (this.site === undefined) return undefined;
+    const { standby } = this.site.member.access;
+    const { awaited } = this.site.roles;
+    return awaited === undefined && !standby.isReadOnly ? undefined : standby.elsewhere(awaited);
+  }
+
+  /**
+   * The cluster whose tokens are good here: the primary, and for a moment the former one. A client may log in there just before a
+   * switchover, and clientv3 ends a watch whose token is refused.
+   */
+  tokenIssuer(): Forwarder | undefined {
+    const { grace } = this;
+    const hasSameUsers = grace?.authRevision === this.site?.member.access.auth.revision;
+    if (grace !== undefined && (!hasSameUsers || this.clock.monotonicMs() > grace.untilMs)) {
+      this.grace = undefined;
+      this.forwarding?.target.setEndpoints([]);
+    }
+    return this.forwarding?.target;
+  }
+
+  routes(routed: RoutedCall): Routes | undefined {
+    const { member, roles } = this.site!;
+    const { isReadOnly, isPartial, follows } = member.access.standby;
+    if (!isReadOnly && roles.awaited === undefined) return undefined;
+    const blocks: Need[] = ["primary", "preferPrimary"];
+    if (isPartial) blocks.push("copy");
+    // A watch at a cluster that follows nobody would stay silent.
+    if (isPartial || !follows || this.hasLostLeader(routed)) blocks.push("updates");
+    if (!blocks.includes(routed.need)) return undefined;
+    const forward =
+      this.forwarder?.isReachable() === true && !this.wouldGainRights(routed.call) && !isHealthCheck(routed);
+    const { method, call, need } = routed;
+    const isGoLogin = method.path === "/etcdserverpb.Auth/Authenticate" && isGoClient(call);
+    return { serve: need === "preferPrimary", forward, redirect: isGoLogin && this.primary().length > 0 };
+  }
+
+  async redirect(routed: RoutedCall, objection?: string): Promise<"serve" | "again"> {
+    const { call, need } = routed;
+    if (need === "preferPrimary") {
+      if (this.refusals.insistsOnLogin(routed)) return "serve";
+      throw noConnection;
+    }
+    if (isHealthCheck(routed)) return this.answerHealthCheck(call);
+    const error = this.errorFor(routed, "ofNewCall", objection);
+    const holdMs = this.holdMs(routed);
+    if (holdMs > 0) {
+      await this.waits.atMost(holdMs);
+      if (this.refusal === undefined) return "again";
+    }
+    throw error;
+  }
+
+  interruption(routed: RoutedCall): unknown {
+    const isBlocked = this.routes(routed) !== undefined;
+    // A member that only asks who the primary is keeps its calls.
+    const mustEnd = this.site!.member.access.standby.isReadOnly && isBlocked;
+    return mustEnd ? this.errorFor(routed, "ofOpenCall") : undefined;
+  }
+
+  forwardedInterruption(routed: RoutedCall): unknown {
+    const text = "etcdserver: this member no longer forwards to the cluster that had this call";
+    return this.refusals.ofOpenCall(new StoreError({ code: "Other", status: "Unavailable", text }), routed);
+  }
+
+  isLateRefusal(error: unknown): boolean {
+    return error instanceof WritesElsewhereError;
+  }
+
+  onChange(listener: () => void): void {
+    this.listener = listener;
+  }
+
+  close(): void {
+    this.forwarding?.target.close();
+    this.waits.release();
+  }
+
+  private update(): void {
+    const { member, roles } = this.site!;
+    const { isReadOnly, isPartial } = member.access.standby;
+    const primary = this.primary();
+    const seen = [roles.role.kind, this.isPrimarySilent, isReadOnly, isPartial, primary].join();
+    if (seen === this.seen) return;
+    this.seen = seen;
+    this.closedMs = isReadOnly ? (this.closedMs ?? this.clock.monotonicMs()) : undefined;
+    this.forwarding?.target.setEndpoints(primary);
+    this.listener?.();
+    if (this.refusal === undefined) this.waits.release();
+    this.grace = undefined;
+    if (!isReadOnly && this.former.length > 0) {
+      const untilMs = this.clock.monotonicMs() + standbyLimits.formerTokensMs;
+      this.grace = { untilMs, authRevision: member.access.auth.revision };
+      this.forwarding?.target.setEndpoints(this.former);
+    }
+    this.former = primary;
+  }
+
+  /** Its client URLs; empty if none is known or heard. */
+  private primary(): readonly string[] {
+    return this.isPrimarySilent
+      ? []
+      : this.site!.roles.primaryEndpoints.filter((url) => url.includes("://") || !url.includes("/"));
+  }
+
+  private get isPrimarySilent(): boolean {
+    return this.site?.roles.isPrimarySilent === true;
+  }
+
+  /** A standby that has lost the primary is like a member without a leader: it would keep such a watch from the newest state. */
+  private hasLostLeader({ call, need }: RoutedCall): boolean {
+    return need === "updates" && this.isPrimarySilent && wantsLeader(call);
+  }
+
+  /** With users, the primary checks each caller itself (server/compose-routing.ts). Without, the certificate is the only check. */
+  private wouldGainRights(call: CallContext): boolean {
+    const { hasCertificate = false, checksClients = false } = this.forwarding ?? {};
+    if (!hasCertificate || this.site!.member.access.auth.enabled) return false;
+    return call.way === "json" ? !checksClients : call.certificateCommonName === undefined;
+  }
+
+  /** The client also connects again: its name for the server may lead to the other site by now. */
+  private errorFor(routed: RoutedCall, kind: "ofNewCall" | "ofOpenCall", objection?: string): Error {
+    if (this.hasLostLeader(routed)) return storeError("NoLeader");
+    const { isPartial, others } = this.site!.member.access.standby;
+    const { call, method, need } = routed;
+    if (isPartial && need !== "primary") return notReady(others);
+    const { sendAwayMsMin, keepAwayMs } = standbyLimits;
+    const isGoStream = isGoClient(call) && method.kind === "bidi";
+    const closedForMs = this.clock.monotonicMs() - (this.closedMs ?? Number.NEGATIVE_INFINITY);
+    call.sendAway({
+      ageMsMin: Math.min(closedForMs, isGoStream ? keepAwayMs : sendAwayMsMin),
+      awayMs: isGoStream ? keepAwayMs : 0,
+    });
+    const refusal = this.refusal!;
+    const reason = this.forwarder !== undefined && this.wouldGainRights(call) ? notForwardedText : objection;
+    return this.refusals[kind](reason === undefined ? refusal : withReason(refusal, reason), routed);
+  }
+
+  /** How long a call waits before it is refused. It is served if this cluster accepts writes again meanwhile. */
+  private holdMs({ call, method }: RoutedCall): number {
+    if (method.kind !== "unary" || wantsRedirects(call) || wantsLeader(call)) return 0;
+    const { member, roles } = this.site!;
+    const { timeoutMs = Number.POSITIVE_INFINITY } = call;
+    // Without a standby, the call would wait for a leader too. clientv3 waits by repeating it.
+    if (roles.role.kind === "fenced" && member.cluster.leader === 0n)
+      return isGoClient(call) ? standbyLimits.fencedAttemptMs : standbyLimits.fencedHoldMs;
+    const isEtcd3 = call.metadata("user-agent")?.includes("grpc-node-js") === true;
+    if (!isEtcd3 || !member.access.standby.isDemoted || this.closedMs === undefined) return 0;
+    return Math.min(this.closedMs + standbyLimits.breakerMs - this.clock.monotonicMs(), timeoutMs / 2);
+  }
+
+  /** `etcdctl endpoint health` takes PermissionDenied for a yes, and that is the truth: the member works, but nobody may read here. */
+  private async answerHealthCheck({ timeoutMs = Number.POSITIVE_INFINITY }: CallContext): Promise<never> {
+    await this.site!.member.requests.linearize({
+      ...ownServer,
+      untilMs: this.clock.monotonicMs() + timeoutMs,
+    });
+    throw storeError("PermissionDenied");
+  }
+}
+
+/** True for the read by which `etcdctl endpoint health` asks whether a member takes part in its own cluster. */
+function isHealthCheck({ method, call, need, request }: RoutedCall): boolean {
+  if (method.path !== "/etcdserverpb.KV/Range" || need !== "primary" || !isGoClient(call)) return false;
+  const { key, rangeEnd } = decodeRangeRequest(request);
+  return rangeEnd.length === 0 && key.length === 6 && String.fromCharCode(...key) === "health";
+}
+
+function notReady(others: readonly string[]): StoreError {
+  const text = `etcdserver: this standby is still taking over the store of ${others.join(",")}`;
+  return new StoreError({ code: "Other", status: "Unavailable", text });
+}
+
+function withReason({ shown: [status, text] }: StoreError, reason: string): StoreError {
+  return new StoreError({ code: "Other", status, text: `${text}; ${reason}` });
+}

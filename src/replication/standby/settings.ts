@@ -1,0 +1,132 @@
+/** The flags of a standby. */
+import { join } from "node:path";
+import { type PemFile, readCertificates, readKeyPair } from "../../base/pem.js";
+import type { AuthOptions, TlsOptions } from "../../client/options.js";
+import { ConfigError } from "../../server/flags/config-error.js";
+import { dataDirOf } from "../../server/flags/data-dir-flag.js";
+import { type FlagGroup, flag } from "../../server/flags/flag-spec.js";
+import type { FlagValues } from "../../server/flags/flag-values.js";
+import { WatchedFiles } from "../../server/tls/file-watch.js";
+
+export interface StandbySettings {
+  /** Client URLs of the primary, or one directory with its backups. Empty without --standby-of. */
+  readonly urls: readonly string[];
+  readonly dataDir: string;
+  /** A copy for a drill, which the primary neither waits for nor remembers. */
+  readonly isPractice: boolean;
+  /** --standby-forward */
+  readonly forwards: boolean;
+  /** --client-cert-auth */
+  readonly checksClients: boolean;
+  /** --auth-token-ttl */
+  readonly tokenTtlMs: number;
+  /** Buffers the primary's log during a full resync (ports.ts). */
+  readonly logFile: string;
+  /** `tls` reads the files again for each connection, so certificates can be renewed. */
+  readonly connect: { readonly auth: AuthOptions | undefined; readonly tls: (() => TlsOptions) | undefined };
+}
+
+export const standbyFlags: FlagGroup = {
+  title: "Standby and failover (not in etcd)",
+  flags: [
+    flag(
+      "standby-of",
+      "strings",
+      "",
+      "Client URLs of the primary that this cluster replicates, or the directory with its backups.",
+    ),
+    flag(
+      "standby-user",
+      "string",
+      "",
+      "Login (name:password) at the other site, of a user with the role root.",
+    ),
+    flag("standby-trusted-ca-file", "string", "", "CA bundle that verifies the other site's certificates."),
+    flag("standby-cert-file", "string", "", "Client certificate for the other site."),
+    flag("standby-key-file", "string", "", "Private key of --standby-cert-file."),
+    flag(
+      "standby-forward",
+      "bool",
+      "false",
+      "While this cluster is not the primary, forward to it the calls that only it can answer.",
+    ),
+    flag(
+      "standby-practice",
+      "bool",
+      "false",
+      "This standby is a copy for a drill: it does not count for 'standby wait', and the primary does not remember it.",
+    ),
+  ],
+};
+
+/** Errors: ConfigError. */
+export function readStandbySettings(values: FlagValues): StandbySettings {
+  const urls = values.list("standby-of");
+  const dataDir = dataDirOf(values);
+  const user = values.text("standby-user");
+  const colon = user.indexOf(":");
+  if (user !== "" && colon < 1)
+    throw new ConfigError("--standby-user is a name and a password: name:password");
+  const auth = user === "" ? undefined : { user: user.slice(0, colon), password: user.slice(colon + 1) };
+  const isPractice = values.bool("standby-practice");
+  if (isPractice && urls.length === 0) throw new ConfigError("--standby-practice needs --standby-of");
+  const forwards = values.bool("standby-forward");
+  if (isPractice && forwards)
+    throw new ConfigError(
+      "--standby-practice excludes --standby-forward: a drill must not write to the primary",
+    );
+  const files = {
+    ca: values.text("standby-trusted-ca-file"),
+    cert: values.text("standby-cert-file"),
+    key: values.text("standby-key-file"),
+  };
+  const hasFiles = Object.values(files).some((path) => path !== "");
+  return {
+    urls,
+    dataDir,
+    logFile: join(dataDir, "member", "standby-log"),
+    isPractice,
+    forwards,
+    checksClients: values.bool("client-cert-auth"),
+    tokenTtlMs: values.number("auth-token-ttl") * 1_000,
+    connect: { auth, tls: hasFiles ? watchTls(files) : undefined },
+  };
+}
+
+/**
+ * The client cannot wait for a disk, so each call returns what was read last, and has the files checked for the next one. Errors:
+ * ConfigError.
+ */
+function watchTls(files: {
+  readonly ca: string;
+  readonly cert: string;
+  readonly key: string;
+}): () => TlsOptions {
+  const paths = [files.ca, files.cert, files.key];
+  const parse = (contents: readonly PemFile[]) => {
+    const [ca, cert, key] = paths.map((path) => contents.find(({ name }) => name === path));
+    if ((cert === undefined) !== (key === undefined))
+      throw new Error("--standby-cert-file and --standby-key-file belong together");
+    if (ca !== undefined) readCertificates(ca);
+    if (cert !== undefined && key !== undefined) readKeyPair(cert, key);
+    const value = { caPem: ca?.bytes, certPem: cert?.bytes, keyPem: key?.bytes };
+    return { value, endMs: Number.POSITIVE_INFINITY };
+  };
+  const watched = new WatchedFiles(
+    paths.filter((path) => path !== ""),
+    parse,
+  );
+  try {
+    let options = watched.load();
+    const refresh = async (): Promise<void> => {
+      // Somebody may just be replacing the files.
+      options = await watched.read().catch(() => options);
+    };
+    return () => {
+      void refresh();
+      return options;
+    };
+  } catch (error) {
+    throw new ConfigError((error as Error).message);
+  }
+}

@@ -1,0 +1,76 @@
+import { expect, test } from "vitest";
+import { direct, PeerRoute, type Route } from "../../../src/core/health/peer-route.js";
+
+const relay = 2n;
+const addressed = { from: 1n, to: 3n, term: 1, context: new Uint8Array(0) };
+
+/** A leader's route to a follower. Probes are answered within their tick, or time out with the next. */
+class Leader {
+  carries: (route: Route, size: "small" | "large") => boolean = () => true;
+  probeCount = 0;
+  goneCount = 0;
+  private nowMs = 0;
+  private readonly answers: (() => void)[] = [];
+  readonly route = new PeerRoute(
+    { heartbeatMs: 100, electionTicks: 10 },
+    {
+      relays: () => [relay],
+      isConnected: () => true,
+      probe: (route, size, done) => {
+        this.probeCount++;
+        this.answers.push(() => done(this.carries(route, size)));
+      },
+      changed: () => {},
+      gone: () => this.goneCount++,
+    },
+  );
+
+  /** Returns the ticks until the route changes, or `ticksMax`. */
+  run(ticksMax: number): number {
+    const { route } = this;
+    const before = route.current;
+    for (let ticks = 1; ticks < ticksMax; ticks++) {
+      this.nowMs += 100;
+      route.tick(this.nowMs);
+      route.sent({ type: "MsgHeartbeat", ...addressed, commit: 0 });
+      if (this.carries(route.current, "small")) route.received({ type: "MsgHeartbeatResp", ...addressed });
+      for (const answer of this.answers.splice(0)) answer();
+      if (route.current !== before) return ticks;
+    }
+    return ticksMax;
+  }
+}
+
+test("a healthy link is never probed", () => {
+  const leader = new Leader();
+  expect([leader.run(100), leader.probeCount]).toEqual([100, 0]);
+});
+
+test("a relay takes over in three ticks, and a flapping link must work for longer each time", () => {
+  const leader = new Leader();
+  for (const trialTicks of [10, 20, 40]) {
+    leader.carries = (route) => route === relay;
+    expect(leader.run(100)).toBe(3);
+    leader.carries = () => true;
+    expect(leader.run(100)).toBe(trialTicks);
+  }
+});
+
+test("a link that drops large packets is not used again", () => {
+  const leader = new Leader();
+  leader.carries = (route, size) => route === relay || size === "small";
+  leader.route.broke();
+  expect([leader.run(100), leader.run(100), leader.route.current]).toEqual([1, 100, relay]);
+});
+
+test("a closed port counts as an exit only when no relay reaches the peer", () => {
+  const leader = new Leader();
+  leader.carries = (route) => route === relay;
+  leader.route.portClosed();
+  leader.run(2);
+  expect([leader.route.current, leader.goneCount]).toEqual([relay, 0]);
+  leader.carries = () => false;
+  leader.route.broke();
+  leader.run(5);
+  expect([leader.route.current, leader.goneCount, leader.route.isStalled]).toEqual([direct, 1, true]);
+});

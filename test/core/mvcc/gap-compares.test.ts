@@ -1,0 +1,83 @@
+/** If this fails, clients get other results than from etcd after a failover, or members of two releases diverge. */
+import { expect, test } from "vitest";
+import { newMessage } from "../../../src/base/new-message.js";
+import { finish } from "../../../src/base/steps.js";
+import { canonicalRequest } from "../../../src/core/apply/canonical-request.js";
+import { RequestField } from "../../../src/core/apply/raft-request.js";
+import { decodeTxnRequest } from "../../../src/core/mvcc/codec.js";
+import { withoutGapOperands } from "../../../src/core/mvcc/gap-compares.js";
+import type { TxnResult } from "../../../src/core/mvcc/results.js";
+import {
+  Compare,
+  Compare_CompareResult,
+  Compare_CompareTarget,
+  TxnRequest,
+} from "../../../src/gen/etcdserver.js";
+import { freshStore, put } from "./fakes.js";
+
+const { EQUAL, GREATER, LESS, NOT_EQUAL } = Compare_CompareResult;
+const { store } = freshStore();
+store.put(put("a", ""));
+store.leaveOut([{ last: 2, next: 200 }]);
+store.raise(200);
+store.put(put("b", ""));
+
+/** The comparison, and the same in a nested transaction. */
+function txnOf(compare: Partial<Compare>): Uint8Array {
+  const inner = { compare: [newMessage(Compare, compare)], success: [], failure: [] };
+  const nested = [{ request: { $case: "requestTxn", value: inner } } as const];
+  return TxnRequest.encode({ ...inner, success: nested, failure: nested }).finish();
+}
+
+function resultsOf({ succeeded, responses: [nested] }: TxnResult): readonly unknown[] {
+  return [succeeded, nested?.kind === "txn" && nested.result.succeeded];
+}
+
+const applied = (entry: Uint8Array) => resultsOf(finish(store.txnInSteps(decodeTxnRequest(entry))));
+
+test.each([
+  [Compare_CompareTarget.MOD, "modRevision"],
+  [Compare_CompareTarget.CREATE, "createRevision"],
+] as const)(
+  "target %i: a comparison of the %s is arithmetic, in a read and through the log",
+  (target, $case) => {
+    const spans = [
+      ["a", "", [2]],
+      ["b", "", [201]],
+      ["missing", "", [0]],
+      ["a", "c", [2, 201]],
+    ] as const;
+    for (const [key, end, revisions] of spans)
+      for (const operand of [0, 2, 3, 199, 200, 201])
+        for (const result of [EQUAL, GREATER, LESS, NOT_EQUAL]) {
+          const holds = (revision: number): boolean =>
+            [revision === operand, revision > operand, revision < operand, revision !== operand][result]!;
+          const expected = Array(2).fill(revisions.every(holds));
+          const targetUnion = { $case, value: BigInt(operand) };
+          const txn = txnOf({
+            key: Buffer.from(key),
+            rangeEnd: Buffer.from(end),
+            target,
+            result,
+            targetUnion,
+          });
+          const entry = withoutGapOperands(txn, store.gaps);
+          expect(applied(entry), `${key} ${result} ${operand}`).toEqual(expected);
+          const read = store.readTxn({ ...decodeTxnRequest(txn), success: [], failure: [] });
+          expect(finish(read)).toMatchObject({ succeeded: expected[0] });
+          expect(canonicalRequest(RequestField.Txn, entry)).toBe(entry);
+          expect(entry === txn).toBe(!store.gaps.has(operand));
+        }
+  },
+);
+
+test("an entry that release 0.2 has logged keeps its effect", () => {
+  const targetUnion = { $case: "modRevision", value: 3n } as const;
+  const entry = txnOf({
+    key: Buffer.from("a"),
+    target: Compare_CompareTarget.MOD,
+    result: LESS,
+    targetUnion,
+  });
+  expect(applied(entry)).toEqual([false, false]);
+});

@@ -1,0 +1,77 @@
+import { expect, test } from "vitest";
+import { utf8Bytes } from "../../../src/base/bytes.js";
+import { anonymous, type Identity } from "../../../src/core/auth/caller.js";
+import { BusyNames, prefixOf } from "../../../src/extensions/load/busy-names.js";
+import { loadLimits } from "../../../src/extensions/load/limits.js";
+
+/** A clock that a test sets, with one timer. */
+class HandClock {
+  ms = 5_000;
+  fire: (() => void) | undefined;
+  monotonicMs(): number {
+    return this.ms;
+  }
+  after(_delayMs: number, fire: () => void): () => void {
+    this.fire = fire;
+    return () => {
+      this.fire = undefined;
+    };
+  }
+}
+
+const alice: Identity = { kind: "user", name: "alice", authRevision: 1 };
+
+test.each([
+  ["/registry/pods/default/web-1", "/registry/pods/"],
+  ["/registry/pods", "/registry/"],
+  ["config/db/url", "config/db/"],
+  ["app/a", "app/"],
+  ["user:17", "user:"],
+  ["key17", "key"],
+  ["greeting", "greeting"],
+  ["/a", "/a"],
+])("the key %s counts for the prefix %s", (key, prefix) => {
+  expect(prefixOf(utf8Bytes(key))).toBe(prefix);
+});
+
+test("names are counted from the first question, as requests a second since the last one", () => {
+  const clock = new HandClock();
+  const busy = new BusyNames(clock);
+  expect(busy.isCounting).toBe(false);
+  expect(busy.busiest()).toEqual({ prefixes: [], users: [], addresses: [] });
+  for (let request = 0; request < 30; request++)
+    busy.count(utf8Bytes(`/jobs/${request}`), alice, "10.0.0.5:4242");
+  busy.count(utf8Bytes("greeting"), anonymous, "[::1]:77");
+  clock.ms += 2_000;
+  const expected = {
+    prefixes: [
+      { name: "/jobs/", perSecond: 15 },
+      { name: "greeting", perSecond: 0.5 },
+    ],
+    users: [{ name: "alice", perSecond: 15 }],
+    addresses: [
+      { name: "10.0.0.5", perSecond: 15 },
+      { name: "[::1]", perSecond: 0.5 },
+    ],
+  };
+  expect(busy.busiest()).toEqual(expected);
+  // A second reader that asks right after the first one sees the same.
+  clock.ms += 100;
+  expect(busy.busiest()).toEqual(expected);
+  clock.fire!();
+  expect(busy.isCounting).toBe(false);
+});
+
+test("one busy prefix is found among more names than a member remembers", () => {
+  const clock = new HandClock();
+  const busy = new BusyNames(clock);
+  busy.busiest();
+  for (let request = 0; request < 20 * loadLimits.busyNamesMax; request++) {
+    busy.count(utf8Bytes(`/${request}/a`), anonymous, "[::1]:77");
+    if (request % 10 === 0) busy.count(utf8Bytes("/busy/a"), anonymous, "[::1]:77");
+  }
+  clock.ms += 1_000;
+  const { prefixes } = busy.busiest();
+  expect(prefixes[0]!.name).toBe("/busy/");
+  expect(prefixes.length).toBeLessThanOrEqual(loadLimits.busyNamesShownMax);
+});

@@ -1,0 +1,82 @@
+/** A store in memory with the keys of a reboot group, and requests of machines against it. */
+import {
+  defaultSettings,
+  type Group,
+  type GroupSettings,
+  type Pair,
+  readGroup,
+  settingsKey,
+} from "../../../src/extensions/reboots/rules/group.js";
+import type { Voter } from "../../../src/extensions/reboots/rules/quorum.js";
+import { airlockKey, airlockValue, type Semaphore } from "../../../src/extensions/reboots/rules/semaphore.js";
+import {
+  type Change,
+  type Plan,
+  returnSlot,
+  type Surroundings,
+  takeSlot,
+} from "../../../src/extensions/reboots/rules/slots.js";
+
+export const startMs = Date.UTC(2026, 0, 5, 12);
+const groupName = "default";
+
+export class RebootingFleet {
+  nowMs = startMs;
+  voters: readonly Voter[] = [];
+  heldForMs: (id: string) => number = () => 0;
+  private readonly keys = new Map<string, Pair>();
+  private revision = 1;
+
+  get pairs(): readonly Pair[] {
+    return [...this.keys.values()];
+  }
+
+  get group(): Group {
+    return readGroup(groupName, this.pairs, undefined)!;
+  }
+
+  get around(): Surroundings {
+    const { nowMs, pairs, voters, heldForMs } = this;
+    return { nowMs, pairs, voters, heldForMs };
+  }
+
+  configure(settings: Partial<GroupSettings>): void {
+    this.put(settingsKey(groupName), JSON.stringify({ ...defaultSettings, ...settings }));
+  }
+
+  /** Writes the semaphore as airlock does, which knows no other key. */
+  writeAsAirlock(semaphore: Semaphore): void {
+    this.put(airlockKey(groupName), airlockValue(semaphore));
+  }
+
+  put(key: string, value: string): void {
+    this.revision++;
+    this.keys.set(key, { key, value, modRevision: this.revision });
+  }
+
+  /** Returns false if the change was planned with keys that have changed. */
+  commit(change: Change | undefined): boolean {
+    if (change === undefined) return true;
+    const isCurrent = change.unchanged.every(
+      ({ key, modRevision }) => (this.keys.get(key)?.modRevision ?? 0) === modRevision,
+    );
+    if (!isCurrent) return false;
+    const keys = change.writes.map(({ key }) => key);
+    if (new Set(keys).size !== keys.length) throw new Error("a transaction may write a key only once");
+    for (const { key, value } of change.writes) {
+      if (value === undefined) this.keys.delete(key);
+      else this.put(key, value);
+    }
+    return true;
+  }
+
+  take(id: string): Plan {
+    const plan = takeSlot(this.group, id, this.around);
+    this.commit(plan.change);
+    return plan;
+  }
+
+  giveBack(id: string): void {
+    this.commit(returnSlot(this.group, id, "returned", this.nowMs).change);
+  }
+}

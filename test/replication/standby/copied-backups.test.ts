@@ -1,0 +1,279 @@
+/**
+ * A standby often reads a copy of the backups, which a tool such as rsync replaces file by file. If these fail, it stops at a copy, for up to
+ * a day, or has other data than its primary.
+ */
+
+import { copyFile, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { utf8Bytes } from "../../../src/base/bytes.js";
+import { newMessage } from "../../../src/base/new-message.js";
+import type { Clock } from "../../../src/core/ports/clock.js";
+import type { LogPosition } from "../../../src/core/replication/role.js";
+import { startServer } from "../../../src/embedded/testing.js";
+import { PutRequest } from "../../../src/gen/etcdserver.js";
+import type { StandbyTakeHead, StandbyTakeResponse } from "../../../src/gen/quorate.js";
+import { DirectorySource } from "../../../src/replication/standby/directory-source.js";
+import { LogGone } from "../../../src/replication/standby/source.js";
+import { nodeClock } from "../../../src/server/process/node-clock.js";
+import { makeTempDir } from "../../support/temp-dir.js";
+import { ArchivedMember } from "../backups/archived-member.js";
+
+/** As most tools do it: under another name first. */
+async function replaceFiles(files: readonly string[], original: string, copy: string): Promise<void> {
+  for (const file of files) {
+    const part = join(copy, `.${file}.Xk3d9a`);
+    await copyFile(join(original, file), part);
+    await rename(part, join(copy, file));
+  }
+}
+
+/** A primary, and a copy of its backups in the other site. */
+class CopiedBackups {
+  /** Called while the source waits for its next look. */
+  change = async (): Promise<void> => {};
+  private waitedMs = 0;
+  private readonly clock: Clock = {
+    ...nodeClock,
+    nowMs: () => this.member.nowMs,
+    monotonicMs: () => this.waitedMs,
+    after: (delayMs, fire) => {
+      this.waitedMs += delayMs;
+      void this.change().then(fire);
+      return () => {};
+    },
+  };
+  readonly source: DirectorySource;
+
+  private constructor(
+    private readonly original: string,
+    private readonly copy: string,
+    public member: ArchivedMember,
+  ) {
+    this.source = new DirectorySource(copy, this.clock);
+  }
+
+  static async open(): Promise<CopiedBackups> {
+    const [original, copy] = [await makeTempDir("backups"), await makeTempDir("copied-backups")];
+    const backups = new CopiedBackups(original.path, copy.path, await ArchivedMember.start(original.path));
+    onTestFinished(async () => {
+      await backups.member.archiver.stop();
+      await original.remove();
+      await copy.remove();
+    });
+    return backups;
+  }
+
+  /** Another cluster with the same name, from its beginning on: also its indexes and terms are the same. */
+  async restore(): Promise<void> {
+    const { nowMs } = this.member;
+    await this.member.archiver.stop();
+    this.member = await ArchivedMember.start(this.original);
+    this.member.nowMs = nowMs + 60_000;
+  }
+
+  async put(count: number, value = "of the first"): Promise<void> {
+    const request = newMessage(PutRequest, { key: utf8Bytes("k"), value: utf8Bytes(value) });
+    for (let at = 0; at < count; at++) this.member.apply("Put", PutRequest.encode(request).finish());
+    await this.member.archiver.beforeLogCompaction(this.member.applied);
+  }
+
+  async files(ending: string): Promise<string[]> {
+    return (await readdir(this.original)).filter((file) => file.endsWith(ending)).sort();
+  }
+
+  replace(files: readonly string[]): Promise<void> {
+    return replaceFiles(files, this.original, this.copy);
+  }
+
+  /** `shown`: the part of the file that has arrived. The others leave room for the rest. */
+  async writeInPlace(file: string, shown: number, hasFullSize: boolean): Promise<void> {
+    const bytes = await readFile(join(this.original, file));
+    const end = Math.floor(bytes.length * shown);
+    await writeFile(join(this.copy, file), hasFullSize ? bytes.fill(0, end) : bytes.subarray(0, end));
+  }
+
+  async remove(file: string): Promise<void> {
+    await rm(join(this.copy, file), { force: true });
+  }
+
+  async take(): Promise<{ readonly head: StandbyTakeHead; readonly site: LogPosition }> {
+    const answers: StandbyTakeResponse[] = [];
+    for await (const answer of this.source.take()) answers.push(answer);
+    const head = answers[0]!.head!;
+    expect(answers.at(-1)!.isLast).toBe(true);
+    const site = { index: Number(head.index), term: Number(head.term), timeMs: Number(head.timeMs) };
+    return { head, site };
+  }
+
+  /** The indexes of the entries after `site`, until the source has `until`. */
+  async follow(site: LogPosition, until: () => number): Promise<number[]> {
+    const ended = new AbortController();
+    const found: number[] = [];
+    let after = BigInt(site.index);
+    for await (const { entries } of this.source.follow(site, ended.signal)) {
+      for (const entry of entries) {
+        expect(entry.after).toBe(after);
+        after = entry.index;
+        if (entry.data.length > 0) found.push(Number(entry.index));
+      }
+      if (found.at(-1) === until()) break;
+    }
+    return found;
+  }
+}
+
+function numbers(first: number, last: number): number[] {
+  return Array.from({ length: last - first + 1 }, (_, at) => first + at);
+}
+
+test("a standby follows a copy to the end that is replaced again and again, while the primary writes", async () => {
+  const backups = await CopiedBackups.open();
+  await backups.put(5);
+  await backups.member.snapshot();
+  await backups.put(1);
+  await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
+  const { site } = await backups.take();
+  expect(site.index).toBe(5);
+
+  /** What a standby may find there while the copy is being made, one after the other. */
+  const states: readonly ((logs: readonly string[], newest: string) => Promise<void>)[] = [
+    (logs) => backups.replace(logs),
+    (_logs, newest) => backups.replace([newest]),
+    (_logs, newest) => backups.writeInPlace(newest, 0.5, false),
+    (_logs, newest) => backups.writeInPlace(newest, 0.7, true),
+    (_logs, newest) => backups.remove(newest),
+    (logs) => backups.replace(logs.toReversed()),
+    (_logs, newest) => backups.writeInPlace(newest, 0, false),
+    async () => backups.replace(await backups.files(".db")),
+  ];
+  const rounds = 10 * states.length;
+  let round = 0;
+  backups.change = async () => {
+    if (round < rounds) await backups.put(3);
+    if (round < rounds && round % 11 === 0) await backups.member.snapshot();
+    const logs = await backups.files(".log");
+    if (round >= rounds) await backups.replace(logs);
+    else await states[round % states.length]!(logs, logs.at(-1)!);
+    round++;
+  };
+  const last = 6 + 3 * rounds;
+  expect(await backups.follow(site, () => last)).toEqual(numbers(6, last));
+});
+
+test("a running standby has all that was written, however often the copy is replaced", async () => {
+  const [original, copy] = [await makeTempDir("backups"), await makeTempDir("copied-backups")];
+  const first = await startServer({ backupDir: original.path });
+  const standby = await startServer({ standbyOf: [copy.path] });
+  onTestFinished(async () => {
+    await Promise.all([first.stop(), standby.stop()]);
+    await Promise.all([original.remove(), copy.remove()]);
+  });
+  const [a, b] = [first.client(), standby.client()];
+  let isOver = false;
+  const copying = (async (): Promise<void> => {
+    while (!isOver) {
+      const files = (await readdir(original.path)).filter((file) => !file.endsWith(".part"));
+      // The log comes before its snapshot.
+      await replaceFiles(files.sort().reverse(), original.path, copy.path);
+    }
+  })();
+  const hasAll = async (): Promise<boolean> => {
+    const { header } = await a.kv.put("k", "v".repeat(10_000));
+    await expect.poll(async () => (await b.standby.status()).header!.revision).toBe(header!.revision);
+    return (await b.maintenance.hashKv()).hash === (await a.maintenance.hashKv()).hash;
+  };
+  for (let round = 0; round < 10; round++) {
+    for (let at = 0; at < 100; at++) await a.kv.put(`k${at}`, `${round}`);
+    expect(await hasAll()).toBe(true);
+  }
+  isOver = true;
+  await copying;
+  expect((await b.standby.status()).problem).toBe("");
+});
+
+test("a snapshot is used only when all of it has arrived, and until then the one before it", async () => {
+  const backups = await CopiedBackups.open();
+  await backups.put(5);
+  await backups.member.snapshot();
+  await backups.put(5);
+  await backups.member.snapshot();
+  await backups.put(5);
+  const [old, newest] = (await backups.files(".db")) as [string, string];
+  await backups.replace(await backups.files(".log"));
+  await backups.writeInPlace(newest, 0.9, true);
+  await expect(backups.take()).rejects.toThrow(`${newest} is not complete yet, or damaged`);
+  await backups.replace([old]);
+  const { site } = await backups.take();
+  expect(site.index).toBe(5);
+  expect(await backups.follow(site, () => 15)).toEqual(numbers(6, 15));
+  await backups.replace([newest]);
+  expect((await backups.take()).site.index).toBe(10);
+});
+
+test("if a part of the log never arrives, the standby takes the snapshot after it", async () => {
+  const backups = await CopiedBackups.open();
+  await backups.put(5);
+  await backups.member.snapshot();
+  await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
+  const { site } = await backups.take();
+  await backups.put(5);
+  await backups.member.snapshot();
+  await backups.put(5);
+  await backups.replace((await backups.files(".log")).slice(-1));
+  await expect(backups.follow(site, () => 15)).rejects.toThrow("and no newer snapshot");
+  await backups.replace((await backups.files(".db")).slice(-1));
+  await expect(backups.follow(site, () => 15)).rejects.toThrow(LogGone);
+  const next = await backups.take();
+  expect(next.site.index).toBe(10);
+  expect(await backups.follow(next.site, () => 15)).toEqual(numbers(11, 15));
+});
+
+test("a standby that was killed after the first entry of the day goes on behind it", async () => {
+  const backups = await CopiedBackups.open();
+  await backups.put(5);
+  await backups.member.snapshot();
+  const { nowMs } = backups.member;
+  backups.member.nowMs += 3_600_000;
+  await backups.put(5);
+  await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
+  // It has the entry, but not yet the time until which it has everything.
+  expect(await backups.follow({ index: 6, term: 1, timeMs: nowMs }, () => 10)).toEqual(numbers(7, 10));
+});
+
+test("a backup that was made while the clock was ahead is not the newest, and has its part of the log", async () => {
+  const backups = await CopiedBackups.open();
+  await backups.put(5);
+  await backups.member.snapshot();
+  const { nowMs } = backups.member;
+  await backups.put(5);
+  backups.member.nowMs += 3 * 3_600_000;
+  await backups.member.snapshot();
+  await backups.put(5);
+  backups.member.nowMs -= 3 * 3_600_000;
+  await backups.member.snapshot();
+  await backups.put(5);
+  await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
+  expect(await backups.follow({ index: 5, term: 1, timeMs: nowMs }, () => 20)).toEqual(numbers(6, 20));
+  const { site } = await backups.take();
+  expect(site.index).toBe(15);
+  expect(await backups.follow(site, () => 20)).toEqual(numbers(16, 20));
+});
+
+test("the log of a restored cluster is another one, also where it has entries with the same index and term", async () => {
+  const backups = await CopiedBackups.open();
+  await backups.put(2);
+  await backups.member.snapshot();
+  await backups.put(3);
+  await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
+  const { site } = await backups.take();
+  expect(await backups.follow(site, () => 5)).toEqual([3, 4, 5]);
+  const reached = { index: 5, term: 1, timeMs: backups.member.nowMs };
+  await backups.restore();
+  await backups.put(3, "of the restored");
+  await backups.member.snapshot();
+  await backups.put(10, "of the restored");
+  await backups.replace([...(await backups.files(".db")), ...(await backups.files(".log"))]);
+  await expect(backups.follow(reached, () => 13)).rejects.toThrow(LogGone);
+  expect((await backups.take()).site.index).toBe(3);
+});

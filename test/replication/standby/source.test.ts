@@ -1,0 +1,50 @@
+/** Where a standby looks for its primary. If this fails, it does not find it, or gives its password to somebody else. */
+import { once } from "node:events";
+import { expect, test } from "vitest";
+import type { QuorateClient } from "../../../src/client/index.js";
+import { ClusterSource } from "../../../src/replication/standby/source.js";
+import { nodeClock } from "../../../src/server/process/node-clock.js";
+
+function namesOf(flag: string, remembered: readonly string[], history = "of the first"): readonly string[] {
+  const settings = { urls: [flag], connect: { auth: undefined, tls: undefined }, isPractice: false };
+  const connect = (): never => {
+    throw new Error("no name needs a connection");
+  };
+  return new ClusterSource(settings, {
+    remembered: () => ({ urls: remembered, history }),
+    connect,
+    clock: nodeClock,
+  }).names;
+}
+
+test("the URLs that the members have named come after those of the flag", () => {
+  const [flag, other] = ["http://10.0.0.1:2379", "http://10.0.0.2:2379"];
+  expect(namesOf(flag, [other, flag])).toEqual([flag, other]);
+});
+
+test("without any data to compare, only the URLs of the flag are tried", () => {
+  expect(namesOf("http://10.0.0.1:2379", ["http://10.0.0.2:2379"], "")).toEqual(["http://10.0.0.1:2379"]);
+});
+
+test("a standby that connects with TLS does not go on without it", () => {
+  const [flag, plain, secure] = ["https://10.0.0.1:2379", "http://10.0.0.2:2379", "https://10.0.0.3:2379"];
+  expect(namesOf(flag, [plain, secure])).toEqual([flag, secure]);
+});
+
+test("a member that never begins to send its store is given up", async () => {
+  const settings = {
+    urls: ["http://10.0.0.1:2379"],
+    connect: { auth: undefined, tls: undefined },
+    isPractice: false,
+  };
+  const take = (_request: unknown, { signal }: { readonly signal: AbortSignal }) => ({
+    [Symbol.asyncIterator]: () => ({ next: () => once(signal, "abort").then(() => signal.throwIfAborted()) }),
+  });
+  const source = new ClusterSource(settings, {
+    remembered: () => ({ urls: [], history: "" }),
+    connect: () => ({ standby: { take } }) as unknown as QuorateClient,
+    clock: { ...nodeClock, after: (_delayMs, fire) => nodeClock.after(0, fire) },
+  });
+  const answers = source.take({ history: "", revision: 0, endpoints: [] }, new AbortController().signal);
+  await expect(answers.next()).rejects.toThrow("the primary has sent no store");
+});

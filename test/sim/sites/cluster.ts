@@ -1,0 +1,222 @@
+/** One of the two clusters: its machines, the network between them, and what its members serve to clients. */
+
+import type { MemberId } from "../../../src/base/brand.js";
+import { bytesToLatin1 } from "../../../src/base/bytes.js";
+import { type LogFields, silentLogger } from "../../../src/base/logger.js";
+import { QuorateClient } from "../../../src/client/client.js";
+import type { MemberBackups } from "../../../src/core/ports/backups.js";
+import type { SavedMember } from "../../../src/member/ports.js";
+import { autoCompact } from "../../../src/member/upkeep/auto-compaction.js";
+import { openBackups } from "../../../src/replication/backups/backups.js";
+import type { Coverage } from "../coverage.js";
+import { Dice } from "../dice.js";
+import { History } from "../history.js";
+import type { LogBook } from "../log-book.js";
+import { foundersOf, Machines, type Place } from "../machines.js";
+import type { MemberProcess } from "../member-process.js";
+import { Nemesis } from "../nemesis.js";
+import { Network } from "../network.js";
+import type { SimOptions } from "../options.js";
+import { RaftChecks } from "../raft-checks.js";
+import type { Scheduler } from "../scheduler.js";
+import type { Trace } from "../trace.js";
+import { Agreement } from "./agreement.js";
+import { type BackupFileMap, backupDirectory, simulatedBackupDisk } from "./backup-disk.js";
+import { SimulatedConnection } from "./connection.js";
+import { SimulatedKeptLog } from "./kept-log.js";
+import type { SiteName } from "./link.js";
+import { MemberServer } from "./member-server.js";
+import { keptRevisions, type SiteFault } from "./options.js";
+import type { Origins } from "./origins.js";
+import { type PlantedSiteBug, plant } from "./planted-bugs.js";
+import { urlOf, type Wires } from "./wires.js";
+
+export interface ClusterDeps {
+  readonly scheduler: Scheduler;
+  readonly coverage: Coverage;
+  readonly trace: Trace;
+  readonly wires: () => Wires;
+  readonly origins: Origins;
+  readonly bug: PlantedSiteBug | undefined;
+  readonly faults: readonly SiteFault[];
+  readonly violated: (error: unknown) => void;
+}
+
+/** The ids of the members begin here, and are their names in hexadecimal digits: a1, a2, a3. */
+const firstIds: Readonly<Record<SiteName, MemberId>> = { a: 0xa1n, b: 0xb1n };
+
+export class SimulatedCluster {
+  readonly machines: Machines;
+  readonly network: Network;
+  readonly history = new History();
+  readonly backupFiles: BackupFileMap = new Map();
+  /** --standby-of of members that start from now on. */
+  standbyOf: readonly string[] = [];
+  /** Undefined while its members suffer no faults. */
+  private nemesis: Nemesis | undefined;
+  private readonly raftChecks: RaftChecks;
+  private readonly servers = new Map<MemberProcess, MemberServer>();
+
+  constructor(
+    readonly name: SiteName,
+    private readonly options: SimOptions,
+    private readonly deps: ClusterDeps,
+  ) {
+    const { history } = this;
+    const { scheduler, coverage, trace, violated } = deps;
+    const books = new Map<MemberId, LogBook>();
+    this.raftChecks = new RaftChecks({ history, books, coverage });
+    const machines = new Machines({
+      scheduler,
+      options,
+      coverage,
+      trace,
+      history,
+      network: () => this.network,
+      raftChecks: this.raftChecks,
+      stateChecks: new Agreement(history, deps.origins).checks,
+      leaseChecks: { sent: () => {} },
+      founders: foundersOf(options.members, firstIds[name]),
+      started: (process) => this.serve(process),
+      backups: deps.faults.includes("backups")
+        ? (process, member) => this.backups(process, member)
+        : undefined,
+      books,
+      violated,
+    });
+    this.machines = machines;
+    // Both places keep their clocks right, or the age of a standby would mean nothing.
+    for (const { machine } of machines.places.values()) machine.clock.wallMs = startMs;
+    const processOf = (id: MemberId): MemberProcess | undefined => machines.processOf(id);
+    const dice = Dice.of(options.seed, `network ${name}`);
+    this.network = new Network({ scheduler, dice, coverage, trace, processOf });
+  }
+
+  get urls(): readonly string[] {
+    return [...this.machines.places.values()].map(({ machine }) => urlOf(machine));
+  }
+
+  /** Those that serve clients. */
+  get running(): readonly MemberProcess[] {
+    return this.machines.processes().filter((process) => this.servers.has(process));
+  }
+
+  start(): void {
+    for (const place of this.machines.places.values()) this.machines.start(place);
+  }
+
+  /** From now on, its members suffer the faults of the options. */
+  trouble(): void {
+    if (this.nemesis !== undefined) return;
+    const { options, deps, machines, network, history } = this;
+    this.machines.trouble();
+    this.nemesis = new Nemesis({ ...deps, options, machines, network, history });
+    this.nemesis.start();
+  }
+
+  /** Ends all faults, and starts what can run. */
+  calm(): void {
+    this.nemesis?.heal();
+    this.nemesis = undefined;
+  }
+
+  /** Switches the whole site off, but for `survivors` members. The others do not start before `comeBack`. */
+  lose(survivors = 0): void {
+    for (const place of [...this.machines.places.values()].slice(survivors)) {
+      this.machines.crash(place, { power: true, why: "its site is lost" });
+      place.state = "lost";
+    }
+  }
+
+  comeBack(): void {
+    for (const place of this.machines.places.values()) if (place.state === "lost") place.state = "down";
+    this.start();
+  }
+
+  /** Ends all processes, and starts them with `standbyOf`. */
+  restart(standbyOf: readonly string[]): void {
+    this.standbyOf = standbyOf;
+    for (const place of this.machines.places.values())
+      this.machines.crash(place, { power: false, why: `restart with --standby-of ${standbyOf.join()}` });
+    this.comeBack();
+  }
+
+  /** The writes that its members have saved because the cluster gave them up. */
+  savedTexts(): readonly string[] {
+    return [...this.machines.places.values()].flatMap(({ machine }) =>
+      [...machine.disk.files.names]
+        .filter(([name]) => name.startsWith("given-up/") && !name.endsWith(".part"))
+        .map(([, { pages }]) => bytesToLatin1(pages)),
+    );
+  }
+
+  get leader(): Place | undefined {
+    const leader = this.running.find(({ role }) => role === "leader");
+    return leader && this.machines.places.get(leader.machine.id);
+  }
+
+  has({ machine }: MemberProcess): boolean {
+    return this.machines.places.get(machine.id)?.machine === machine;
+  }
+
+  serverAt(url: string): MemberServer | undefined {
+    const process = this.running.find((one) => urlOf(one) === url);
+    return process === undefined ? undefined : this.servers.get(process);
+  }
+
+  /** Call this after each event of a process of this cluster. Throws Violation. */
+  afterEvent({ running }: MemberProcess): void {
+    if (running !== undefined) this.raftChecks.afterEvent(running.core.raft, running.seen);
+  }
+
+  private backups({ name, clock, sleep }: MemberProcess, member: SavedMember): MemberBackups {
+    const { trace } = this.deps;
+    const say = (_caller: string, text: string, fields?: LogFields): void =>
+      trace.event(`${name} ${text} ${fields?.error ?? fields?.path ?? ""}`);
+    // With the long interval, the first snapshot is the only one that the schedule asks for.
+    const intervalMs = Dice.of(this.options.seed, `backups ${this.name}`).pick([10_000, 3_600_000]);
+    return openBackups({ directory: backupDirectory, intervalMs, kept: 5, name }, member, {
+      clock,
+      logger: { ...silentLogger, info: say, error: say },
+      disk: simulatedBackupDisk(this.backupFiles, sleep),
+    });
+  }
+
+  /** As --auto-compaction-mode revision, which looks every three seconds here instead of every five minutes. */
+  private compactByRevision({ running, clock }: MemberProcess): void {
+    const { core, requests } = running!;
+    const fast = Object.assign(Object.create(clock), {
+      every: (intervalMs: number, fire: () => void) => clock.every(intervalMs / 100, fire),
+    });
+    const deps = { core, requests, clock: fast, logger: silentLogger, fail: this.deps.violated };
+    autoCompact({ mode: "revision", revisions: keptRevisions }, deps);
+  }
+
+  private serve(process: MemberProcess): void {
+    for (const other of this.servers.keys()) if (!other.alive) this.servers.delete(other);
+    const { trace, wires, violated } = this.deps;
+    const seat = { site: this.name, process };
+    plant(this.deps.bug, process);
+    if (this.deps.faults.includes("retention")) this.compactByRevision(process);
+    void process.running!.backups.look();
+    const ports = {
+      connect: (endpoints: readonly string[]) =>
+        new QuorateClient(new SimulatedConnection(endpoints, seat, wires())),
+      openLog: async () => new SimulatedKeptLog(),
+      findFile: async (file: string) => (process.machine.disk.files.names.has(file) ? file : undefined),
+    };
+    const { standbyOf, options } = this;
+    const server = new MemberServer(process, {
+      seed: options.seed,
+      trace,
+      standbyOf,
+      ports,
+      failed: violated,
+    });
+    process.beside = server;
+    this.servers.set(process, server);
+  }
+}
+
+/** In 2027, because revisions after a promotion count the time (core/replication/first-revision.ts). */
+export const startMs = 1_800_000_000_000;

@@ -1,0 +1,64 @@
+/**
+ * The promises of a second site, by name. A run goes on after one of them was broken, because the others may hold. So a run says
+ * for each promise whether it held, and where it was broken first.
+ */
+import type { Trace } from "../trace.js";
+import { Violation } from "../violation.js";
+
+export const promises = {
+  "one value": "no revision has two values in the eyes of one client",
+  compare: "no compare on a revision succeeds on another value than its client has seen there",
+  watch: "a watch that goes on elsewhere misses nothing, or is told to read everything again",
+  switchover: "no write is lost in a switchover",
+  "printed loss": "after a loss, exactly the writes after the printed time and revision are missing",
+  "waited for": "a write is not lost if its client has waited until a standby had it",
+  "given up": "no acknowledged write is dropped that is in no file of given-up writes",
+  promotable: "once the first store was complete, there is always a cluster that can be promoted",
+  "whole reads": "no read shows an empty or half store, or keys of two timelines",
+  "two active": "two clusters that both take writes and can reach each other say so within some seconds",
+  age: "a standby has everything that is older than its age",
+  "lost wait": "a wait for a write that was lost fails",
+  timeline: "a position is included in a history exactly if the store has the write there",
+  rising: "after the operator has ended a split brain, writes get higher revisions than all before",
+  fenced: "a primary that gets its majority back accepts no write while its promoted standby answers",
+  retention: "compaction by revision keeps that many writes",
+  snapshot: "a snapshot has the revision and the writes of its member",
+  backup: "backups restore a state that the cluster had or refuse, and the primary's have every write",
+  "way back": "in the end, one cluster accepts writes and the other follows it",
+  hashes: "in the end, both clusters have the same hash and the same users",
+} as const;
+
+export type Promised = keyof typeof promises;
+export const promiseNames = Object.keys(promises) as Promised[];
+
+export interface Finding {
+  readonly promise: Promised;
+  readonly violation: Violation;
+  /** The end of the trace at that moment. */
+  readonly lines: readonly string[];
+}
+
+const linesKept = 120;
+
+export class Findings {
+  private readonly byPromise = new Map<Promised, Finding>();
+
+  constructor(private readonly trace: Trace) {}
+
+  /** In the order in which they were found. */
+  get all(): readonly Finding[] {
+    return [...this.byPromise.values()];
+  }
+
+  has(promise: Promised): boolean {
+    return this.byPromise.has(promise);
+  }
+
+  /** A promise is broken. Only the first time counts. */
+  add(promise: Promised, text: string): void {
+    if (this.has(promise)) return;
+    const violation = new Violation(promise, text);
+    this.trace.event(`VIOLATION ${violation.message}`);
+    this.byPromise.set(promise, { promise, violation, lines: this.trace.last(linesKept) });
+  }
+}

@@ -1,0 +1,145 @@
+/** Known mistakes of a second site, each with the promise that it breaks. The simulator must find them (planted-bugs.test.ts). */
+
+import { RequestField } from "../../../src/core/apply/raft-request.js";
+import { ownServer } from "../../../src/core/auth/caller.js";
+import { revisionKey } from "../../../src/core/member/replicated-state.js";
+import { PlaceEntry } from "../../../src/gen/quorate.js";
+import { writeStep } from "../../../src/replication/standby/steps.js";
+import type { MemberProcess } from "../member-process.js";
+
+export const plantedSiteBugs = [
+  /** A promotion after a loss goes on with the next revision, which the lost cluster has given to a lost write. */
+  "no-gap",
+  /** Writes that only one cluster has are dropped without a file. */
+  "no-file",
+  /** A standby empties its store before it has got the new one. */
+  "empty-early",
+  /** The archive continues across a failback, without a new snapshot. */
+  "one-archive",
+  /** A snapshot between a failover and the first write has the revision from before the failover. */
+  "snapshot-without-gap",
+  /** `standby wait` takes a revision in a gap for one that the standby has. */
+  "wait-ignores-gaps",
+  /** Compaction by revision counts the revisions of a gap. */
+  "retention-counts-gaps",
+  /** A primary asks for its successor only after a start, not after a long time without a leader. */
+  "no-fence",
+  /** The primary that the operator keeps after a split brain stays below the revisions of the other one. */
+  "winner-stays-low",
+] as const;
+export type PlantedSiteBug = (typeof plantedSiteBugs)[number];
+
+const plants: Readonly<Record<PlantedSiteBug, (process: MemberProcess) => void>> = {
+  "no-gap": leaveNoGap,
+  "no-file": saveNoWrites,
+  "empty-early": emptyEarly,
+  "one-archive": keepOneArchive,
+  "snapshot-without-gap": snapshotWithoutGap,
+  "wait-ignores-gaps": hideGaps,
+  "retention-counts-gaps": countGaps,
+  "no-fence": hideLeaderLoss,
+  "winner-stays-low": startNoTimeline,
+};
+
+/** Call this when the member works, and before any client comes. */
+export function plant(bug: PlantedSiteBug | undefined, process: MemberProcess): void {
+  if (bug !== undefined) plants[bug](process);
+}
+
+function leaveNoGap({ running }: MemberProcess): void {
+  const { requests } = running!.member;
+  const propose = requests.propose.bind(requests) as (...call: unknown[]) => never;
+  requests.propose = (field: RequestField, body: Uint8Array, ...more: unknown[]) => {
+    if (field !== RequestField.Place) return propose(field, body, ...more);
+    const { step } = PlaceEntry.decode(body);
+    if (step?.$case === "promotion") step.value.firstRevision = 0n;
+    return propose(field, PlaceEntry.encode({ step }).finish(), ...more);
+  };
+}
+
+function saveNoWrites({ running }: MemberProcess): void {
+  const stores = running!.stores as unknown as { saveOwnWrites: () => Promise<undefined> };
+  stores.saveOwnWrites = async () => undefined;
+}
+
+const largeStoreUs = 60_000_000;
+
+function emptyEarly({ running, sleep }: MemberProcess): void {
+  const { member, stores } = running!;
+  const { upkeep } = member;
+  const make = stores.make.bind(stores);
+  const openStore = upkeep.openStore.bind(upkeep);
+  stores.make = async (id, fill) => {
+    // The first store replaces nothing.
+    if (member.access.standby.isPartial) return make(id, fill);
+    const before = await openStore();
+    await writeStep(member, { $case: "storeCleared", value: {} }, ownServer);
+    // A large store takes longer than those of the simulator.
+    await sleep(largeStoreUs);
+    upkeep.openStore = async () => before;
+    try {
+      await make(id, fill);
+    } finally {
+      upkeep.openStore = openStore;
+    }
+  };
+}
+
+function keepOneArchive({ running }: MemberProcess): void {
+  Object.assign(running!.backups, { isOnThisTimeline: () => true });
+}
+
+function snapshotWithoutGap({ running }: MemberProcess): void {
+  const { upkeep } = running!.member;
+  const openStore = upkeep.openStore.bind(upkeep);
+  upkeep.openStore = async () => {
+    const view = await openStore();
+    const state = view.state.bind(view);
+    const heads = view.heads.bind(view);
+    // A standby gets the same kind of view, but only a snapshot asks for its heads.
+    let isSnapshot = false;
+    return Object.assign(view, {
+      heads: () => {
+        isSnapshot = true;
+        return heads();
+      },
+      async *state() {
+        for await (const slice of state()) yield slice.filter(([key]) => !isSnapshot || key !== revisionKey);
+      },
+    });
+  };
+}
+
+function hideGaps({ running }: MemberProcess): void {
+  const { core, timelines } = running!;
+  Object.defineProperty(timelines, "history", {
+    get: () => ({
+      timelines: core.state.standby.timelines.map((timeline) => ({ ...timeline, firstRevision: 0n })),
+      revision: core.state.mvcc.revision,
+    }),
+  });
+}
+
+function countGaps({ running }: MemberProcess): void {
+  const { core, driver } = running!;
+  driver.on("note", () => {
+    core.state.mvcc.gaps.writesBack = (revision, count) => revision - count;
+  });
+}
+
+/** The role machine, which comes after this call, sees no turn without a leader. */
+function hideLeaderLoss({ running }: MemberProcess): void {
+  const { driver, cluster } = running!;
+  const on = driver.on.bind(driver);
+  driver.on = (step, listener) =>
+    on(step, (effects) => {
+      if (cluster.leader !== 0n) listener(effects);
+    });
+}
+
+function startNoTimeline({ running }: MemberProcess): void {
+  const { requests } = running!.member;
+  const propose = requests.propose.bind(requests) as (...call: unknown[]) => never;
+  requests.propose = (field: RequestField, body: Uint8Array, ...more: unknown[]) =>
+    propose(field, field === RequestField.Site ? new Uint8Array() : body, ...more);
+}
