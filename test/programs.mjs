@@ -9,6 +9,7 @@ const programs = [
   { name: "openssl", packages: "openssl" },
   { name: "python3", packages: "python3 python3-venv", test: "python3 -c 'import ensurepip, venv'" },
   { name: "nginx", packages: "nginx" },
+  { name: "strace", packages: "strace" },
   { name: "fish", packages: "fish" },
   { name: "zsh", packages: "zsh" },
 ];
