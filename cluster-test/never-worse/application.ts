@@ -44,16 +44,15 @@ export class Application {
     return this.client.call({ kind: "range", key: this.key("value"), prefix: false, serializable: false });
   }
 
-  async startWatches(): Promise<void> {
+  async openStreams(): Promise<void> {
     const { prefix, asksForProgress } = this.options;
-    await this.open("busy watch", { kind: "watch", key: `${prefix}busy`, passive: true });
-    await this.open("idle watch", { kind: "watch", key: `${prefix}idle`, passive: true });
-    if (asksForProgress) await this.open("progress", { kind: "watch", key: `${prefix}none`, passive: false });
-  }
-
-  async startLeaseAndLock(): Promise<void> {
-    await this.open("lease", { kind: "lease", key: this.key("lease"), ttlSeconds });
-    await this.open("lock", { kind: "lock", key: this.lockKey, ttlSeconds });
+    await Promise.all([
+      this.open("busy watch", { kind: "watch", key: `${prefix}busy`, passive: true }),
+      this.open("idle watch", { kind: "watch", key: `${prefix}idle`, passive: true }),
+      asksForProgress && this.open("progress", { kind: "watch", key: `${prefix}none`, passive: false }),
+      this.open("lease", { kind: "lease", key: this.key("lease"), ttlSeconds }),
+      this.open("lock", { kind: "lock", key: this.lockKey, ttlSeconds }),
+    ]);
   }
 
   /** Puts and reads in turn, and records a failure. */

@@ -18,20 +18,18 @@ export const user = "app";
 const tokenSeconds = 15;
 const retryMs = 200;
 
-export interface Contender {
-  readonly name: string;
+export interface Server {
   readonly binary: ServerBinary;
   readonly args: readonly string[];
 }
 
 export interface Cluster extends RelayedCluster, AsyncDisposable {
-  readonly name: string;
   /** The JSON API refuses a certificate that names a user, so its clients always have a password. */
   readonly access: Readonly<Record<Protocol, Access>>;
 }
 
 export async function startCluster(
-  { name, binary, args }: Contender,
+  { binary, args }: Server,
   { login, linkDelayMs }: { readonly login: Login; readonly linkDelayMs: number },
 ): Promise<Cluster> {
   const users = await Users.prepare("simple");
@@ -45,12 +43,13 @@ export async function startCluster(
     started = await startBehindRelays(binary, { count: 3, withTls: login === "certificates", extraArgs });
     const { victims, links } = started;
     await users.add(victims, [user]);
+    await restoreRoles(started);
     const routes = Object.values(roles).flatMap((at) => routesOf(victims, at));
     if (linkDelayMs > 0) links.impose({ routes, cut: false, delayMs: linkDelayMs, jitterMs: 0, lossRate: 0 });
     const json = users.accessOf(user, victims.access);
     const tls = victims.certificates?.forUser(user);
     const grpc = tls === undefined ? json : { endpoints: victims.endpoints, tls };
-    return { name, victims, links, access: { grpc, json }, [Symbol.asyncDispose]: dispose };
+    return { victims, links, access: { grpc, json }, [Symbol.asyncDispose]: dispose };
   } catch (error) {
     await dispose();
     throw error;
@@ -58,7 +57,7 @@ export async function startCluster(
 }
 
 /** Gives each member the role that the faults expect. */
-export async function restoreRoles({ victims }: Cluster): Promise<void> {
+export async function restoreRoles({ victims }: RelayedCluster): Promise<void> {
   await victims.allHealthy();
   await retried(async () => {
     await victims.makeLeader(roles.leader);

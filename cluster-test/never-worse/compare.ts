@@ -1,11 +1,11 @@
-/** Runs disturbances against quorate and its two controls at the same time, so that a busy host slows all three alike. */
+/** Runs disturbances against quorate and its controls. One cluster has clients at a time, because three would overload a small host. */
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import type { Library } from "./client.js";
-import { type Cluster, type Contender, type Login, restoreRoles, startCluster, user } from "./cluster.js";
+import { type Cluster, type Login, restoreRoles, type Server, startCluster, user } from "./cluster.js";
 import { type Disturbance, describeDisturbance } from "./disturbances.js";
 import { JsonScript } from "./json-library.js";
-import { judge, type Run, type Verdict } from "./judge.js";
+import { type Contender, judge, type Outcomes, type Verdict } from "./judge.js";
 import { clientPrograms, libraryIn } from "./libraries.js";
 import { describeSuspects } from "./report.js";
 import { Workload } from "./workload.js";
@@ -31,40 +31,50 @@ const controlSettleMs = 4_000;
 /** Clients may fail to start on a busy host. */
 const attemptsMax = 3;
 
-/** Yields the verdict on each disturbance. */
+/** Yields the verdict on each disturbance. A cluster starts when it is first needed. */
 export async function* compare(
   disturbances: readonly Disturbance[],
   comparison: Comparison,
 ): AsyncGenerator<Verdict & { readonly disturbance: Disturbance }> {
   const { binary, etcd, args, log } = comparison;
-  const contenders: readonly Contender[] = [
-    { name: "quorate", binary, args },
-    { name: "no mitigation", binary, args: [...args, "--degraded-mitigation=false"] },
-    { name: "etcd", binary: etcd, args },
-  ];
-  await using clusters = await startAll(contenders.map((one) => startCluster(one, comparison)));
+  const servers: Readonly<Record<Contender, Server>> = {
+    quorate: { binary, args },
+    "no mitigation": { binary, args: [...args, "--degraded-mitigation=false"] },
+    etcd: { binary: etcd, args },
+  };
+  const clusters = new Map<Contender, Cluster>();
   let runs = 0;
-  for (const disturbance of disturbances) {
-    const verdict = await judge(async (suspects) => {
-      if (suspects.length > 0)
-        log(`${describeDisturbance(disturbance)} again, for ${describeSuspects(suspects)}`);
-      for (let attempt = 1; ; attempt++) {
-        const run = await runOnce(clusters, disturbance, `${user}/${++runs}/`);
-        if (!(run instanceof Error)) return run;
-        if (attempt === attemptsMax) throw run;
-        log(`the clients did not start: ${run.message}`);
-      }
-    });
-    yield { ...verdict, disturbance };
+  const measure = async (name: Contender, disturbance: Disturbance): Promise<Outcomes> => {
+    const cluster = clusters.get(name) ?? (await startCluster(servers[name], comparison));
+    clusters.set(name, cluster);
+    const limitMs = name === "quorate" ? settleMs : controlSettleMs;
+    for (let attempt = 1; ; attempt++) {
+      const run = await runOnce(cluster, disturbance, { prefix: `${user}/${++runs}/`, limitMs });
+      if (!(run instanceof Error)) return run;
+      const message = `the clients of ${name} did not start: ${run.message}`;
+      if (attempt === attemptsMax) throw new Error(message, { cause: run });
+      log(message);
+    }
+  };
+  try {
+    for (const disturbance of disturbances) {
+      const verdict = await judge(
+        (name) => measure(name, disturbance),
+        (suspects) => log(`${describeDisturbance(disturbance)} again, for ${describeSuspects(suspects)}`),
+      );
+      yield { ...verdict, disturbance };
+    }
+  } finally {
+    await Promise.all([...clusters.values()].map((cluster) => cluster[Symbol.asyncDispose]()));
   }
 }
 
 /** Each run has new clients and a new nginx, so that it inherits no loss. Returns the error if the clients did not start. */
 async function runOnce(
-  clusters: readonly Cluster[],
+  cluster: Cluster,
   disturbance: Disturbance,
-  prefix: string,
-): Promise<Run | Error> {
+  { prefix, limitMs }: { readonly prefix: string; readonly limitMs: number },
+): Promise<Outcomes | Error> {
   await using programs = await startAll(
     Object.entries(clientPrograms).map(async ([name, start]) => {
       const program = await start();
@@ -73,27 +83,21 @@ async function runOnce(
   );
   const libraries = new Map<string, Library>(programs.map(({ name, program }) => [name, libraryIn(program)]));
   libraries.set("json", (access, signal) => new JsonScript(access, signal));
-  await Promise.all(clusters.map(restoreRoles));
-  await using workloads = await startAll(
-    clusters.map((cluster) => Workload.create(cluster, libraries, prefix)),
-  );
+  await restoreRoles(cluster);
+  await using workload = await Workload.create(cluster, libraries, prefix);
   try {
-    await Promise.all(workloads.map((one) => one.connect()));
+    await workload.connect();
   } catch (error) {
     return error as Error;
   }
-  for (const workload of workloads) workload.startCalls();
-  if (disturbance.compacts) await Promise.all(workloads.map((one) => one.compact()));
+  workload.startCalls(disturbance);
+  if (disturbance.compacts) await workload.compact();
   await delay(beforeMs);
-  await Promise.all(workloads.map((one) => one.disturb(disturbance)));
+  await workload.disturb(disturbance);
   await delay(afterMs);
-  const [ours, ...controls] = await Promise.all(
-    workloads.map(
-      async (one, at) => [one.cluster.name, await one.finish(at === 0 ? settleMs : controlSettleMs)] as const,
-    ),
-  );
+  const outcomes = await workload.finish(limitMs);
   for (const { program } of programs) program.requireRunning();
-  return { ours: ours![1], controls: new Map(controls) };
+  return outcomes;
 }
 
 /** If one fails to start, the others are disposed of. */

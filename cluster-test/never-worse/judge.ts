@@ -26,16 +26,21 @@ export interface Outcome {
 /** By client. */
 export type Outcomes = ReadonlyMap<string, Outcome>;
 
-/** One disturbance of all clusters at the same time. */
+export const controls = ["no mitigation", "etcd"] as const;
+export type Control = (typeof controls)[number];
+export type Contender = "quorate" | Control;
+
+/** One disturbance of each cluster. */
 export interface Run {
   readonly ours: Outcomes;
-  readonly controls: ReadonlyMap<string, Outcomes>;
+  /** Without those whose result could not matter. */
+  readonly controls: ReadonlyMap<Control, Outcomes>;
 }
 
 export interface Difference {
   readonly client: string;
   readonly subject: Subject | "calls";
-  readonly control: string;
+  readonly control: Control;
   readonly detail: string;
   /** It counts if so many runs in a row show it. */
   readonly runsNeeded: number;
@@ -49,11 +54,13 @@ const runsNeeded = 3;
 /** A fault hits a balanced stream here and misses it in a control with a chance of 1/3 × 2/3. Seven times in a row: 1 in 37,000. */
 const balancedRunsNeeded = 7;
 
-export function differencesIn({ ours, controls }: Run): readonly Difference[] {
-  return [...controls].flatMap(([control, outcomes]) =>
-    [...ours].flatMap(([client, outcome]) =>
-      compare(outcome, outcomes.get(client)!).map((found) => ({ client, control, ...found })),
-    ),
+/** No control can do better than this. */
+const flawless: Outcome = { calls: 0, failures: [], losses: new Map(), isBalanced: false };
+
+/** Without `theirs`: all differences that the control could show. */
+function differences(ours: Outcomes, control: Control, theirs?: Outcomes): readonly Difference[] {
+  return [...ours].flatMap(([client, outcome]) =>
+    compare(outcome, theirs?.get(client) ?? flawless).map((found) => ({ client, control, ...found })),
   );
 }
 
@@ -82,16 +89,28 @@ export interface Verdict {
   readonly differences: readonly Difference[];
 }
 
-/** Repeats a run until a difference counts, or none is left that all runs have shown. */
-export async function judge(run: (suspects: readonly Difference[]) => Promise<Run>): Promise<Verdict> {
-  const runs = [await run([])];
-  let suspects = differencesIn(runs[0]!);
+/**
+ * Repeats a run until a difference counts, or none is left that all runs have shown. A control is measured only if quorate's clients
+ * have lost something that it could keep.
+ */
+export async function judge(
+  measure: (contender: Contender) => Promise<Outcomes>,
+  onRepeat: (suspects: readonly Difference[]) => void,
+): Promise<Verdict> {
+  const runs: Run[] = [];
+  let isSuspect = (_: Difference): boolean => true;
   for (;;) {
-    const differences = suspects.filter((suspect) => runs.length >= suspect.runsNeeded);
-    if (differences.length > 0 || suspects.length === 0) return { runs, differences };
-    runs.push(await run(suspects));
-    const earlier = new Set(suspects.map(identity));
-    suspects = differencesIn(runs.at(-1)!).filter((difference) => earlier.has(identity(difference)));
+    const ours = await measure("quorate");
+    const theirs = new Map<Control, Outcomes>();
+    for (const control of controls)
+      if (differences(ours, control).some(isSuspect)) theirs.set(control, await measure(control));
+    runs.push({ ours, controls: theirs });
+    const suspects = [...theirs].flatMap((one) => differences(ours, ...one)).filter(isSuspect);
+    const counted = suspects.filter((suspect) => runs.length >= suspect.runsNeeded);
+    if (counted.length > 0 || suspects.length === 0) return { runs, differences: counted };
+    const identities = new Set(suspects.map(identity));
+    isSuspect = (difference) => identities.has(identity(difference));
+    onRepeat(suspects);
   }
 }
 

@@ -14,10 +14,10 @@ export class Operator implements AsyncDisposable {
   private holder = 0n;
 
   constructor(
-    { victims }: Cluster,
+    private readonly cluster: Cluster,
     private readonly prefix: string,
   ) {
-    this.client = victims.connectTo(roles.bystander);
+    this.client = cluster.victims.connectTo(roles.bystander);
   }
 
   /** Takes the locks and creates the watched keys. Watches that start next would get this write if they started too early. */
@@ -29,6 +29,12 @@ export class Operator implements AsyncDisposable {
       .txn()
       .then(...holders, ...watched)
       .commit();
+    // A watch starts at the revision of its member, which may lag. After a linearizable read it does not.
+    const catchUp = async (at: number): Promise<void> => {
+      await using client = this.cluster.victims.connectTo(at);
+      await retried(() => client.kv.get(this.prefix, { timeoutMs }));
+    };
+    await Promise.all([roles.leader, roles.follower].map(catchUp));
   }
 
   /** A write that fails is one event less, or a later one. */

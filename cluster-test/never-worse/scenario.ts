@@ -8,6 +8,7 @@ import type { Scenario, ScenarioContext } from "../scenario.js";
 import { type Login, logins } from "./cluster.js";
 import { type Comparison, compare } from "./compare.js";
 import { type Disturbance, describeDisturbance, drawDisturbance, faultsNamed } from "./disturbances.js";
+import { controls } from "./judge.js";
 import { clientTable, describeDifference, totalsOf } from "./report.js";
 
 export type Plan = ReadonlyMap<Login, readonly Disturbance[]>;
@@ -69,17 +70,18 @@ export async function runNeverWorse(
     const verdicts = compare(disturbances, { ...options, binary, etcd, login });
     for await (const { disturbance, runs, differences } of verdicts) {
       const [title, last] = [describeDisturbance(disturbance), runs.at(-1)!];
+      const totals = totalsOf(runs[0]!);
       const verdict = differences.length === 0 ? "ok" : "WORSE";
-      rows.push([title, login, ...totalsOf(last), String(runs.length), verdict]);
-      log(`${title}, ${login}: ${verdict} (${totalsOf(last).join("; ")})`);
+      rows.push([title, login, ...totals, String(runs.length), verdict]);
+      log(`${title}, ${login}: ${verdict} (${totals.join("; ")})`);
       if (differences.length === 0) continue;
       const lines = differences.map((difference) => `  ${describeDifference(difference)}`);
       for (const line of [...clientTable(last), ...lines]) log(line);
       found.push(`${title}, ${login}:`, ...lines);
     }
   }
-  log("failed calls / lost watches, leases, locks and logins, in the last run of each disturbance:");
-  const header = ["disturbance", "login", "quorate", "no mitigation", "etcd", "runs", "verdict"];
+  log("failed calls / lost watches, leases, locks and logins, in the first run of each disturbance:");
+  const header = ["disturbance", "login", "quorate", ...controls, "runs", "verdict"];
   for (const line of alignedLines({ header, rows })) log(line);
   if (found.length > 0) throw new Error(`clients did better in a control:\n${found.join("\n")}`);
   return { disturbances: rows.length };

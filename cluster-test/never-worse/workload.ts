@@ -11,8 +11,12 @@ import type { Outcomes } from "./judge.js";
 import { type Nginx, type Protocol, startNginx } from "./nginx.js";
 import { Operator } from "./operator.js";
 
-/** Of each application, and of the writes to the busy key. */
-const callIntervalMs = 250;
+/** Each application makes about so many calls during a fault. More would tell nothing new, and overload a small host. */
+const callsPerFault = 6;
+const callIntervalMsMin = 250;
+const callIntervalMsMax = 1_000;
+/** Well below the lifetime of a token, also if a balancer spreads the calls over three members. */
+const loginRefreshMs = 2_000;
 /** After a release at a quarter of so long a fault, a lease that nobody renews has expired, also if an election extended it. */
 const queueCheckMs = 2_000 * ttlSeconds;
 
@@ -24,7 +28,7 @@ export class Workload implements AsyncDisposable {
   private timer: NodeJS.Timeout | undefined;
 
   private constructor(
-    readonly cluster: Cluster,
+    private readonly cluster: Cluster,
     private readonly nginx: Nginx,
     libraries: ReadonlyMap<string, Library>,
     prefix: string,
@@ -60,18 +64,18 @@ export class Workload implements AsyncDisposable {
       void this.keepLoggedIn(application);
     });
     await this.operator.prepare(this.applications.map(({ lockKey }) => lockKey));
-    await this.each((application) => application.startWatches());
-    await this.each((application) => application.startLeaseAndLock());
+    await this.each((application) => application.openStreams());
   }
 
   /** An open loop: a call that waits holds no other back. */
-  startCalls(): void {
+  startCalls({ lastsMs }: Disturbance): void {
+    const intervalMs = Math.min(Math.max(lastsMs / callsPerFault, callIntervalMsMin), callIntervalMsMax);
     this.timer = setInterval(() => {
       this.pending.push(
         this.operator.writeBusyKey(),
         this.each((application) => application.call()),
       );
-    }, callIntervalMs);
+    }, intervalMs);
   }
 
   compact(): Promise<void> {
@@ -120,7 +124,7 @@ export class Workload implements AsyncDisposable {
   private async keepLoggedIn(application: Application): Promise<void> {
     while (this.timer === undefined && !this.ended.signal.aborted) {
       await application.read().catch(() => undefined);
-      await delay(4 * callIntervalMs);
+      await delay(loginRefreshMs);
     }
   }
 
@@ -139,7 +143,7 @@ export class Workload implements AsyncDisposable {
   private async each(action: (application: Application) => Promise<void>): Promise<void> {
     const named = (application: Application): Promise<void> =>
       action(application).catch((cause: Error) => {
-        throw new Error(`${application.options.name} at ${this.cluster.name}: ${cause.message}`, { cause });
+        throw new Error(`${application.options.name}: ${cause.message}`, { cause });
       });
     await Promise.all(this.applications.map(named));
   }

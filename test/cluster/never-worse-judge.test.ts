@@ -1,13 +1,7 @@
 /** The rules by which `never-worse` compares quorate with its controls. */
 import { describe, expect, test } from "vitest";
 import type { Report } from "../../cluster-test/never-worse/client.js";
-import {
-  differencesIn,
-  judge,
-  type Outcome,
-  type Run,
-  type Subject,
-} from "../../cluster-test/never-worse/judge.js";
+import { type Contender, judge, type Outcome, type Subject } from "../../cluster-test/never-worse/judge.js";
 import { StreamRecord } from "../../cluster-test/never-worse/stream-record.js";
 
 function outcome(failed: number, lost: readonly Subject[] = [], isBalanced = false): Outcome {
@@ -15,18 +9,29 @@ function outcome(failed: number, lost: readonly Subject[] = [], isBalanced = fal
   return { calls: 100, failures: Array.from({ length: failed }, () => "unavailable"), losses, isBalanced };
 }
 
+type Run = Readonly<Record<Contender, Outcome>>;
+
 function runOf(ours: Outcome, off: Outcome, etcd = off): Run {
-  const of = (one: Outcome) => new Map([["go", one]]);
-  return {
-    ours: of(ours),
-    controls: new Map([
-      ["off", of(off)],
-      ["etcd", of(etcd)],
-    ]),
-  };
+  return { quorate: ours, "no mitigation": off, etcd };
 }
 
-const found = (run: Run) => differencesIn(run).map(({ subject, control }) => `${subject}, ${control}`);
+/** The verdict if the clusters behave as in `runs`. */
+async function judged(runs: readonly Run[]) {
+  const measured: Contender[] = [];
+  let at = 0;
+  const measure = async (name: Contender) => {
+    measured.push(name);
+    return new Map([["go", runs[at]![name]]]);
+  };
+  return { ...(await judge(measure, () => at++)), measured };
+}
+
+/** The differences that count if each run is like this one. */
+async function found(run: Run): Promise<readonly string[]> {
+  const { differences } = await judged([run, run, run]);
+  return differences.map(({ subject, control }) => `${subject}, ${control}`);
+}
+
 const [fine, lostLease] = [outcome(0), outcome(0, ["lease"])];
 
 describe("one run", () => {
@@ -36,19 +41,22 @@ describe("one run", () => {
     [50, 40, false],
     [51, 40, true],
     [0, 40, false],
-  ])("%i failed calls against %i are clearly more: %s", (ours, theirs, isWorse) => {
-    expect(found(runOf(outcome(ours), outcome(theirs)))).toEqual(
-      isWorse ? ["calls, off", "calls, etcd"] : [],
+  ])("%i failed calls against %i are clearly more: %s", async (ours, theirs, isWorse) => {
+    expect(await found(runOf(outcome(ours), outcome(theirs)))).toEqual(
+      isWorse ? ["calls, no mitigation", "calls, etcd"] : [],
     );
   });
 
-  test("a loss is a difference from each control that does not have it", () => {
-    expect(found(runOf(lostLease, lostLease, fine))).toEqual(["lease, etcd"]);
-    expect(found(runOf(fine, lostLease))).toEqual([]);
+  test("a loss is a difference from each control that does not have it", async () => {
+    expect(await found(runOf(lostLease, lostLease, fine))).toEqual(["lease, etcd"]);
+    expect(await found(runOf(fine, lostLease))).toEqual([]);
   });
 
-  test("neither fewer failed calls nor another loss in the control make up for a loss", () => {
-    expect(found(runOf(lostLease, outcome(90, ["lock"])))).toEqual(["lease, off", "lease, etcd"]);
+  test("neither fewer failed calls nor another loss in the control make up for a loss", async () => {
+    expect(await found(runOf(lostLease, outcome(90, ["lock"])))).toEqual([
+      "lease, no mitigation",
+      "lease, etcd",
+    ]);
   });
 });
 
@@ -66,9 +74,14 @@ describe("repetition", () => {
     ["a balanced stream may be unlucky six times", [...Array(6).fill(balanced), equal], 0],
     ["but not seven times", Array(7).fill(balanced), 1],
   ])("%s", async (_, runs, counted) => {
-    const left = [...runs];
-    const { differences } = await judge(async () => left.shift()!);
-    expect({ counted: differences.length, left }).toEqual({ counted, left: [] });
+    const verdict = await judged(runs);
+    expect([verdict.differences.length, verdict.runs.length]).toEqual([counted, runs.length]);
+  });
+
+  test("a control runs only while its result can matter", async () => {
+    expect((await judged([equal])).measured).toEqual(["quorate"]);
+    const { measured } = await judged([worse, worse, equal]);
+    expect(measured).toEqual(["quorate", "no mitigation", "etcd", "quorate", "etcd", "quorate"]);
   });
 });
 

@@ -11,17 +11,17 @@ function disturbance(name: string, lastsMs: number, compacts: boolean): Disturba
 
 const plan: Plan = new Map([
   ["passwords", [disturbance("cut-off-follower", 4_000, true), disturbance("lost-quorum", 4_000, false)]],
-  ["certificates", [disturbance("cut-link", 4_000, false), disturbance("cut-off-leader", 900, true)]],
+  ["certificates", [disturbance("cut-link", 4_000, false), disturbance("cut-off-leader", 2_500, true)]],
 ]);
 
-/** With the default, a busy host causes elections all the time. */
-const args = ["--election-timeout=3000"];
+/** Three times the defaults, with which a busy host causes elections all the time. */
+const args = ["--heartbeat-interval=300", "--election-timeout=3000"];
 
 const title = "in short faults, no client loses what it keeps without the mitigation or with etcd";
 const refusal = comparisonRefusal();
 if (refusal !== undefined) leaveOut([title], refusal);
 else
   test(title, async () => {
-    const report = await runNeverWorse(requireOurBinary(), plan, { linkDelayMs: 0, args, log: () => {} });
+    const report = await runNeverWorse(requireOurBinary(), plan, { linkDelayMs: 0, args, log: console.log });
     expect(report).toEqual({ disturbances: 4 });
   });
