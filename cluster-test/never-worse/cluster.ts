@@ -30,7 +30,7 @@ export interface Cluster extends RelayedCluster, AsyncDisposable {
 
 export async function startCluster(
   { binary, args }: Server,
-  { login, linkDelayMs }: { readonly login: Login; readonly linkDelayMs: number },
+  login: Login,
 ): Promise<Cluster> {
   const users = await Users.prepare("simple");
   let started: RelayedCluster | undefined;
@@ -43,9 +43,6 @@ export async function startCluster(
     started = await startBehindRelays(binary, { count: 3, withTls: login === "certificates", extraArgs });
     const { victims, links } = started;
     await users.add(victims, [user]);
-    await restoreRoles(started);
-    const routes = Object.values(roles).flatMap((at) => routesOf(victims, at));
-    if (linkDelayMs > 0) links.impose({ routes, cut: false, delayMs: linkDelayMs, jitterMs: 0, lossRate: 0 });
     const json = users.accessOf(user, victims.access);
     const tls = victims.certificates?.forUser(user);
     const grpc = tls === undefined ? json : { endpoints: victims.endpoints, tls };
@@ -56,8 +53,14 @@ export async function startCluster(
   }
 }
 
+/** Delays all data between the members, until the result is disposed of. */
+export function delayLinks({ victims, links }: Cluster, delayMs: number): Disposable {
+  const routes = Object.values(roles).flatMap((at) => routesOf(victims, at));
+  return { [Symbol.dispose]: links.impose({ routes, cut: false, delayMs, jitterMs: 0, lossRate: 0 }) };
+}
+
 /** Gives each member the role that the faults expect. */
-export async function restoreRoles({ victims }: RelayedCluster): Promise<void> {
+export async function restoreRoles({ victims }: Cluster): Promise<void> {
   await victims.allHealthy();
   await retried(async () => {
     await victims.makeLeader(roles.leader);

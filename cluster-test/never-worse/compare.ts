@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import type { Library } from "./client.js";
-import { type Cluster, type Login, restoreRoles, type Server, startCluster, user } from "./cluster.js";
+import { type Cluster, delayLinks, type Login, restoreRoles, type Server, startCluster, user } from "./cluster.js";
 import { type Disturbance, describeDisturbance } from "./disturbances.js";
 import { JsonScript } from "./json-library.js";
 import { type Contender, judge, type Outcomes, type Verdict } from "./judge.js";
@@ -23,6 +23,8 @@ export interface Comparison {
 
 /** Calls start so long before a fault. */
 const beforeMs = 1_000;
+/** Members measure their round trips every 5 s. */
+const beforeAtDistanceMs = 6_000;
 /** They continue so long after all members are healthy, because a proxy or a client may still avoid them. */
 const afterMs = 2_000;
 /** Only quorate gets this long to catch up. A control that is too slow hides a difference, but causes none. */
@@ -36,7 +38,7 @@ export async function* compare(
   disturbances: readonly Disturbance[],
   comparison: Comparison,
 ): AsyncGenerator<Verdict & { readonly disturbance: Disturbance }> {
-  const { binary, etcd, args, log } = comparison;
+  const { binary, etcd, login, linkDelayMs, args, log } = comparison;
   const servers: Readonly<Record<Contender, Server>> = {
     quorate: { binary, args },
     "no mitigation": { binary, args: [...args, "--degraded-mitigation=false"] },
@@ -45,11 +47,11 @@ export async function* compare(
   const clusters = new Map<Contender, Cluster>();
   let runs = 0;
   const measure = async (name: Contender, disturbance: Disturbance): Promise<Outcomes> => {
-    const cluster = clusters.get(name) ?? (await startCluster(servers[name], comparison));
+    const cluster = clusters.get(name) ?? (await startCluster(servers[name], login));
     clusters.set(name, cluster);
     const limitMs = name === "quorate" ? settleMs : controlSettleMs;
     for (let attempt = 1; ; attempt++) {
-      const run = await runOnce(cluster, disturbance, { prefix: `${user}/${++runs}/`, limitMs });
+      const run = await runOnce(cluster, disturbance, { prefix: `${user}/${++runs}/`, limitMs, linkDelayMs });
       if (!(run instanceof Error)) return run;
       const message = `the clients of ${name} did not start: ${run.message}`;
       if (attempt === attemptsMax) throw new Error(message, { cause: run });
@@ -69,11 +71,19 @@ export async function* compare(
   }
 }
 
+interface RunOptions {
+  /** Of all keys in the run. */
+  readonly prefix: string;
+  /** For the streams to catch up. */
+  readonly limitMs: number;
+  readonly linkDelayMs: number;
+}
+
 /** Each run has new clients and a new nginx, so that it inherits no loss. Returns the error if the clients did not start. */
 async function runOnce(
   cluster: Cluster,
   disturbance: Disturbance,
-  { prefix, limitMs }: { readonly prefix: string; readonly limitMs: number },
+  { prefix, limitMs, linkDelayMs }: RunOptions,
 ): Promise<Outcomes | Error> {
   await using programs = await startAll(
     Object.entries(clientPrograms).map(async ([name, start]) => {
@@ -84,16 +94,18 @@ async function runOnce(
   const libraries = new Map<string, Library>(programs.map(({ name, program }) => [name, libraryIn(program)]));
   libraries.set("json", (access, signal) => new JsonScript(access, signal));
   await restoreRoles(cluster);
-  await using workload = await Workload.create(cluster, libraries, prefix);
+  await using workload = await Workload.create(cluster, disturbance, libraries, prefix);
   try {
     await workload.connect();
   } catch (error) {
     return error as Error;
   }
-  workload.startCalls(disturbance);
+  workload.startCalls();
   if (disturbance.compacts) await workload.compact();
-  await delay(beforeMs);
-  await workload.disturb(disturbance);
+  // Only now, because at a distance the logins of so many streams take longer than their tokens live.
+  using _ = linkDelayMs > 0 ? delayLinks(cluster, linkDelayMs) : undefined;
+  await delay(linkDelayMs > 0 ? beforeAtDistanceMs : beforeMs);
+  await workload.disturb();
   await delay(afterMs);
   const outcomes = await workload.finish(limitMs);
   for (const { program } of programs) program.requireRunning();

@@ -10,6 +10,7 @@ const { leader, follower } = roles;
 export interface Fault {
   readonly name: string;
   readonly needsStrace?: true;
+  readonly kills?: "leader" | "follower";
   begin(cluster: RelayedCluster): Promise<Heal> | Heal;
 }
 
@@ -37,6 +38,7 @@ function faultsOf(role: "leader" | "follower"): readonly Fault[] {
     { name: `frozen-${role}`, begin: ({ victims }) => freeze(victims, at) },
     {
       name: `killed-${role}`,
+      kills: role,
       begin: ({ victims }) => victims.kill(at).then(() => () => victims.restart(at)),
     },
     disk("slow-disk", slowSyncMs),

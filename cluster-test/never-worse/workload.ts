@@ -29,6 +29,7 @@ export class Workload implements AsyncDisposable {
 
   private constructor(
     private readonly cluster: Cluster,
+    private readonly disturbance: Disturbance,
     private readonly nginx: Nginx,
     libraries: ReadonlyMap<string, Library>,
     prefix: string,
@@ -51,10 +52,11 @@ export class Workload implements AsyncDisposable {
 
   static async create(
     cluster: Cluster,
+    disturbance: Disturbance,
     libraries: ReadonlyMap<string, Library>,
     prefix: string,
   ): Promise<Workload> {
-    return new Workload(cluster, await startNginx(cluster.access), libraries, prefix);
+    return new Workload(cluster, disturbance, await startNginx(cluster.access), libraries, prefix);
   }
 
   /** Resolves when all applications have their watches and leases, and wait for their locks. */
@@ -68,7 +70,8 @@ export class Workload implements AsyncDisposable {
   }
 
   /** An open loop: a call that waits holds no other back. */
-  startCalls({ lastsMs }: Disturbance): void {
+  startCalls(): void {
+    const { lastsMs } = this.disturbance;
     const intervalMs = Math.min(Math.max(lastsMs / callsPerFault, callIntervalMsMin), callIntervalMsMax);
     this.timer = setInterval(() => {
       this.pending.push(
@@ -83,7 +86,8 @@ export class Workload implements AsyncDisposable {
   }
 
   /** Resolves when all members are healthy again, and the locks are released. */
-  async disturb({ fault, lastsMs, compacts }: Disturbance): Promise<void> {
+  async disturb(): Promise<void> {
+    const { fault, lastsMs, compacts } = this.disturbance;
     const heal = await fault.begin(this.cluster);
     // Without a quorum, this completes after the fault.
     const upkeep = delay(lastsMs / 4).then(async () => {
@@ -131,9 +135,10 @@ export class Workload implements AsyncDisposable {
   private routes(protocol: Protocol): Readonly<Record<string, Access>> {
     const access = this.cluster.access[protocol];
     const { leader, follower, bystander } = roles;
+    // A client that knows only a killed member would measure how fast a process starts.
+    const single = (["leader", "follower"] as const).filter((role) => role !== this.disturbance.fault.kills);
     return {
-      leader: ofOneMember(access, leader),
-      follower: ofOneMember(access, follower),
+      ...Object.fromEntries(single.map((role) => [role, ofOneMember(access, roles[role])])),
       // Most faults hit the follower, and some libraries stay with their first endpoint.
       all: { ...access, endpoints: [follower, leader, bystander].map((at) => access.endpoints[at]!) },
       nginx: { endpoints: [this.nginx.endpoints[protocol]], ...(access.auth && { auth: access.auth }) },
