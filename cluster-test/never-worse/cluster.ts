@@ -28,10 +28,7 @@ export interface Cluster extends RelayedCluster, AsyncDisposable {
   readonly access: Readonly<Record<Protocol, Access>>;
 }
 
-export async function startCluster(
-  { binary, args }: Server,
-  login: Login,
-): Promise<Cluster> {
+export async function startCluster({ binary, args }: Server, login: Login): Promise<Cluster> {
   const users = await Users.prepare("simple");
   let started: RelayedCluster | undefined;
   const dispose = async (): Promise<void> => {

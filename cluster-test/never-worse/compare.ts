@@ -2,7 +2,15 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import type { Library } from "./client.js";
-import { type Cluster, delayLinks, type Login, restoreRoles, type Server, startCluster, user } from "./cluster.js";
+import {
+  type Cluster,
+  delayLinks,
+  type Login,
+  restoreRoles,
+  type Server,
+  startCluster,
+  user,
+} from "./cluster.js";
 import { type Disturbance, describeDisturbance } from "./disturbances.js";
 import { JsonScript } from "./json-library.js";
 import { type Contender, judge, type Outcomes, type Verdict } from "./judge.js";
@@ -60,10 +68,11 @@ export async function* compare(
   };
   try {
     for (const disturbance of disturbances) {
-      const verdict = await judge(
-        (name) => measure(name, disturbance),
-        (suspects) => log(`${describeDisturbance(disturbance)} again, for ${describeSuspects(suspects)}`),
-      );
+      const verdict = await judge((name) => measure(name, disturbance), {
+        onRepeat: (suspects) =>
+          log(`${describeDisturbance(disturbance)} again, for ${describeSuspects(suspects)}`),
+        isDistant: linkDelayMs > 0,
+      });
       yield { ...verdict, disturbance };
     }
   } finally {

@@ -52,7 +52,7 @@ const failureRatioMin = 1.25;
 /** A busy host causes a difference once, but hardly the same one three times. */
 const runsNeeded = 3;
 /** A fault hits a balanced stream here and misses it in a control with a chance of 1/3 × 2/3. Seven times in a row: 1 in 37,000. */
-const balancedRunsNeeded = 7;
+const chanceRunsNeeded = 7;
 
 /** No control can do better than this. */
 const flawless: Outcome = { calls: 0, failures: [], losses: new Map(), isBalanced: false };
@@ -70,7 +70,7 @@ function compare(ours: Outcome, theirs: Outcome): readonly Omit<Difference, "cli
     .map(([subject, detail]) => ({
       subject,
       detail,
-      runsNeeded: ours.isBalanced ? balancedRunsNeeded : runsNeeded,
+      runsNeeded: ours.isBalanced ? chanceRunsNeeded : runsNeeded,
     }));
   const [here, there] = [ours.failures.length, theirs.failures.length];
   if (here < there + moreFailuresMin || here <= there * failureRatioMin) return lost;
@@ -89,13 +89,19 @@ export interface Verdict {
   readonly differences: readonly Difference[];
 }
 
+interface JudgeOptions {
+  readonly onRepeat: (suspects: readonly Difference[]) => void;
+  /** Between distant members, about every other election has a split vote, which costs all clients seconds. */
+  readonly isDistant: boolean;
+}
+
 /**
  * Repeats a run until a difference counts, or none is left that all runs have shown. A control is measured only if quorate's clients
  * have lost something that it could keep.
  */
 export async function judge(
   measure: (contender: Contender) => Promise<Outcomes>,
-  onRepeat: (suspects: readonly Difference[]) => void,
+  { onRepeat, isDistant }: JudgeOptions,
 ): Promise<Verdict> {
   const runs: Run[] = [];
   let isSuspect = (_: Difference): boolean => true;
@@ -106,7 +112,9 @@ export async function judge(
       if (differences(ours, control).some(isSuspect)) theirs.set(control, await measure(control));
     runs.push({ ours, controls: theirs });
     const suspects = [...theirs].flatMap((one) => differences(ours, ...one)).filter(isSuspect);
-    const counted = suspects.filter((suspect) => runs.length >= suspect.runsNeeded);
+    const counted = suspects.filter(
+      (suspect) => runs.length >= (isDistant ? chanceRunsNeeded : suspect.runsNeeded),
+    );
     if (counted.length > 0 || suspects.length === 0) return { runs, differences: counted };
     const identities = new Set(suspects.map(identity));
     isSuspect = (difference) => identities.has(identity(difference));

@@ -16,14 +16,14 @@ function runOf(ours: Outcome, off: Outcome, etcd = off): Run {
 }
 
 /** The verdict if the clusters behave as in `runs`. */
-async function judged(runs: readonly Run[]) {
+async function judged(runs: readonly Run[], isDistant = false) {
   const measured: Contender[] = [];
   let at = 0;
   const measure = async (name: Contender) => {
     measured.push(name);
     return new Map([["go", runs[at]![name]]]);
   };
-  return { ...(await judge(measure, () => at++)), measured };
+  return { ...(await judge(measure, { onRepeat: () => at++, isDistant })), measured };
 }
 
 /** The differences that count if each run is like this one. */
@@ -76,6 +76,11 @@ describe("repetition", () => {
   ])("%s", async (_, runs, counted) => {
     const verdict = await judged(runs);
     expect([verdict.differences.length, verdict.runs.length]).toEqual([counted, runs.length]);
+  });
+
+  test("between distant members, every difference needs seven runs", async () => {
+    expect((await judged([...Array(6).fill(worse), equal], true)).differences).toEqual([]);
+    expect((await judged(Array(7).fill(worse), true)).differences).toHaveLength(1);
   });
 
   test("a control runs only while its result can matter", async () => {
