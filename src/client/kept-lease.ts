@@ -160,6 +160,11 @@ export class KeptLease implements AsyncDisposable {
     return this.revoke();
   }
 
+  /** True if it comes from `keepAlive`, so that it may have had another owner. */
+  get isInherited(): boolean {
+    return this.known === undefined;
+  }
+
   /** Calls `listener` after each renewal that may come from another server than the one before it. */
   onOtherServer(listener: () => void): void {
     this.servers.listeners.push(listener);

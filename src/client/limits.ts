@@ -68,7 +68,7 @@ export const clientLimits = {
   clientLiveCheckMs: 3_000,
   /** Longest pause, in ms, before a live copy that lost its watch tries again. */
   clientLivePauseMsMax: 5_000,
-  /** Names of released locks that a session remembers, to release them again after a failover or a restore. About 150 bytes each. */
+  /** Names of released locks that a session remembers one by one (recipes/key-names.ts). About 150 bytes each. */
   clientReleasedLockNamesMax: 10_000,
   /** Deletions of keys that no task wants, which a session sends at once. */
   clientStrayDeletesMax: 32,

@@ -42,6 +42,11 @@ export class Session implements AsyncDisposable {
     return this.kept.lost;
   }
 
+  /** For the recipes: true if the lease is older than its renewals by this client, so an earlier process may have left keys on it. */
+  get isInherited(): boolean {
+    return this.kept.isInherited;
+  }
+
   /** For the recipes: calls `listener` when the session may have reached another timeline. */
   onOtherServer(listener: () => void): void {
     this.kept.onOtherServer(listener);

@@ -66,8 +66,7 @@ export class StrayKeys {
       const isDone = await this.round().then(() => true, failed);
       if (isDone) for (const resolve of callers.splice(0, length)) resolve();
       if (isDone && length > 0) pauseMs = firstPauseMs;
-      if (isDone && this.isDue) continue;
-      if (isDone) this.names.trim();
+      if (isDone && (this.isDue || this.names.isFull)) continue;
       if ((isDone && expected.size === 0) || lost.aborted) break;
       if (isDone) void this.settle();
       this.pausing = new AbortController();
@@ -82,33 +81,44 @@ export class StrayKeys {
   private async round(): Promise<void> {
     const { names, expected } = this;
     const startedMs = performance.now();
-    const keys = (await this.keysOfLease()).map((key) => Buffer.from(key).toString());
-    const suspects = keys.filter((name) => expected.has(name) || names.isOwn(name));
-    await inBatches(suspects, (name) => this.deleteIfStray(name));
+    const { isFull, newestRevision } = names;
+    const all = await this.keysOfLease();
+    const keys = (all ?? (await this.keysOfKnownNames())).map((key) => Buffer.from(key).toString());
+    const suspects = keys.filter(
+      (name) => expected.has(name) || names.isOwn(name) || (isFull && names.isPlain(name)),
+    );
+    const isForeign = await inBatches(suspects, (name) => this.deleteIfStray(name));
+    if (isFull) names.trim(newestRevision, all && suspects.filter((_, at) => isForeign[at]));
     for (const [name, { untilMs }] of expected) if (untilMs <= startedMs) expected.delete(name);
   }
 
-  /** Deletes by create revision, so that a late request spares the key of a later waiter. */
-  private async deleteIfStray(name: string): Promise<void> {
+  /** Deletes by create revision, so that a late request spares the key of a later waiter. Returns true if the key may be the program's. */
+  private async deleteIfStray(name: string): Promise<boolean> {
     const [pair] = (await this.session.client.kv.get(name, { keysOnly: true })).kvs;
-    if (pair === undefined) return;
+    if (pair === undefined) return false;
     const { key, createRevision: revision } = pair;
     const waiter = this.waiters.get(name);
     // A key that is older than its waiter has come back from an earlier one.
-    if (waiter !== undefined && revision >= (waiter.revision ?? 0n)) return;
-    if (!this.expected.has(name) && !this.names.isOwn(name, revision)) return;
+    if (waiter !== undefined && revision >= (waiter.revision ?? 0n)) return revision !== waiter.revision;
+    if (!this.expected.has(name) && !this.names.isOwn(name, revision)) return true;
     this.names.release(name, revision);
     await ifStillQueued(this.session, { key, revision }, del(key));
+    return false;
   }
 
-  private async keysOfLease(): Promise<readonly Uint8Array[]> {
+  /** Undefined if the lease also has a key that this user may not read. */
+  private async keysOfLease(): Promise<readonly Uint8Array[] | undefined> {
     const { client, lease } = this.session;
     try {
       return (await client.leases.timeToLive(lease, { keys: true })).keys;
     } catch (error) {
       if (!(error instanceof AuthError && error.problem === "permission-denied")) throw error;
+      return undefined;
     }
-    // The lease also has a key that this user may not read.
+  }
+
+  private async keysOfKnownNames(): Promise<readonly Uint8Array[]> {
+    const { client } = this.session;
     const names = new Set([...this.expected.keys(), ...(this.isDue ? this.names.released.keys() : [])]);
     const reads = await inBatches([...names], (name) =>
       client.kv.get(name, { prefix: true, keysOnly: true }),

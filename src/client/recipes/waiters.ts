@@ -4,16 +4,17 @@
  *
  * At most two tasks of a session that call `lock()` have a key: the holder, and the next one. The others wait in memory.
  *
- * **A waiter never adopts a key.** A failover can bring back a key that was released, ahead of a successor that holds the lock.
+ * **A waiter never adopts a key.** A failover can bring back a key that was released, ahead of a successor that holds the lock. The
+ * waiter deletes such a key. It queues after one that another user of the lease has made, for example through the lock service.
  */
 import { utf8Bytes } from "../../base/bytes.js";
 import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
 import { canceledBy } from "../errors.js";
-import type { BytesLike, CallOptions, RequestOp } from "../index.js";
+import type { BytesLike, CallOptions, KeyValue, RequestOp, TxnResponse } from "../index.js";
 import { compare, del, GrpcCode, get, isClientError, put, QuorateClientError } from "../index.js";
 import { KeyNames } from "./key-names.js";
-import { ifStillQueued, rangeOf, type Waiter } from "./queue-key.js";
+import { ifStillQueued, type QueueEntry, rangeOf, type Waiter } from "./queue-key.js";
 import { sessionLost } from "./recipe-error.js";
 import type { Session } from "./session.js";
 import { StrayKeys } from "./stray-keys.js";
@@ -23,6 +24,12 @@ const retryPauseMs = 100;
 
 /** A call that is given up waits so many ms for the deletion of its key, so that others usually find the queue without it. */
 const leaveMsMax = 100;
+
+interface Joined {
+  readonly entry: QueueEntry;
+  readonly existing: KeyValue | undefined;
+  readonly answer: TxnResponse;
+}
 
 export class Waiters {
   /** By the name of the key. */
@@ -40,9 +47,10 @@ export class Waiters {
     session.onOtherServer(() => void this.strays.remove());
   }
 
-  /** A waiter for one task. */
-  add(prefix: string): Waiter {
-    const name = this.names.next(prefix, (plain) => !this.all.has(plain) && !this.strays.expected.has(plain));
+  /** A waiter for one task. `isTaken`: the name without a suffix belongs to somebody else. */
+  add(prefix: string, isTaken = false): Waiter {
+    const isFree = (plain: string) => !isTaken && !this.all.has(plain) && !this.strays.expected.has(plain);
+    const name = this.names.next(prefix, isFree);
     const waiter: Waiter = { prefix, name, key: utf8Bytes(name), revision: undefined };
     this.all.set(name, waiter);
     return waiter;
@@ -85,8 +93,14 @@ export class Waiters {
   /**
    * Creates the waiter's key at the end of the queue. If it has its key already, nothing is written, and `existing` is the pair. The
    * operations `also` run in the same transaction. After an error, the waiter has left the queue, or leaves it as soon as a server answers.
+   * The entry may have another waiter than the given one.
    */
-  async join(waiter: Waiter, value: BytesLike, also: readonly RequestOp[], signal: AbortSignal | undefined) {
+  async join(
+    waiter: Waiter,
+    value: BytesLike,
+    also: readonly RequestOp[],
+    signal: AbortSignal | undefined,
+  ): Promise<Joined> {
     const { client, lease, lost } = this.session;
     const { key } = waiter;
     const txn = client
@@ -111,6 +125,7 @@ export class Waiters {
           waiter.revision = revision;
           return { entry: { waiter, key, revision, header: answer.header! }, existing, answer };
         }
+        if (!this.session.isInherited && !this.names.isOwn(waiter.name, revision)) break;
         await this.release(waiter, revision, { signal });
       } catch (error) {
         const isUnknown = error instanceof QuorateClientError && error.mayHaveBeenApplied;
@@ -125,6 +140,17 @@ export class Waiters {
         await pause(retryPauseMs, signal);
       }
     }
+    return this.join(this.withSuffix(waiter), value, also, signal);
+  }
+
+  /** Replaces a waiter whose name belongs to another user of the lease. */
+  private withSuffix(waiter: Waiter): Waiter {
+    const { prefix, name, revision } = waiter;
+    if (revision !== undefined) this.names.release(name, revision);
+    this.all.delete(name);
+    const next = this.add(prefix, true);
+    if (this.candidates.get(prefix) === waiter) this.candidates.set(prefix, next);
+    return next;
   }
 
   private isOwn(waiter: Waiter, revision: bigint, ownAbove: bigint | undefined): boolean {
@@ -149,7 +175,7 @@ export class Waiters {
       // The name may have another key: from a late request, or from an earlier waiter whose unlock was lost.
       const mayHaveKey = this.strays.expected.has(name) || this.names.isOwn(name);
       if (isFirst && !isDeleted && mayHaveKey) cleaned = this.strays.remove();
-      if (!this.strays.isDue) this.names.trim();
+      if (this.names.isFull && !this.strays.isDue) void this.strays.remove();
     }
     if (revision === undefined) await cleaned;
   }

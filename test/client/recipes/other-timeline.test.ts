@@ -1,6 +1,6 @@
 /** The store comes back with older data, and then has more revisions than before. Two programs must not hold one lock unnoticed. */
 import { once } from "node:events";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { clientLimits } from "../../../src/client/limits.js";
 import {
@@ -50,28 +50,35 @@ test("holders, waiters, observers and registered services notice that their keys
   expect(session.lost.aborted).toBe(false);
 });
 
-test("a session releases again what it has given up, and keeps the rest", async () => {
-  const { far, near, proxy, save, restore } = await startRestorableServer();
-  const session = await openSession(far, { ttlSeconds });
-  const own = `q/own/${session.lease.toString(16)}`;
-  await far.kv.put(own, "", { lease: session.lease });
-  const kept = await new Mutex(session, "q/kept").lock();
-  const given: AsyncDisposable[] = [await new Election(far, "q/boss").campaign(session, "A")];
-  for (let at = 0; at < 2 * clientLimits.clientStrayDeletesMax + 2; at++)
-    given.push(await new Mutex(session, `q/${at}`).lock());
-  await save();
-  await far.kv.get(own);
-  for (const held of given) await held[Symbol.asyncDispose]();
+const { clientReleasedLockNamesMax } = clientLimits;
 
-  await restore();
-  const { kv } = near();
-  const keys = async (): Promise<string[]> =>
-    (await kv.get("q/", { prefix: true })).kvs.map(({ key }) => String(key));
-  expect(await keys()).toHaveLength(given.length + 2);
-  proxy.resume();
-  await expect.poll(keys).toEqual([Buffer.from(kept.key).toString(), own]);
-  expect(kept.lost.aborted).toBe(false);
-});
+test.each([clientReleasedLockNamesMax, 4])(
+  "a session that remembers %i names releases again what it has given up, and keeps the rest",
+  async (names) => {
+    Object.assign(clientLimits, { clientReleasedLockNamesMax: names });
+    onTestFinished(() => void Object.assign(clientLimits, { clientReleasedLockNamesMax }));
+    const { far, near, proxy, save, restore } = await startRestorableServer();
+    const session = await openSession(far, { ttlSeconds });
+    const own = `q/own/${session.lease.toString(16)}`;
+    await far.kv.put(own, "", { lease: session.lease });
+    const kept = await new Mutex(session, "q/kept").lock();
+    const given: AsyncDisposable[] = [await new Election(far, "q/boss").campaign(session, "A")];
+    for (let at = 0; at < 2 * clientLimits.clientStrayDeletesMax + 2; at++)
+      given.push(await new Mutex(session, `q/${at}`).lock());
+    await save();
+    await far.kv.get(own);
+    for (const held of given) await held[Symbol.asyncDispose]();
+
+    await restore();
+    const { kv } = near();
+    const keys = async (): Promise<string[]> =>
+      (await kv.get("q/", { prefix: true })).kvs.map(({ key }) => String(key));
+    expect(await keys()).toHaveLength(given.length + 2);
+    proxy.resume();
+    await expect.poll(keys).toEqual([Buffer.from(kept.key).toString(), own]);
+    expect(kept.lost.aborted).toBe(false);
+  },
+);
 
 test.each<readonly [string, (session: Session) => Promise<HeldLock | Leadership>]>([
   ["lock", (session) => new Mutex(session, "job").lock()],

@@ -96,6 +96,30 @@ export function testRecipes(start: () => Promise<SuiteServer>) {
       expect(text((await new Mutex(session, name).lock()).key)).toBe(keyOf(session));
     });
 
+    test("waits for a holder that has used the session's lease at the lock service", async () => {
+      await using session = await openSession(client);
+      const mutex = new Mutex(session, name);
+      await (await mutex.lock()).unlock();
+      const { key } = await client.lockService.lock(name, session.lease);
+      const { kvs } = await client.kv.get(key);
+      expect(await mutex.tryLock()).toBeUndefined();
+      const waiting = [mutex.lock(), new Election(client, name).campaign(session, "me")];
+      await expect.poll(keysOf).toHaveLength(3);
+      expect((await client.kv.get(key)).kvs).toEqual(kvs);
+      await client.lockService.unlock(key);
+      await Promise.all(waiting.map(async (held) => (await held)[Symbol.asyncDispose]()));
+      expect(await keysOf()).toEqual([]);
+    });
+
+    test("replaces the key that an earlier owner has left on its lease", async () => {
+      const { id } = await client.leases.grant(60);
+      const { header } = await client.lockService.lock(name, id);
+      await using session = await openSession(client, { lease: client.leases.keepAlive(id) });
+      await using held = await new Mutex(session, name).lock();
+      expect(text(held.key)).toBe(keyOf(session));
+      expect(held.fencingRevision).toBeGreaterThan(header!.revision);
+    });
+
     test("is taken or refused by tryLock without waiting", async () => {
       await using first = await openSession(client);
       await using second = await openSession(client);

@@ -16,8 +16,8 @@ const bytesPerRequest = 200;
 /** Longer than the pause between two rounds of a clean-up. */
 const quietMs = 3_000;
 
-/** The lease with its stream and a renewal. */
-const leaseEntriesMax = 4;
+/** The lease with its stream and a renewal, and the program's own key on it. */
+const leaseEntriesMax = 5;
 
 export class Meter {
   /** Calls of the program. */

@@ -60,8 +60,6 @@ export function simulateLibrary(options: LibraryOptions): Promise<LibraryResult>
   return outsidePromises(() => {
     const usual = { ...clientLimits };
     Object.assign(clientLimits, smallLimits);
-    // A session releases a lock again only if it remembers the name.
-    if (options.faults.includes("failover")) Object.assign(clientLimits, { clientReleasedLockNamesMax: 24 });
     const takeBack = plant(options.bug);
     try {
       return run(options);
