@@ -179,7 +179,7 @@ export class MemberProcess implements Process {
       clusterVersion: "3.7.0",
       learnersMax: 1,
       strictChanges: true,
-      forceNewCluster: false,
+      forceNewCluster: this.machine.isForced === true,
       heartbeatMs,
       electionTicks,
       preVote: options.preVote,
@@ -269,7 +269,7 @@ export class MemberProcess implements Process {
     const dataId = this.machine.id.toString(16);
     const acquaintances = new Acquaintances({ dataId, backupId: "", inLog: true, known: {} }, () => {});
     const logOptions = {
-      metadata: encodeIdentity({ clusterId, memberId: this.machine.id }, dataId),
+      metadata: logMetadataOf(this.machine),
       segmentBytes: options.segmentBytes,
     };
     const logDeps = {
@@ -301,6 +301,10 @@ export class MemberProcess implements Process {
     const identity = decodeIdentity(recovered.metadata);
     return { log: sabotage.log(log), recovered: sabotage.recovered(recovered), identity, acquaintances };
   }
+}
+
+export function logMetadataOf({ id }: Machine): Uint8Array {
+  return encodeIdentity({ clusterId, memberId: id }, id.toString(16));
 }
 
 const leaseCounts = leaseMetrics(new MetricRegistry());

@@ -157,7 +157,9 @@ export class StreamCall implements CallContext {
   private ended(error: StoreError | RpcStatus | undefined): void {
     if (this.left || this.hasEnded || !this.process.alive) return;
     this.hasEnded = true;
-    this.deps.route.toClient(0, () => this.deps.ended(error));
+    this.deps.route.toClient(0, () => {
+      if (!this.left) this.deps.ended(error);
+    });
   }
 
   private async *incoming(method: AnyStream): AsyncIterable<unknown> {

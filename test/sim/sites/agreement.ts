@@ -14,6 +14,9 @@ import type { Process } from "../process.js";
 import type { Origins } from "./origins.js";
 
 export class Agreement {
+  /** True in a forced cluster. It has one member, and a log that `history` does not know. */
+  isAlone = false;
+
   constructor(
     private readonly history: History,
     private readonly origins: Origins,
@@ -27,7 +30,8 @@ export class Agreement {
   }
 
   private restored(process: Process, store: RevisionStore, state: ReplicatedState): void {
-    this.history.checkConfiguration(process.name, store.durableApplied.index, state.confState);
+    if (!this.isAlone)
+      this.history.checkConfiguration(process.name, store.durableApplied.index, state.confState);
     this.watch(process, state);
   }
 
@@ -35,7 +39,7 @@ export class Agreement {
     const { history } = this;
     const setConfState = state.setConfState.bind(state);
     state.setConfState = (confState, index) => {
-      history.configure(name, index, confState);
+      if (!this.isAlone) history.configure(name, index, confState);
       setConfState(confState, index);
     };
     const applied = (data: Uint8Array, index: Index): void => {
@@ -44,7 +48,7 @@ export class Agreement {
       history.apply(name, index, { requestId, outcome: "", revision, compacted: compactedRevision });
     };
     const note = (data: Uint8Array): void => {
-      if (!state.standby.isReadOnly) this.origins.applied(bytesToLatin1(data), state.standby.timelines);
+      if (!state.standby.isReadOnly) this.origins.applied(bytesToLatin1(data), state.standby.timelines, this);
     };
     const prepare = state.applier.prepare.bind(state.applier);
     state.applier.prepare = (data, index) => {

@@ -38,6 +38,10 @@ export class Chronicle {
   private readonly atStandby = new Set<Acknowledged>();
   /** True while the last command was one for a switchover. */
   private isPlanned = false;
+  /** True while a timeline that starts may lack any write, because the operator has not chosen the newest state. */
+  isDiscarding = false;
+  /** When disks were last given up. Earlier writes may have been on them alone. */
+  wipedMs = 0;
   /** When the operator last made one cluster follow the other, and the highest revision until then. */
   private choice = { atMs: 0, revision: 0 };
   /** The timeline that must get no more writes, and since when. */
@@ -119,6 +123,7 @@ export class Chronicle {
   }
 
   private begin(timelines: readonly StoreHistory[]): void {
+    if (this.isDiscarding) return;
     const { id, lastRevision, endedMs } = timelines.at(-2)!;
     // One that leaves out revisions is the late effect of an earlier command.
     const isPlanned = this.isPlanned && timelines.at(-1)!.firstRevision === 0n;

@@ -91,8 +91,10 @@ export class Program {
     const written = { tag, revision, sentMs, atMs: world.nowMs };
     chronicle.acknowledged(written);
     if (!dice.chance(0.1)) return;
+    const { third } = world;
     await this.clients[at].standby.wait(revision, { timeoutMs });
-    chronicle.arrived(written);
+    // Any standby confirms, and the operator gives up the third site without a look.
+    if (third === undefined && world.third === undefined) chronicle.arrived(written);
   }
 
   /** Remembers what the transaction has read. Returns the value. */

@@ -1,10 +1,11 @@
-/** One of the two clusters: its machines, the network between them, and what its members serve to clients. */
+/** The cluster of one site: its machines, the network between them, and what its members serve to clients. */
 
 import type { MemberId } from "../../../src/base/brand.js";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { type LogFields, silentLogger } from "../../../src/base/logger.js";
 import { QuorateClient } from "../../../src/client/client.js";
 import type { MemberBackups } from "../../../src/core/ports/backups.js";
+import { emptyConfState } from "../../../src/core/raft/types.js";
 import type { SavedMember } from "../../../src/member/ports.js";
 import { autoCompact } from "../../../src/member/upkeep/auto-compaction.js";
 import { openBackups } from "../../../src/replication/backups/backups.js";
@@ -24,7 +25,7 @@ import { Agreement } from "./agreement.js";
 import { type BackupFileMap, backupDirectory, simulatedBackupDisk } from "./backup-disk.js";
 import { SimulatedConnection } from "./connection.js";
 import { SimulatedKeptLog } from "./kept-log.js";
-import type { SiteName } from "./link.js";
+import type { AnySite } from "./link.js";
 import { MemberServer } from "./member-server.js";
 import { keptRevisions, type SiteFault } from "./options.js";
 import type { Origins } from "./origins.js";
@@ -43,7 +44,7 @@ export interface ClusterDeps {
 }
 
 /** The ids of the members begin here, and are their names in hexadecimal digits: a1, a2, a3. */
-const firstIds: Readonly<Record<SiteName, MemberId>> = { a: 0xa1n, b: 0xb1n };
+const firstIds: Readonly<Record<AnySite, MemberId>> = { a: 0xa1n, b: 0xb1n, c: 0xc1n };
 
 export class SimulatedCluster {
   readonly machines: Machines;
@@ -55,10 +56,11 @@ export class SimulatedCluster {
   /** Undefined while its members suffer no faults. */
   private nemesis: Nemesis | undefined;
   private readonly raftChecks: RaftChecks;
+  private readonly agreement: Agreement;
   private readonly servers = new Map<MemberProcess, MemberServer>();
 
   constructor(
-    readonly name: SiteName,
+    readonly name: AnySite,
     private readonly options: SimOptions,
     private readonly deps: ClusterDeps,
   ) {
@@ -66,6 +68,7 @@ export class SimulatedCluster {
     const { scheduler, coverage, trace, violated } = deps;
     const books = new Map<MemberId, LogBook>();
     this.raftChecks = new RaftChecks({ history, books, coverage });
+    this.agreement = new Agreement(history, deps.origins);
     const machines = new Machines({
       scheduler,
       options,
@@ -74,7 +77,7 @@ export class SimulatedCluster {
       history,
       network: () => this.network,
       raftChecks: this.raftChecks,
-      stateChecks: new Agreement(history, deps.origins).checks,
+      stateChecks: this.agreement.checks,
       leaseChecks: { sent: () => {} },
       founders: foundersOf(options.members, firstIds[name]),
       started: (process) => this.serve(process),
@@ -103,6 +106,21 @@ export class SimulatedCluster {
 
   start(): void {
     for (const place of this.machines.places.values()) this.machines.start(place);
+  }
+
+  /** Gives the only member of this cluster the disk of the first member of `old`, and --force-new-cluster for its next start. */
+  forceFrom(old: SimulatedCluster): void {
+    const { machine } = old.machines.places.values().next().value!;
+    Object.assign(this.machines.places.get(machine.id)!.machine, { disk: machine.disk, isForced: true });
+    this.history.configure(machine.name, 0, { ...emptyConfState, voters: [machine.id] });
+    this.agreement.isAlone = true;
+  }
+
+  /** Stops all processes for a while, as a frozen host does. */
+  freeze(forUs: number): void {
+    const { scheduler, trace } = this.deps;
+    trace.event(`${this.name} is frozen for ${Math.round(forUs / 1_000)} ms`);
+    for (const process of this.machines.processes()) process.pausedUntilUs = scheduler.nowUs + forUs;
   }
 
   /** From now on, its members suffer the faults of the options. */
@@ -166,7 +184,8 @@ export class SimulatedCluster {
 
   /** Call this after each event of a process of this cluster. Throws Violation. */
   afterEvent({ running }: MemberProcess): void {
-    if (running !== undefined) this.raftChecks.afterEvent(running.core.raft, running.seen);
+    if (running !== undefined && !this.agreement.isAlone)
+      this.raftChecks.afterEvent(running.core.raft, running.seen);
   }
 
   private backups({ name, clock, sleep }: MemberProcess, member: SavedMember): MemberBackups {
@@ -195,6 +214,7 @@ export class SimulatedCluster {
   private serve(process: MemberProcess): void {
     for (const other of this.servers.keys()) if (!other.alive) this.servers.delete(other);
     const { trace, wires, violated } = this.deps;
+    process.machine.isForced = false;
     const seat = { site: this.name, process };
     plant(this.deps.bug, process);
     if (this.deps.faults.includes("retention")) this.compactByRevision(process);

@@ -6,7 +6,7 @@
 import { toClientError } from "../../../src/client/call-error.js";
 import type { CallTarget } from "../../../src/client/call-target.js";
 import type { Connection, DuplexHandlers, DuplexStream } from "../../../src/client/connection.js";
-import { GrpcCode, QuorateClientError, refusingRole, unsent } from "../../../src/client/errors.js";
+import { GrpcCode, QuorateClientError, refusingRole, TlsError, unsent } from "../../../src/client/errors.js";
 import type { ClientMethod } from "../../../src/client/method.js";
 import type { EndpointCallOptions } from "../../../src/client/options.js";
 import { LostStatus } from "../../../src/http2/client-call.js";
@@ -212,8 +212,15 @@ export class SimulatedConnection implements Connection {
       if (process !== undefined) return { process, name };
       this.leaveEndpoint();
     }
+    if (endpoints.every((url) => this.wires.obstacle(this.seat, url) === "certificate"))
+      throw new TlsError(GrpcCode.Unavailable, "remote error: tls: expired certificate", "handshake", true);
     throw unsent(GrpcCode.Unavailable, `no connection to ${endpoints.join(", ")}`);
   }
+}
+
+/** For `catch`: a call that fails has no answer. */
+export function unanswered(error: unknown): undefined {
+  if (!(error instanceof QuorateClientError)) throw error;
 }
 
 function rethrow(error: unknown): never {

@@ -94,7 +94,7 @@ export class SitesEnding {
     const { world, chronicle, findings } = this.deps;
     const { kvs } = await this.marksAt(active);
     const found = new Set(kvs.map(({ key }) => utf8Text(key).slice(markPrefix.length)));
-    const missing = chronicle.all.filter(({ tag }) => !found.has(tag));
+    const missing = chronicle.all.filter(({ tag, sentMs }) => !found.has(tag) && sentMs > chronicle.wipedMs);
     if (missing.length === 0) return;
     const saved = [world.clusters.a, world.clusters.b].flatMap((cluster) => cluster.savedTexts());
     const dropped = missing.filter(({ tag }) => !saved.some((text) => text.includes(`${markPrefix}${tag}`)));

@@ -20,7 +20,11 @@ export const promises = {
   "lost wait": "a wait for a write that was lost fails",
   timeline: "a position is included in a history exactly if the store has the write there",
   rising: "after the operator has ended a split brain, writes get higher revisions than all before",
-  fenced: "a primary that gets its majority back accepts no write while its promoted standby answers",
+  fenced: "a primary that returns accepts no write while its promoted standby answers",
+  noticed: "of two related primaries that can talk, one stops within a bound, or both report the split brain",
+  stopped: "a replaced primary that can talk to a site that knows it stops within a bound",
+  service: "a site that cannot be asked costs the primary no more than a bounded wait",
+  "at risk": "a primary that cannot ask its standby reports it",
   retention: "compaction by revision keeps that many writes",
   snapshot: "a snapshot has the revision and the writes of its member",
   backup: "backups restore a state that the cluster had or refuse, and the primary's have every write",
@@ -42,6 +46,7 @@ const linesKept = 120;
 
 export class Findings {
   private readonly byPromise = new Map<Promised, Finding>();
+  private readonly waived = new Set<Promised>();
 
   constructor(private readonly trace: Trace) {}
 
@@ -54,9 +59,14 @@ export class Findings {
     return this.byPromise.has(promise);
   }
 
+  /** The operator has done something after which the manual no longer makes these promises. */
+  waive(...names: readonly Promised[]): void {
+    for (const name of names) this.waived.add(name);
+  }
+
   /** A promise is broken. Only the first time counts. */
   add(promise: Promised, text: string): void {
-    if (this.has(promise)) return;
+    if (this.has(promise) || this.waived.has(promise)) return;
     const violation = new Violation(promise, text);
     this.trace.event(`VIOLATION ${violation.message}`);
     this.byPromise.set(promise, { promise, violation, lines: this.trace.last(linesKept) });

@@ -1,10 +1,22 @@
 /**
- * The link between the two sites. It keeps the order of each direction, as TCP does. What is on its way when the link is cut
+ * The link between the sites. It keeps the order of each direction, as TCP does. What is on its way when the link is cut
  * arrives after it is healed, unless the connections were reset meanwhile.
  */
 import type { Scheduler } from "../scheduler.js";
 
 export type SiteName = "a" | "b";
+
+/** Site c exists only for a while (disasters.ts). No program knows it. */
+export type AnySite = SiteName | "c";
+
+/** The members of one site cannot connect to another site. Connections to them work, in both directions. */
+export interface OneWay {
+  readonly blocked: AnySite;
+  /** What a member sees: nothing, a closed port, or a failed TLS handshake. */
+  readonly how: "dropped" | "refused" | "certificate";
+}
+
+export const oneWayKinds = ["dropped", "refused", "certificate"] as const satisfies OneWay["how"][];
 
 export function otherSite(site: SiteName): SiteName {
   return site === "a" ? "b" : "a";
@@ -30,9 +42,13 @@ export class Link {
   readonly conditions: LinkConditions = { ...usualConditions };
   /** Incremented when all connections over the link break. */
   epoch = 0;
-  private readonly from: Readonly<Record<SiteName, Direction>> = {
+  oneWay: OneWay | undefined;
+  /** True while the operator decides the state of the link, and random faults leave it alone. */
+  isReserved = false;
+  private readonly from: Readonly<Record<AnySite, Direction>> = {
     a: { freeUs: 0, arrivedUs: 0 },
     b: { freeUs: 0, arrivedUs: 0 },
+    c: { freeUs: 0, arrivedUs: 0 },
   };
   private held: (() => void)[] = [];
   /** Since when nothing gets through; undefined if the link works. */
@@ -44,11 +60,14 @@ export class Link {
     return this.cutSinceUs !== undefined;
   }
 
-  /** Neither cut nor slow. */
+  /** Not cut, slow or one-way. */
   get isSound(): boolean {
     const { delayUs, bytesPerSecond } = this.conditions;
     return (
-      !this.isCut && delayUs === usualConditions.delayUs && bytesPerSecond === usualConditions.bytesPerSecond
+      !this.isCut &&
+      this.oneWay === undefined &&
+      delayUs === usualConditions.delayUs &&
+      bytesPerSecond === usualConditions.bytesPerSecond
     );
   }
 
@@ -61,7 +80,14 @@ export class Link {
     this.cutSinceUs ??= this.scheduler.nowUs;
   }
 
+  /** Also breaks the connections that stand. */
+  block(oneWay: OneWay): void {
+    this.oneWay = oneWay;
+    this.reset();
+  }
+
   heal(): void {
+    this.oneWay = undefined;
     this.cutSinceUs = undefined;
     const { held } = this;
     this.held = [];
@@ -74,7 +100,7 @@ export class Link {
     this.epoch++;
   }
 
-  carry(from: SiteName, bytes: number, arrive: () => void): void {
+  carry(from: AnySite, bytes: number, arrive: () => void): void {
     const { delayUs, bytesPerSecond } = this.conditions;
     const { nowUs } = this.scheduler;
     const direction = this.from[from];

@@ -41,6 +41,7 @@ const watchOptions = { progressNotifyMs: 1_000, fragmentBytes: 100_000 };
 
 export class MemberServer {
   private readonly methods = new Map<string, AnyStream>();
+  private readonly metrics: () => string;
   private readonly leave: (() => unknown) | undefined;
 
   constructor(
@@ -79,6 +80,10 @@ export class MemberServer {
     const offer = instance.join!(joined);
     process.running!.driver.on("behind", (effects) => instance.turned!(effects, undefined as never));
     this.leave = "close" in offer ? offer.close : undefined;
+    this.metrics = () => {
+      if ("refreshMetrics" in offer) offer.refreshMetrics?.();
+      return registry.text();
+    };
     const declared = [
       ...kvMethods(seen, { txnOpsMax: 128 }, { clock, times, rangeTimes: times }),
       ...watchMethods(seen, watchOptions, { clock, registry, random: () => random.fraction() }),
@@ -110,6 +115,11 @@ export class MemberServer {
     );
     const router = new Router([instance.routingPolicy!], { clock, registry });
     for (const method of router.routed(declared, services)) this.methods.set(method.path, asStream(method));
+  }
+
+  /** True if the alert FailoverAtRisk would fire. */
+  get reportsRisk(): boolean {
+    return /^quorate_standby_failover_risks [1-9]/m.test(this.metrics());
   }
 
   method(path: string): AnyStream {

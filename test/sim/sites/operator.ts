@@ -1,5 +1,5 @@
 /**
- * The operator of both sites, who does what the manual says (docs/recover/standby.md), and makes the usual mistakes: a promotion while the
+ * The operator of both sites, who does what the manual says (docs/recover/failover.md), and makes the usual mistakes: a promotion while the
  * primary lives, a command typed twice or at all members, a forgotten flag. Whoever knows less than the members needs the commands
  * to say in which state they end.
  */
@@ -9,28 +9,33 @@ import type { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import { Dice } from "../dice.js";
 import type { ProgramDeps } from "./clients.js";
 import type { SimulatedCluster } from "./cluster.js";
-import { otherSite, type SiteName } from "./link.js";
-import type { Chapter, SiteFault } from "./options.js";
+import type { Commands, Outcome } from "./commands.js";
+import { unanswered } from "./connection.js";
+import { Disasters } from "./disasters.js";
+import { type AnySite, otherSite, type SiteName } from "./link.js";
+import { type Chapter, type Disaster, disasters, type SiteFault } from "./options.js";
 
 /** A sound cluster answers a command in this time, also after an election. */
 const patienceMs = 20_000;
 const commandMs = 10_000;
 const statusMs = 1_000;
 
-type Outcome = "promoted" | "refused";
-
-export class Operator {
+export class Operator implements Commands {
   /** The cluster that shall take the writes. */
   active: SiteName = "a";
   /** Called as soon as `promote` has succeeded. */
   onPromoted: (site: SiteName) => void = () => {};
+  /** True during a disaster, which must not end halfway. */
+  isBusy = false;
   private readonly dice: Dice;
+  private readonly disasters: Disasters;
   private stopped = false;
   /** True if the standby has once had a complete store. */
   private wasComplete = false;
 
   constructor(private readonly deps: ProgramDeps) {
     this.dice = Dice.of(deps.options.seed, "operator");
+    this.disasters = new Disasters({ ...deps, operator: this });
   }
 
   stop(): void {
@@ -38,7 +43,7 @@ export class Operator {
   }
 
   async run(): Promise<void> {
-    const { world, options } = this.deps;
+    const { world } = this.deps;
     const { a, b } = world.clusters;
     a.start();
     a.trouble();
@@ -46,8 +51,8 @@ export class Operator {
     b.restart(a.urls);
     b.trouble();
     if (this.has("compact")) void this.compact();
-    const chapters = (Object.keys(this.chapters) as Chapter[]).filter((name) =>
-      options.faults.includes(name),
+    const chapters = [...(Object.keys(this.chapters) as Chapter[]), ...disasters].filter((name) =>
+      this.has(name),
     );
     while (!this.stopped) {
       // The next blow may come while the standby still takes the store.
@@ -58,8 +63,17 @@ export class Operator {
       if (!this.wasComplete) continue;
       const chapter = this.dice.pick(chapters);
       world.trace.event(`operator: ${chapter}, ${this.active} accepts the writes`);
-      await this.chapters[chapter]();
+      if (chapter in this.chapters) await this.chapters[chapter as Chapter]();
+      else await this.endure(chapter as Disaster);
     }
+  }
+
+  private async endure(disaster: Disaster): Promise<void> {
+    const { clusters } = this.deps.world;
+    this.isBusy = true;
+    await this.disasters.run(disaster);
+    this.isBusy = false;
+    if (!this.stopped) for (const cluster of Object.values(clusters)) cluster.trouble();
   }
 
   /** Makes one cluster take the writes, and the other one follow it. All faults have ended. */
@@ -71,7 +85,7 @@ export class Operator {
       const other = await this.status(otherSite(this.active));
       if (own?.role !== "active" && other?.role === "active") this.active = otherSite(this.active);
       else if (own?.role === "active" && other?.role === "standby") return;
-      else if (own?.role === "active") await this.askToFollow(otherSite(this.active));
+      else if (own?.role === "active") await this.askToFollow(otherSite(this.active), this.active);
       else if (own?.role === "handed over") await this.resume(this.active);
       else if (own?.role === "standby") await this.promote(this.active, { afterLastWrite: false });
       await world.pause(500_000);
@@ -79,9 +93,9 @@ export class Operator {
   }
 
   /** As the first member says that answers. */
-  async status(site: SiteName): Promise<StandbyStatusResponse | undefined> {
+  async status(site: AnySite): Promise<StandbyStatusResponse | undefined> {
     const { world } = this.deps;
-    for (const url of this.shuffled(world.clusters[site])) {
+    for (const url of this.shuffled(world.cluster(site))) {
       try {
         return await world.client(site, [url]).standby.status({ timeoutMs: statusMs });
       } catch (error) {
@@ -117,15 +131,16 @@ export class Operator {
     },
     majority: async () => {
       const { world } = this.deps;
-      const cluster = world.clusters[this.active];
-      const next = otherSite(this.active);
+      const old = this.active;
+      const cluster = world.clusters[old];
+      const next = otherSite(old);
       cluster.calm();
       await world.pause(2_000_000);
       cluster.lose(Math.floor(cluster.urls.length / 2));
       await world.pause(3_000_000);
       const outcome = await this.promoteNow(next);
       await world.pause(3_000_000);
-      if (outcome === "promoted") await this.comeBackFenced(cluster);
+      if (outcome === "promoted") await this.comeBackFenced(old);
       else cluster.comeBack();
       if (!this.stopped) cluster.trouble();
       if (outcome === "promoted") await this.change(next);
@@ -165,15 +180,15 @@ export class Operator {
   }
 
   /** The old primary returns. As long as it can reach the new one, it must accept no write. */
-  private async comeBackFenced(old: SimulatedCluster): Promise<void> {
+  private async comeBackFenced(old: SiteName): Promise<void> {
     const { world, chronicle } = this.deps;
-    const promoted = world.clusters[otherSite(old.name)];
+    const promoted = world.clusters[otherSite(old)];
     promoted.calm();
     await world.pause(2_000_000);
     const timeline = (await this.status(promoted.name))?.histories.at(-2)?.id;
     if (timeline !== undefined) chronicle.setFence({ timeline, sinceMs: world.nowMs });
     const { epoch } = world.link;
-    old.comeBack();
+    world.clusters[old].comeBack();
     const untilMs = world.nowMs + 5_000;
     while (world.nowMs < untilMs && world.link.isSound && world.link.epoch === epoch)
       await world.pause(20_000);
@@ -196,17 +211,16 @@ export class Operator {
       await this.pause(1_000_000);
       const status = await this.status(follower.name);
       if (status?.role === "standby") return this.deps.chronicle.chosen(world.nowMs);
-      if (status !== undefined) await this.askToFollow(follower.name);
+      if (status !== undefined) await this.askToFollow(otherSite(next), next);
     }
   }
 
-  private async askToFollow(site: SiteName): Promise<void> {
+  async askToFollow(site: AnySite, primary: AnySite): Promise<void> {
     const { world } = this.deps;
-    const { clusters } = world;
-    const of = clusters[otherSite(site)].urls;
+    const of = world.cluster(primary).urls;
     world.trace.event(`operator: ${site} shall follow ${of.join()}`);
     await world
-      .client(site, clusters[site].urls)
+      .client(site, world.cluster(site).urls)
       .standby.begin(of, { timeoutMs: commandMs })
       .catch((error: unknown) => {
         unanswered(error);
@@ -231,9 +245,9 @@ export class Operator {
   private refusal = "";
 
   /** Repeats the command until the outcome is known. */
-  private async promote(site: SiteName, how: { readonly afterLastWrite: boolean }): Promise<Outcome> {
+  async promote(site: AnySite, how: { readonly afterLastWrite: boolean }): Promise<Outcome> {
     const { world, chronicle } = this.deps;
-    const cluster = world.clusters[site];
+    const cluster = world.cluster(site);
     const untilMs = world.nowMs + patienceMs;
     chronicle.promoting({ isPlanned: how.afterLastWrite });
     this.refusal = "no member answers";
@@ -241,11 +255,11 @@ export class Operator {
     while (world.nowMs < untilMs) {
       const url = this.dice.pick(cluster.urls);
       const printed = await this.type(site, url, how);
-      if (printed !== undefined) this.onPromoted(site);
+      if (printed !== undefined && site !== "c") this.onPromoted(site);
       const client = world.client(site, [url]);
       const status = await client.standby.status({ timeoutMs: statusMs }).catch(unanswered);
       if (status?.role === "active") {
-        if (printed !== undefined) chronicle.printed(printed);
+        if (printed !== undefined && !chronicle.isDiscarding) chronicle.printed(printed);
         world.trace.event(
           `operator: ${site} is promoted at revision ${status.histories.at(-2)?.lastRevision}`,
         );
@@ -261,7 +275,7 @@ export class Operator {
   }
 
   /** Returns what the command prints. */
-  private async type(site: SiteName, url: string, how: { readonly afterLastWrite: boolean }) {
+  private async type(site: AnySite, url: string, how: { readonly afterLastWrite: boolean }) {
     const { world } = this.deps;
     try {
       return await world.client(site, [url]).standby.promote(how, { timeoutMs: commandMs });
@@ -298,8 +312,4 @@ export class Operator {
     const first = this.dice.below(urls.length);
     return [...urls.slice(first), ...urls.slice(0, first)];
   }
-}
-
-function unanswered(error: unknown): undefined {
-  if (!(error instanceof QuorateClientError)) throw error;
 }

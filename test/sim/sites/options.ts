@@ -7,9 +7,11 @@ import type { PlantedSiteBug } from "./planted-bugs.js";
 /** What the members of both clusters suffer (nemesis.ts). */
 const memberFaults = ["kill", "power", "pause", "partition", "slowDisk", "stop"] as const satisfies Fault[];
 /** What happens to the link (link-faults.ts). */
-const linkFaults = ["cut", "slow", "reset"] as const;
+export const linkFaults = ["cut", "slow", "reset", "oneWay"] as const;
 /** What operators do, and what happens to a whole site (operator.ts). */
 export const chapters = ["planned", "loss", "mistake", "restart", "leaders", "majority"] as const;
+/** Rarer events, after which the fence must act or must not (disasters.ts). */
+export const disasters = ["isolation", "freeze", "force", "restore", "third", "silence"] as const;
 /** How they do it. */
 const habits = ["repeat", "forget", "compact"] as const;
 /** What a change of role meets. Like all faults they are drawn independently, so each pair meets in every fourth seed. */
@@ -18,9 +20,19 @@ const features = ["backups", "snapshots", "users", "retention"] as const;
 /** --auto-compaction-retention, with "retention". */
 export const keptRevisions = 30;
 
-export const siteFaults = [...memberFaults, ...linkFaults, ...chapters, ...habits, ...features] as const;
+export const siteFaults = [
+  ...memberFaults,
+  ...linkFaults,
+  ...chapters,
+  ...disasters,
+  ...habits,
+  ...features,
+] as const;
 export type SiteFault = (typeof siteFaults)[number];
 export type Chapter = (typeof chapters)[number];
+export type Disaster = (typeof disasters)[number];
+/** Only `--faults` chooses these. */
+const undrawn: readonly SiteFault[] = ["oneWay", ...disasters];
 
 export interface SitesOptions {
   readonly seed: number;
@@ -50,7 +62,7 @@ export type SitesOverrides = { readonly [Name in keyof SitesOptions]?: SitesOpti
 
 export function sitesOptionsOf(seed: number, overrides: SitesOverrides = {}): SitesOptions {
   const dice = Dice.of(seed, "places");
-  const faults = siteFaults.filter(() => dice.chance(0.5));
+  const faults = siteFaults.filter((fault) => !undrawn.includes(fault) && dice.chance(0.5));
   // Without any of them, there is one site that never changes.
   if (!chapters.some((chapter) => faults.includes(chapter))) faults.push(dice.pick(["planned", "loss"]));
   const options: SitesOptions = {

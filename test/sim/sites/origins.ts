@@ -14,19 +14,25 @@ const unnamed = "";
 export class Origins {
   private readonly byTag = new Map<string, string>();
   private readonly seen = new Set<string>();
+  /** By cluster: the writes since its restore, until its timeline has an id. */
+  private readonly provisional = new Map<object, string[]>();
   private firstId: string | undefined;
-  /** Called once for each timeline that begins with a promotion. `timelines` ends with it. */
+  /** Called once for each timeline that begins with a promotion, a restore or a forced cluster. `timelines` ends with it. */
   began: (timelines: readonly StoreHistory[]) => void = () => {};
 
   /** A member of a cluster that accepts writes has applied an entry. */
-  applied(text: string, timelines: readonly StoreHistory[]): void {
+  applied(text: string, timelines: readonly StoreHistory[], cluster: object): void {
     const newest = timelines.at(-1);
+    const tag = markIn.exec(text)?.[1];
+    const early = this.provisional.get(cluster) ?? [];
+    if (newest?.isProvisional === true) {
+      if (tag !== undefined && !this.byTag.has(tag)) this.provisional.set(cluster, [...early, tag]);
+    } else if (newest !== undefined) for (const one of early.splice(0)) this.byTag.set(one, newest.id);
     if (newest !== undefined && !this.seen.has(newest.id)) {
       this.seen.add(newest.id);
       this.firstId ??= newest.id;
       if (timelines.length > 1) this.began(timelines);
     }
-    const tag = markIn.exec(text)?.[1];
     if (tag !== undefined && !this.byTag.has(tag)) this.byTag.set(tag, newest?.id ?? unnamed);
   }
 

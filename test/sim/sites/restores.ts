@@ -1,6 +1,4 @@
 /** Restores snapshots and backup directories with the code of `snapshot restore`, and checks that the result is a state that a cluster had. */
-import { concatBytes } from "../../../src/base/bytes.js";
-import { silentLogger } from "../../../src/base/logger.js";
 import { finish } from "../../../src/base/steps.js";
 import { QuorateClientError } from "../../../src/client/errors.js";
 import type { ReplicatedState } from "../../../src/core/member/replicated-state.js";
@@ -11,14 +9,10 @@ import { findState, type RestoreTarget } from "../../../src/replication/backups/
 import { replayLog } from "../../../src/replication/backups/replay-log.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import type { FileBytes } from "../../../src/storage/etcd/bbolt/reader.js";
-import { sha256Bytes } from "../../../src/storage/etcd/etcd-file.js";
 import { importSnapshot } from "../../../src/storage/etcd/import-snapshot.js";
 import { restoreStore } from "../../../src/storage/etcd/restore-store.js";
 import { SnapshotError } from "../../../src/storage/etcd/snapshot-error.js";
-import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { stateOf } from "../../replication/backups/archived-member.js";
-import { fileBytes } from "../../storage/etcd/database-file.js";
-import { deps as storeDeps, options as storeOptions } from "../../storage/leveldb/fixture.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { Dice } from "../dice.js";
 import { backupDirectory, simulatedBackupDisk } from "./backup-disk.js";
@@ -26,6 +20,7 @@ import type { ProgramDeps } from "./clients.js";
 import { startMs } from "./cluster.js";
 import type { SiteName } from "./link.js";
 import { markPrefix } from "./origins.js";
+import { openStore, saveSnapshot } from "./restored-cluster.js";
 import { siteNames } from "./world.js";
 
 const snapshotEveryUs = 2_000_000;
@@ -57,13 +52,12 @@ export class Restores {
   async checkSnapshot(site: SiteName): Promise<void> {
     const { world, findings } = this.deps;
     const url = this.dice.pick(world.clusters[site].urls);
-    const { standby, maintenance } = world.client(site, [url]);
+    const client = world.client(site, [url]);
+    const { standby } = client;
     try {
       const before = await standby.status({ timeoutMs });
-      const blobs: Uint8Array[] = [];
-      for await (const { blob } of maintenance.snapshot({ timeoutMs })) blobs.push(blob);
+      const file = await saveSnapshot(client);
       const after = await standby.status({ timeoutMs });
-      const file = fileBytes(concatBytes(blobs).subarray(0, -sha256Bytes));
       const revision = revisionForEtcd(file);
       // A standby may change its store, and a member that restarts may apply entries again.
       const lowest = Math.min(Number(before.header!.revision), Number(after.header!.revision));
@@ -136,21 +130,12 @@ export class Restores {
     file: FileBytes,
     addLater: (store: RevisionStore, snapshotRecord: SnapshotRecord) => Promise<unknown>,
   ): Promise<ReplicatedState> {
-    const yieldTurn = (): Promise<void> => this.deps.world.pause(0);
-    const deps = {
-      ...storeDeps,
-      logger: silentLogger,
-      yieldTurn,
-      restAfter: yieldTurn,
-      clock: { monotonicMs: () => 0 },
-    };
+    const { world } = this.deps;
     const ordered = new MemoryOrderedStore();
-    const store = await LevelRevisionStore.open(storeOptions, { ...deps, ordered });
+    const store = await openStore(world, ordered);
     const member = { id: 1n, name: "restored", peerUrls: [], clientUrls: [], isLearner: false };
     await addLater(store, await restoreStore(file, store, [member]));
-    return stateOf(
-      await LevelRevisionStore.open(storeOptions, { ...deps, ordered: ordered.afterPowerCut() }),
-    );
+    return stateOf(await openStore(world, ordered.afterPowerCut()));
   }
 
   /** Names an acknowledged write that the state has although its history does not, or the other way round. */

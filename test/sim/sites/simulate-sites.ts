@@ -32,6 +32,7 @@ export interface SitesResult {
 
 /** Longer than the ending may take. */
 const endingUsMax = 180_000_000;
+const disasterUsMax = 300_000_000;
 
 export function simulateSites(options: SitesOptions): Promise<SitesResult> {
   return outsidePromises(() => runSites(options));
@@ -59,6 +60,8 @@ function runSites(options: SitesOptions): SitesResult {
         void actor.run();
     });
     world.until(() => false, options.durationMs * 1_000);
+    world.until(() => !operator.isBusy, disasterUsMax);
+    if (operator.isBusy) world.violated(new Error("the operator did not come to an end"));
     if (world.isOver()) return;
     trace.event("all faults have ended");
     for (const actor of [operator, ...programs, restores, users]) actor.stop();

@@ -5,12 +5,12 @@ import type { Scheduler } from "../scheduler.js";
 import type { AnyStream } from "../services.js";
 import type { Route, StreamCall } from "../stream-call.js";
 import type { Trace } from "../trace.js";
-import type { Link, SiteName } from "./link.js";
+import type { AnySite, Link, OneWay } from "./link.js";
 import type { MemberServer } from "./member-server.js";
 
 /** Who calls: a member, or a client without a simulated process. */
 export interface Seat {
-  readonly site: SiteName;
+  readonly site: AnySite;
   readonly process: MemberProcess | undefined;
 }
 
@@ -20,7 +20,7 @@ export interface WiresDeps {
   readonly link: Link;
   /** What serves clients at a URL now. */
   readonly serverAt: (url: string) => MemberServer | undefined;
-  readonly siteOf: (url: string) => SiteName | undefined;
+  readonly siteOf: (url: string) => AnySite | undefined;
 }
 
 interface OpenCall {
@@ -75,16 +75,24 @@ export class Wires {
       return Promise.resolve(standing.server.process);
     return new Promise((resolve) => {
       this.after(timeoutMs * 1_000, seat, () => resolve(undefined));
-      if (to === undefined) return;
+      const obstacle = this.obstacle(seat, url);
+      if (to === undefined || obstacle === "dropped") return;
       const bytes = utf8Bytes(url).length;
       this.travel({ from: seat.site, to, bytes }, undefined, () => {
-        const server = serverAt(url);
+        const server = obstacle === undefined ? serverAt(url) : undefined;
         this.travel({ from: to, to: seat.site, bytes }, seat.process, () => {
           if (server !== undefined) known.set(url, { server, epoch: link.epoch });
           resolve(server?.process);
         });
       });
     });
+  }
+
+  /** Why a member cannot open a connection to `url`, although the link works. */
+  obstacle({ site, process }: Seat, url: string): OneWay["how"] | undefined {
+    const { link, siteOf } = this.deps;
+    const isBlocked = process !== undefined && link.oneWay?.blocked === site && siteOf(url) !== site;
+    return isBlocked ? link.oneWay?.how : undefined;
   }
 
   methodAt(process: MemberProcess, path: string): AnyStream {
@@ -102,7 +110,7 @@ export class Wires {
   }
 
   private travel(
-    { from, to, bytes }: { readonly from: SiteName; readonly to: SiteName; readonly bytes: number },
+    { from, to, bytes }: { readonly from: AnySite; readonly to: AnySite; readonly bytes: number },
     process: MemberProcess | undefined,
     arrive: () => void,
   ): void {

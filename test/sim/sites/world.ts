@@ -9,7 +9,7 @@ import { Trace } from "../trace.js";
 import { type Violation, violationOf } from "../violation.js";
 import { type ClusterDeps, SimulatedCluster, startMs } from "./cluster.js";
 import { SimulatedConnection } from "./connection.js";
-import { Link, type SiteName } from "./link.js";
+import { type AnySite, Link, type SiteName } from "./link.js";
 import type { SitesOptions } from "./options.js";
 import { Origins } from "./origins.js";
 import { Wires } from "./wires.js";
@@ -24,6 +24,7 @@ export class World {
   readonly link: Link;
   readonly wires: Wires;
   readonly clusters: Record<SiteName, SimulatedCluster>;
+  third: SimulatedCluster | undefined;
   violation: Violation | undefined;
   private readonly deps: ClusterDeps;
 
@@ -39,13 +40,14 @@ export class World {
     const link = new Link(scheduler);
     this.link = link;
     const clusterAt = (url: string): SimulatedCluster | undefined =>
-      siteNames.map((name) => this.clusters[name]).find(({ urls }) => urls.includes(url));
+      this.all.find(({ urls }) => urls.includes(url));
     this.wires = new Wires({
       scheduler,
       trace,
       link,
       serverAt: (url) => clusterAt(url)?.serverAt(url),
-      siteOf: (url) => clusterAt(url)?.name,
+      // Also of a member that no longer exists.
+      siteOf: (url) => this.all.find(({ name }) => url.startsWith(`http://${name}`))?.name,
     });
     const { coverage } = this;
     this.deps = {
@@ -64,28 +66,42 @@ export class World {
     };
   }
 
+  private get all(): readonly SimulatedCluster[] {
+    const { a, b } = this.clusters;
+    return this.third === undefined ? [a, b] : [a, b, this.third];
+  }
+
+  cluster(name: AnySite): SimulatedCluster {
+    return name === "c" ? this.third! : this.clusters[name];
+  }
+
   /** Ends a cluster for ever, and starts one with empty disks at its addresses. */
   replace(name: SiteName): SimulatedCluster {
-    this.clusters[name].calm();
-    this.clusters[name].lose();
-    // With the same seed, it would draw the same id for its timeline.
-    const { seed } = this.options[name];
-    const options = {
-      ...this.options[name],
-      seed: Dice.of(seed, `replaced at ${this.nowMs}`).below(2 ** 31),
-    };
-    const next = new SimulatedCluster(name, options, this.deps);
-    this.clusters[name] = next;
+    const next = this.renew(name);
     next.start();
     return next;
   }
 
+  /** Ends the cluster of a site for ever. Returns one with empty disks at its addresses, which has not started. */
+  renew(name: AnySite, members?: number): SimulatedCluster {
+    const old = name === "c" ? this.third : this.clusters[name];
+    old?.calm();
+    old?.lose();
+    const usual = this.options[name === "c" ? "b" : name];
+    // With the same seed, it would draw the same id for its timeline.
+    const seed = Dice.of(usual.seed, `${name} replaced at ${this.nowMs}`).below(2 ** 31);
+    const next = new SimulatedCluster(name, { ...usual, seed, members: members ?? usual.members }, this.deps);
+    if (name === "c") this.third = next;
+    else this.clusters[name] = next;
+    return next;
+  }
+
   /** For a program in this site. */
-  client(site: SiteName, endpoints: readonly string[]): QuorateClient {
+  client(site: AnySite, endpoints: readonly string[]): QuorateClient {
     return new QuorateClient(this.connection(site, endpoints));
   }
 
-  connection(site: SiteName, endpoints: readonly string[]): SimulatedConnection {
+  connection(site: AnySite, endpoints: readonly string[]): SimulatedConnection {
     return new SimulatedConnection(endpoints, { site, process: undefined }, this.wires);
   }
 
@@ -123,7 +139,6 @@ export class World {
       return;
     }
     trace.note(scheduler.nowUs, Number(owner.machine.id));
-    const { a, b } = this.clusters;
-    (a.has(owner) ? a : b).afterEvent(owner);
+    this.all.find((cluster) => cluster.has(owner))?.afterEvent(owner);
   }
 }

@@ -1,4 +1,4 @@
-/** Stories of two sites, one a file. Each is a promise of the manual (docs/recover/standby.md). If one fails, somebody loses a write on a bad day. */
+/** Stories of two sites, one a file. Each is a promise of the manual (docs/recover/failover.md). If one fails, somebody loses a write on a bad day. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";

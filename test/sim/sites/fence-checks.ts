@@ -1,0 +1,94 @@
+/**
+ * Judges the fence (docs/recover/fencing.md) from beside each site, as its clients and its monitoring see it. During a check the members
+ * suffer no faults, and the link does not change.
+ */
+import type { ProgramDeps } from "./clients.js";
+import type { Commands } from "./commands.js";
+import { unanswered } from "./connection.js";
+import type { AnySite } from "./link.js";
+
+/** Two sites that can talk know each other's timeline after this time. It includes an election and the pause between two connection attempts. */
+const noticeMs = 15_000;
+/** A primary that cannot ask accepts writes after this time. It includes an election. */
+const fenceMs = 10_000;
+/** And it still does so after this time. */
+const steadyMs = 6_000;
+const lookEveryUs = 100_000;
+const timeoutMs = 1_000;
+
+export class FenceChecks {
+  constructor(private readonly deps: ProgramDeps & { readonly operator: Pick<Commands, "status"> }) {}
+
+  /**
+   * `old` has just returned, and `next` has replaced it. If `old` can ask at once, it must accept no write at all. Otherwise it must stop
+   * within the bound. `next` must serve all the time.
+   */
+  async expectStopped(old: AnySite, next: AnySite, how: { readonly canAskAtOnce: boolean }): Promise<void> {
+    const { world, findings, operator } = this.deps;
+    let hasAccepted = false;
+    await this.within(noticeMs, async () => {
+      hasAccepted ||= await this.acceptsWrites(old);
+      return ((await operator.status(old))?.role ?? "active") !== "active";
+    });
+    // The member that has answered may have been the first to know.
+    await world.pause(1_000_000);
+    if (await this.acceptsWrites(old))
+      findings.add("stopped", `${old} still accepts writes, although ${next} has replaced it`);
+    else if (hasAccepted && how.canAskAtOnce)
+      findings.add(
+        "fenced",
+        `${old} has accepted a write, although it could ask whether ${next} has replaced it`,
+      );
+    await this.expectNoticed(old, next);
+    if (!(await this.within(fenceMs, () => this.acceptsWrites(next))))
+      findings.add("service", `${next} accepts no writes since ${old}, which it has replaced, is back`);
+  }
+
+  /** Both sites run. Neither is known to be the successor of the other. */
+  async expectNoticed(one: AnySite, other: AnySite): Promise<void> {
+    const { findings, operator } = this.deps;
+    const isNoticed = await this.within(noticeMs, async () => {
+      const seen = [await operator.status(one), await operator.status(other)];
+      if (seen.some((status) => status !== undefined && status.role !== "active")) return true;
+      return seen.every((status) => (status?.rivals.length ?? 0) > 0);
+    });
+    if (!isNoticed && (await this.acceptsWrites(one)) && (await this.acceptsWrites(other)))
+      findings.add("noticed", `${one} and ${other} both accept writes, and they do not both report it`);
+  }
+
+  /** The primary has just returned, and nobody has replaced it. */
+  async expectService(site: AnySite): Promise<void> {
+    const { findings } = this.deps;
+    if (!(await this.within(fenceMs, () => this.acceptsWrites(site, "all"))))
+      return findings.add("service", `${site} accepts no writes ${fenceMs} ms after its return`);
+    if (await this.within(steadyMs, async () => !(await this.acceptsWrites(site, "all"))))
+      findings.add("service", `${site} has accepted writes, and rejects them again`);
+  }
+
+  /** The primary has been unable to ask its standby for as long as `expectService` takes. */
+  expectRisk(site: AnySite): void {
+    const { world, findings } = this.deps;
+    const cluster = world.cluster(site);
+    if (!cluster.urls.some((url) => cluster.serverAt(url)?.reportsRisk))
+      findings.add("at risk", `${site} cannot ask its standby, and its metrics show no risk`);
+  }
+
+  /** Sends each member a write that changes nothing, so that the other checks see no revision for it. */
+  private async acceptsWrites(site: AnySite, members: "any" | "all" = "any"): Promise<boolean> {
+    const { world } = this.deps;
+    const write = (url: string) =>
+      world.client(site, [url]).kv.delete("absent", { timeoutMs }).catch(unanswered);
+    const accepted = (await Promise.all(world.cluster(site).urls.map(write))).map(
+      (answer) => answer !== undefined,
+    );
+    return members === "any" ? accepted.includes(true) : !accepted.includes(false);
+  }
+
+  /** Returns whether `isReached` was true in time. */
+  async within(limitMs: number, isReached: () => Promise<boolean>): Promise<boolean> {
+    const { world } = this.deps;
+    for (const untilMs = world.nowMs + limitMs; world.nowMs < untilMs; await world.pause(lookEveryUs))
+      if (await isReached()) return true;
+    return false;
+  }
+}
