@@ -68,9 +68,14 @@ test("the page brings a cluster back that has lost two of three members", async 
   await rm(members[2]!.dataDir, { recursive: true });
   const returning = `${members[1]!.dataDir}-old`;
   await runToEnd("mv", [members[1]!.dataDir, returning]);
+  await running.get(0)!.kill();
+  running.set(0, startMember(requireOurBinary(), members[0]!, { members, extraArgs: [] }).process);
+  await expect.poll(() => client.maintenance.status().catch(() => undefined)).toBeDefined();
 
   let output = "";
-  for (const command of commandsOf("recover/lost-quorum.md")) output += await run(command);
+  // This cluster has no standby (lost-majority-standby.test.ts).
+  const commands = commandsOf("recover/lost-quorum.md").filter(({ text }) => !text.includes(" standby "));
+  for (const command of commands) output += await run(command);
   expect(output).toContain("key/10");
   expect(output.match(/is healthy/g)).toHaveLength(3);
   expect(existsSync(`${members[0]!.dataDir}.copy`)).toBe(true);

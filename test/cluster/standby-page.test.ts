@@ -1,6 +1,6 @@
 /**
- * Types the commands of docs/recover/standby.md at two sites, as an operator does on the worst day. If this fails, a page is wrong that is read when
- * nobody has time.
+ * Types the commands of the standby's pages in docs/recover at two sites, as an operator does on the worst day. If this fails, a page is wrong
+ * that is read when nobody has time.
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -54,9 +54,9 @@ function adapted({ text }: PageCommand): string {
 }
 
 /** Types all commands of a section, each until it works: the page says when that is. */
-async function type(heading: string): Promise<string> {
+async function type(heading: string, page = "failover"): Promise<string> {
   let output = "";
-  for (const command of commandsOf("recover/standby.md", heading)) {
+  for (const command of commandsOf(`recover/${page}.md`, heading)) {
     const text = adapted(command);
     if (command.text.startsWith("bin/etcd ")) {
       running.set(
@@ -96,8 +96,10 @@ async function valueAt(client: QuorateClient, key: string): Promise<string | und
 test("the page starts a standby, runs a drill, and brings both sites through a failover and a split brain", async () => {
   await startFirst("active");
   await first.kv.put("a", "1");
-  await type("Start a standby");
-  expect(await type("Writes that must survive")).toContain("the standby has revision".toUpperCase());
+  await type("Start a standby", "standby");
+  expect(await type("Writes that must survive", "standby-clients")).toContain(
+    "the standby has revision".toUpperCase(),
+  );
   expect(await valueAt(second, "payment/17")).toBe("done");
   expect(await type("Drill")).toContain("promoted");
   await running.get(plan.members[2]!)!.kill();

@@ -68,7 +68,7 @@ export const errorsPage = page(
   "Errors and exit codes",
   "## Errors of the API",
   `These are etcd's errors, with its texts and status codes. As in etcd, the Lock and Election services return them with the code Unknown.
-The errors of our own [limits](limits.md) and of a [standby](../recover/standby.md) are on those pages.`,
+The errors of our own [limits](limits.md) and of a [standby](../recover/standby-clients.md) are on those pages.`,
   table(["Message", "gRPC code", "HTTP status", "What to do"], errors),
   "## Exit codes of commands",
   "For `quorate`, `etcdctl` and `etcdutl`. If `lock` runs a program that fails, it exits with that program's code.",
