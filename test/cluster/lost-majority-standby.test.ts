@@ -50,7 +50,7 @@ test("the page keeps a confirmed write that only the standby has", async () => {
   const [compare] = commandsOf("recover/lost-quorum.md", "2. Compare");
   const text = onPlan(compare!, plan).replace("10.1.0.1:2379", clientEndpoint(standby));
   const { stdout } = await runToEnd("bash", ["-c", `${text} -w json`]);
-  const [own, theirs] = JSON.parse(stdout) as { readonly revision: number }[];
+  const [own, theirs] = JSON.parse(stdout).status as { readonly revision: number }[];
   expect(theirs!.revision).toBeGreaterThan(own!.revision);
 
   await atStandby.standby.promote();

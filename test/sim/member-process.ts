@@ -74,7 +74,6 @@ export interface ProcessDeps {
   readonly observed: (process: MemberProcess, effects: Effects) => void;
 }
 
-const clusterId = 1n;
 /** Short, so that some requests are still under way when the member stops. */
 const drainUs = 5_000;
 
@@ -303,7 +302,7 @@ export class MemberProcess implements Process {
   }
 }
 
-export function logMetadataOf({ id }: Machine): Uint8Array {
+export function logMetadataOf({ id, clusterId = 1n }: Machine): Uint8Array {
   return encodeIdentity({ clusterId, memberId: id }, id.toString(16));
 }
 

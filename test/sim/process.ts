@@ -28,6 +28,8 @@ export interface Machine {
   readonly book: LogBook;
   /** The founding members of the cluster. Undefined if this member joins a running cluster. */
   readonly founders: readonly Founder[] | undefined;
+  /** Absent where there is only one cluster. */
+  clusterId?: bigint;
   /** True if the next start has --force-new-cluster. */
   isForced?: boolean;
 }

@@ -88,8 +88,11 @@ export class SimulatedCluster {
       violated,
     });
     this.machines = machines;
-    // Both places keep their clocks right, or the age of a standby would mean nothing.
-    for (const { machine } of machines.places.values()) machine.clock.wallMs = startMs;
+    for (const { machine } of machines.places.values()) {
+      machine.clusterId = firstIds[name];
+      // All sites keep their clocks right, or the age of a standby would mean nothing.
+      machine.clock.wallMs = startMs;
+    }
     const processOf = (id: MemberId): MemberProcess | undefined => machines.processOf(id);
     const dice = Dice.of(options.seed, `network ${name}`);
     this.network = new Network({ scheduler, dice, coverage, trace, processOf });
