@@ -144,8 +144,9 @@ export const causes: readonly Cause[] = [
     },
   },
   {
-    name: "a split brain",
-    alerts: ["SplitBrain critical"],
+    // The primary is demoted at once, so no split brain lasts, and the promoted site has no standby.
+    name: "a promotion beside a running primary",
+    alerts: ["FailoverAtRisk warning"],
     begin: async ({ victims, standby }) => {
       await using client = standby.connect();
       await client.standby.promote();

@@ -120,7 +120,6 @@ groups:
 
       - alert: FailoverAtRisk
         expr: quorate_standby_failover_risks{job="quorate"} > 0
-        for: 10m
         labels: { severity: warning }
         annotations:
           summary: "A failover or a failback would fail. Run quorate why at {{ $labels.instance }}."

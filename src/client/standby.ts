@@ -4,6 +4,8 @@ import {
   StandbyBeginResponse,
   StandbyConfirmRequest,
   StandbyConfirmResponse,
+  StandbyFenceRequest,
+  StandbyFenceResponse,
   StandbyFollowRequest,
   StandbyFollowResponse,
   StandbyHandOverRequest,
@@ -37,6 +39,7 @@ const methods = {
   promote: clientMethod(`${service}/StandbyPromote`, "write", StandbyPromoteRequest, StandbyPromoteResponse),
   begin: clientMethod(`${service}/StandbyBegin`, "write", StandbyBeginRequest, StandbyBeginResponse),
   confirm: clientMethod(`${service}/StandbyConfirm`, "read", StandbyConfirmRequest, StandbyConfirmResponse),
+  fence: clientMethod(`${service}/StandbyFence`, "write", StandbyFenceRequest, StandbyFenceResponse),
   wait: clientMethod(`${service}/StandbyWait`, "read", StandbyWaitRequest, StandbyWaitResponse),
 };
 
@@ -114,9 +117,17 @@ export class StandbyCalls {
     return response;
   }
 
-  /** Makes this cluster forget the site that has one of these client URLs, because it is gone for good. A standby that reconnects is known again. */
-  async forget(endpoints: readonly string[], options: CallOptions = {}): Promise<void> {
-    await this.confirm({ history: "", revision: 0n, left: [...endpoints] }, options);
+  /**
+   * Makes this cluster forget the site that has one of these client URLs, because it is gone for good. A standby that reconnects is known
+   * again. Resolves with false if the cluster knows no such site.
+   */
+  async forget(endpoints: readonly string[], options: CallOptions = {}): Promise<boolean> {
+    return !(await this.confirm({ history: "", revision: 0n, left: [...endpoints] }, options)).isUnknown;
+  }
+
+  /** A site tells its state. This cluster is demoted if that site has replaced it. */
+  fence(request: StandbyFenceRequest, options: CallOptions = {}): Promise<StandbyFenceResponse> {
+    return this.connection.unary(methods.fence, request, options);
   }
 
   /** A standby says what it has on its disks. */

@@ -236,7 +236,7 @@ export interface BusyName {
 
 /** Revisions of two clusters are the same only as far as both share a timeline, which this message describes. A restored backup has a new one. */
 export interface StoreHistory {
-  /** Random. */
+  /** Random. After a promotion, a hyphen and its Unix time in ms follow. */
   id: string;
   /** The last revision of this timeline, and its Unix time in ms, if another one came after it. */
   lastRevision: bigint;
@@ -396,6 +396,24 @@ export interface StandbyStatusResponse {
   quotaBytes: bigint;
   /** Changes with the users and roles; 0 while authentication is off. The other site then tries its login again. */
   authRevision: bigint;
+  /** Changes whenever the member waits for the state of the other sites. They answer with StandbyFence. */
+  round: bigint;
+  /** The cluster was restored, has --standby-of, and has no write on its new timeline. That timeline then replaces no other one. */
+  yields: boolean;
+}
+
+export interface StandbyFenceRequest {
+  /** Of the caller. */
+  status:
+    | StandbyStatusResponse
+    | undefined;
+  /** Client URLs of the caller's cluster. */
+  endpoints: string[];
+  /** The round of the called member that this answers; 0: none. */
+  round: bigint;
+}
+
+export interface StandbyFenceResponse {
 }
 
 /** Diverged writes: those that only one cluster had when it began to follow another one. Each member has saved them in a file. */
@@ -459,6 +477,8 @@ export interface StandbyConfirmRequest {
 }
 
 export interface StandbyConfirmResponse {
+  /** The cluster knows no site with a URL of `left`. */
+  isUnknown: boolean;
 }
 
 export interface StandbyWaitRequest {
@@ -3466,6 +3486,8 @@ function createBaseStandbyStatusResponse(): StandbyStatusResponse {
     nowMs: 0n,
     quotaBytes: 0n,
     authRevision: 0n,
+    round: 0n,
+    yields: false,
   };
 }
 
@@ -3542,6 +3564,15 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
         throw new globalThis.Error("value provided for field message.authRevision of type uint64 too large");
       }
       writer.uint32(128).uint64(message.authRevision);
+    }
+    if (message.round !== 0n) {
+      if (BigInt.asUintN(64, message.round) !== message.round) {
+        throw new globalThis.Error("value provided for field message.round of type uint64 too large");
+      }
+      writer.uint32(136).uint64(message.round);
+    }
+    if (message.yields !== false) {
+      writer.uint32(144).bool(message.yields);
     }
     return writer;
   },
@@ -3687,6 +3718,128 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
             message.authRevision = reader.uint64() as bigint;
             continue;
           }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.round = reader.uint64() as bigint;
+            continue;
+          }
+          case 18: {
+            if (tag !== 144) {
+              break;
+            }
+
+            message.yields = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStandbyFenceRequest(): StandbyFenceRequest {
+  return { status: undefined, endpoints: [], round: 0n };
+}
+
+export const StandbyFenceRequest: MessageFns<StandbyFenceRequest> = {
+  encode(message: StandbyFenceRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.status !== undefined) {
+      StandbyStatusResponse.encode(message.status, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.endpoints) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.round !== 0n) {
+      if (BigInt.asUintN(64, message.round) !== message.round) {
+        throw new globalThis.Error("value provided for field message.round of type uint64 too large");
+      }
+      writer.uint32(24).uint64(message.round);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StandbyFenceRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStandbyFenceRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.status = StandbyStatusResponse.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.endpoints.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.round = reader.uint64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStandbyFenceResponse(): StandbyFenceResponse {
+  return {};
+}
+
+export const StandbyFenceResponse: MessageFns<StandbyFenceResponse> = {
+  encode(_: StandbyFenceResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StandbyFenceResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStandbyFenceResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -4221,11 +4374,14 @@ export const StandbyConfirmRequest: MessageFns<StandbyConfirmRequest> = {
 };
 
 function createBaseStandbyConfirmResponse(): StandbyConfirmResponse {
-  return {};
+  return { isUnknown: false };
 }
 
 export const StandbyConfirmResponse: MessageFns<StandbyConfirmResponse> = {
-  encode(_: StandbyConfirmResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: StandbyConfirmResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.isUnknown !== false) {
+      writer.uint32(8).bool(message.isUnknown);
+    }
     return writer;
   },
 
@@ -4242,6 +4398,14 @@ export const StandbyConfirmResponse: MessageFns<StandbyConfirmResponse> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.isUnknown = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -5875,6 +6039,15 @@ export const StandbyDefinition = {
       requestType: StandbyWaitRequest as typeof StandbyWaitRequest,
       requestStream: false,
       responseType: StandbyWaitResponse as typeof StandbyWaitResponse,
+      responseStream: false,
+      options: {},
+    },
+    /** At any cluster: another site tells its state. The cluster is demoted if that site has replaced it. */
+    standbyFence: {
+      name: "StandbyFence",
+      requestType: StandbyFenceRequest as typeof StandbyFenceRequest,
+      requestStream: false,
+      responseType: StandbyFenceResponse as typeof StandbyFenceResponse,
       responseStream: false,
       options: {},
     },

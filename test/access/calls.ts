@@ -221,6 +221,7 @@ export const samples: Readonly<Record<Exclude<MethodPath, PeerPath>, Sample>> = 
   "/quorate.v1.Standby/StandbyPromote": { needs: "admin", request: {}, isStopped: true },
   "/quorate.v1.Standby/StandbyBegin": { needs: "admin", request: {}, fails: /name the client URLs/ },
   "/quorate.v1.Standby/StandbyConfirm": { needs: "admin", request: {} },
+  "/quorate.v1.Standby/StandbyFence": { needs: "admin", request: {} },
   "/quorate.v1.Standby/StandbyTokenUser": { needs: "nothing", request: {} },
   "/quorate.v1.Standby/StandbyWait": {
     needs: "name",

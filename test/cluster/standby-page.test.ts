@@ -118,9 +118,8 @@ test("the page starts a standby, runs a drill, and brings both sites through a f
   await second.standby.begin([clientEndpoint(plan.members[0]!)]);
   await expect.poll(() => valueAt(second, "a")).toBe("3");
   await second.standby.promote();
-  await first.kv.put("a", "of the first site");
+  await expect.poll(async () => (await first.standby.status()).role).toBe("handed over");
   await second.kv.put("a", "of the second site");
   await type("Split brain");
   await expect.poll(() => valueAt(first, "a")).toBe("of the second site");
-  expect((await first.standby.status()).givenUp?.count).toBe(1n);
 });

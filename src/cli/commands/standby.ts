@@ -193,7 +193,12 @@ const resumeCommand: Subcommand = {
   summary: "Lets a demoted or fenced primary accept writes again",
   description: `Lets a demoted or fenced cluster accept writes again. It asks the other site first, and is refused if that one is a primary.
 If the other site does not answer, make sure yourself that it accepts no writes.`,
-  flags: [switchFlag("force", "resume although the other site is a primary; this causes a split brain")],
+  flags: [
+    switchFlag(
+      "force",
+      "resume although the other site is a primary; that one is demoted when it learns of it",
+    ),
+  ],
   async run(context) {
     if (context.positional.length > 0) throw badArguments("standby resume command requires no arguments");
     const session = await context.session();
@@ -206,11 +211,15 @@ const forgetCommand: Subcommand = {
   use: "forget <client URLs>",
   summary: "Forgets a site that is gone for good",
   description: `A cluster remembers its standbys and its former primary. It asks them after a start whether they were promoted, and
-'quorate why' reports one that it cannot reach. This ends both for the site with one of these URLs.`,
+'quorate why' reports one that it cannot reach. This ends both for the site with one of these URLs, and fails if there is none.`,
   async run(context) {
     const endpoints = urlsIn(context.positional, "forget");
     const session = await context.session();
-    await session.client().standby.forget(endpoints);
+    if (!(await session.client().standby.forget(endpoints)))
+      throw new CliFailure(
+        ExitCode.Error,
+        `this cluster knows no site at ${endpoints.join(",")}: it is forgotten already, or 'quorate why' names it by another URL`,
+      );
     session.printer.print({
       kind: "done",
       text: `Forgot ${endpoints.join(",")}`,

@@ -92,7 +92,8 @@ export function startTimeline(
     : withSite(record.relatedSites, record.others);
   const remembered = isPractice ? { timelines: [], relatedSites: [] } : { timelines, relatedSites };
   kept.update({ role: { kind: "primary" }, others: [], ...remembered });
-  store.leaveOut(gapsIn(timelines));
+  // As after a restart: a drill has no gaps, because it forgets its timelines.
+  store.leaveOut(gapsIn(remembered.timelines));
   if (first !== 0) store.raise(first);
 }
 

@@ -67,7 +67,8 @@ export function commonPosition(own: History, others: readonly Timeline[]): Posit
   return undefined;
 }
 
-function endOf({ lastRevision }: Timeline): Revision {
+/** Infinity for the current timeline. */
+export function endOf({ lastRevision }: Timeline): Revision {
   return lastRevision === 0n ? Number.POSITIVE_INFINITY : Number(lastRevision);
 }
 

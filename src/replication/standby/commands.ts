@@ -19,10 +19,13 @@ import { administration } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Conditions } from "./conditions.js";
+import { type Fence, replaces, type SiteState } from "./fence.js";
+import { standbyLimits } from "./limits.js";
 import { promoteWithGap, type TimelineDeps } from "./new-timeline.js";
-import { primaryAmong, survey, tryLogin, withRemedy } from "./other-site.js";
+import { otherPrimaryAmong, tryLogin, withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import { nameTimeline } from "./primary.js";
+import type { Probe } from "./probe.js";
 import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
 import type { Source } from "./source.js";
@@ -32,13 +35,14 @@ import type { Switchover } from "./switchover.js";
 
 /** For each call to the other cluster. */
 const timeoutMs = 3_000;
-/** A fence lifts sooner, unless TLS fails. */
-const fenceMsMax = 4_500;
 
 export interface CommandsDeps extends TimelineDeps, Pick<StandbyPorts, "connect"> {
   readonly conditions: Conditions;
   readonly roles: RoleMachine;
   readonly source: Source;
+  readonly own: () => SiteState;
+  readonly fence: Pick<Fence, "nextTimelineId">;
+  readonly probe: Pick<Probe, "ask">;
   readonly status: Pick<StandbyStatus, "lag">;
   readonly replicator: Pick<Replicator, "primaryRevision">;
   readonly switchover: Pick<Switchover, "demotePrimary">;
@@ -76,7 +80,7 @@ export class StandbyCommands {
     { afterLastWrite, isPractice }: StandbyPromoteRequest,
     caller: Caller,
   ): Promise<StandbyPromoteResponse> {
-    const { member, random, status, replicator, switchover } = this.deps;
+    const { member, fence, status, replicator, switchover } = this.deps;
     await member.requests.linearize(caller);
     const { follows, isPartial } = member.access.standby;
     if (isPartial) throw refused("FailedPrecondition", "this standby has not completed its full resync yet");
@@ -90,11 +94,16 @@ export class StandbyCommands {
     if (isPractice || this.options.isPractice) return this.promoteDrill(caller);
     if (afterLastWrite) {
       if (!(await switchover.demotePrimary(caller))) return this.promotedBefore();
-      const value = { history: randomId(random), firstRevision: 0n, isPractice: false };
+      const value = { history: fence.nextTimelineId(), firstRevision: 0n, isPractice: false };
       await writeStep(member, { $case: "promotion", value }, caller);
     } else {
       const revision = Math.max(member.header().revision, replicator.primaryRevision);
-      await promoteWithGap(this.deps, { revision, ageMs: status.lag().ageMs }, caller);
+      await promoteWithGap(
+        this.deps,
+        fence.nextTimelineId(),
+        { revision, ageMs: status.lag().ageMs },
+        caller,
+      );
     }
     return this.promoted({ wasPromoted: false });
   }
@@ -102,14 +111,14 @@ export class StandbyCommands {
   /** Succeeds only at a cluster that accepts writes. */
   private async promotedBefore(): Promise<StandbyPromoteResponse> {
     const { member, conditions, roles } = this.deps;
-    await conditions.until(() => roles.role.kind !== "fenced", { limitMs: fenceMsMax });
+    await conditions.until(() => roles.role.kind !== "fenced", { limitMs: 1.5 * standbyLimits.fenceMsMax });
     const { isDemoted, others, timelines } = member.access.standby;
     const nothing = "this cluster follows no other one, so there is nothing to promote";
     const resume = "to let it accept writes again: quorate standby resume";
     if (isDemoted)
       throw refused("FailedPrecondition", `${nothing}; it has handed over to ${others.join(",")}; ${resume}`);
     if (roles.role.kind === "fenced")
-      throw refused("FailedPrecondition", `${nothing}; it cannot ask whether it was replaced; ${resume}`);
+      throw refused("FailedPrecondition", `${nothing}; it still asks whether it was replaced`);
     if (!roles.acceptsWrites || !wasPromoted(timelines)) throw refused("FailedPrecondition", nothing);
     return this.promoted({ wasPromoted: true });
   }
@@ -135,23 +144,28 @@ export class StandbyCommands {
   }
 
   private async follow({ endpoints }: StandbyBeginRequest, caller: Caller): Promise<StandbyBeginResponse> {
-    const { member, connect } = this.deps;
+    const { member, roles, connect, own } = this.deps;
     if (endpoints.length === 0)
       throw refused("InvalidArgument", "name the client URLs of a cluster to follow");
     await member.requests.linearize(caller);
     try {
       await using other = connect(endpoints);
       await tryLogin(other, timeoutMs);
-      const { role, histories, others } = await other.standby.status({ timeoutMs });
+      const status = await other.standby.status({ timeoutMs });
+      const { role, histories, others } = status;
       if (role === "standby") throw writesElsewhere({ others, follows: true });
       this.checkRelated(histories);
       const diverged = this.divergedRevision(histories);
-      // Before clients are sent there. The few writes that come meanwhile fall into the gap, too.
-      if (role === "active") await reportDiverged(other, diverged);
-      await beginToFollow(this.deps, { endpoints, theirs: histories }, caller);
       const urls = clientUrlsOf(member);
+      // It may learn at any moment that it was replaced, and then both would stop. So it stops now, and resumes on a timeline that wins.
+      const mustStop =
+        role === "active" && roles.role.kind === "primary" && replaces(own(), { status, urls: endpoints });
+      if (mustStop) await other.standby.handOver(urls, { timeoutMs });
+      // Before clients are sent there. The few writes that come meanwhile fall into the gap, too.
+      else if (role === "active") await reportDiverged(other, diverged);
+      await beginToFollow(this.deps, { endpoints, theirs: histories }, caller);
       // It had handed over to this cluster, which is now its standby.
-      if (role === "handed over" && others.some((url) => urls.includes(url))) {
+      if (mustStop || (role === "handed over" && others.some((url) => urls.includes(url)))) {
         await other.standby.handOver([], { force: true, timeoutMs });
         await reportDiverged(other, diverged);
       }
@@ -186,14 +200,19 @@ export class StandbyCommands {
     request: StandbyHandOverRequest,
     caller: Caller,
   ): Promise<StandbyHandOverResponse> {
-    const { member, clock, roles } = this.deps;
+    const { member, clock, roles, fence } = this.deps;
     const { successors, id, isFinal, force = false } = request;
     const isResume = successors.length === 0 && id === "";
     await nameTimeline(this.deps);
     if (isResume && !force && !roles.acceptsWrites) await this.checkNoOtherPrimary();
     if (isResume && roles.role.kind === "demoted") {
       // The other cluster may have given out the next revisions.
-      await promoteWithGap(this.deps, { revision: member.header().revision, ageMs: 0 }, caller);
+      await promoteWithGap(
+        this.deps,
+        fence.nextTimelineId(),
+        { revision: member.header().revision, ageMs: 0 },
+        caller,
+      );
     } else {
       const value = { successors, id, isFinal, atMs: BigInt(clock.nowMs()), ofHistory: "" };
       await writeStep(member, { $case: "handOver", value }, caller);
@@ -204,14 +223,8 @@ export class StandbyCommands {
 
   /** A site that does not answer is lost, for all that the operator and this cluster know. */
   private async checkNoOtherPrimary(): Promise<void> {
-    const { member, roles } = this.deps;
-    const { answers } = await survey([...roles.primaryEndpoints, ...roles.otherSites], this.deps);
-    const own = member.timelines.history;
-    const forks = answers.filter(
-      ({ status: { histories } }) =>
-        histories.at(-1)?.id !== own.timelines.at(-1)?.id && commonPosition(own, histories) !== undefined,
-    );
-    const other = primaryAmong(forks).join(",");
+    const { member, probe } = this.deps;
+    const other = otherPrimaryAmong(await probe.ask(), member.access.standby.timelines).join(",");
     if (other === "") return;
     const advice = shell`to make this one its standby: quorate standby follow ${other}`;
     const text = `the cluster at ${other} is a primary, so resuming here would cause a split brain`;

@@ -2,7 +2,7 @@
 import type { Clock } from "../../core/ports/clock.js";
 
 export interface WaitLimits {
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
   readonly limitMs?: number;
 }
 

@@ -11,18 +11,20 @@ import type { Extension, ExtensionInstance, MemberExtensionContext } from "../..
 import { StandbyCommands } from "./commands.js";
 import { Conditions } from "./conditions.js";
 import { DirectorySource } from "./directory-source.js";
+import { Fence, type SiteState } from "./fence.js";
 import { type StandbyPorts, serverPorts } from "./ports.js";
 import { Primary } from "./primary.js";
 import { forwardingOf } from "./primary-link.js";
 import { PrimaryTokens, tokenUserMethod } from "./primary-tokens.js";
 import { Probe } from "./probe.js";
 import { Replicator } from "./replicator.js";
+import { Risks } from "./risks.js";
 import { RoleMachine, type Tasks } from "./role-machine.js";
 import { type Forwarding, StandbyPolicy } from "./routing-policy.js";
 import { readStandbySettings, standbyFlags } from "./settings.js";
 import { ClusterSource, type Remembered, type Source, type SourceSettings } from "./source.js";
 import { StandbyStatus, standbyMetrics } from "./status.js";
-import { checkUrlLists } from "./steps.js";
+import { checkUrlLists, clientUrlsOf, isUrl } from "./steps.js";
 import { Switchover } from "./switchover.js";
 import type { Flag } from "./transition.js";
 import { Verification } from "./verification.js";
@@ -83,10 +85,11 @@ export function standbyInstance(
         ? reporting(method, () => parts?.status.troubles() ?? [])
         : method,
     methods: (context) => {
-      const { primary, status, commands } = partsOn(context);
+      const { primary, status, commands, probe } = partsOn(context);
       return [
         ...primary.methods,
         status.method,
+        probe.method,
         ...commands.methods,
         tokenUserMethod(context.member, () => ownTokens),
       ].map((method) => checked(method, checkUrlLists));
@@ -132,11 +135,22 @@ function partsOf(settings: SourceSettings, context: MemberExtensionContext, port
   const common = { ...context, ...ports, conditions, source, roles };
   const primary = new Primary(common);
   const replicator = new Replicator(common);
-  const verification = new Verification({ ...common, urls, hasStandby: () => primary.hasStandby });
-  const probe = new Probe(common);
-  const status = new StandbyStatus({ ...common, primary, replicator, verification, probe });
+  const own = (): SiteState => ({ status: status.status(), urls: clientUrlsOf(context.member) });
+  const fence = new Fence({ ...common, own });
+  const risks = new Risks(common);
+  const probe = new Probe({ ...common, own, fence, risks });
+  const verification = new Verification({ ...common, urls, probe, fence });
+  const status = new StandbyStatus({ ...common, primary, replicator, verification, probe, risks });
   const switchover = new Switchover({ ...common, status, replicator });
-  const commands = new StandbyCommands(settings, { ...common, status, replicator, switchover });
+  const commands = new StandbyCommands(settings, {
+    ...common,
+    own,
+    fence,
+    probe,
+    status,
+    replicator,
+    switchover,
+  });
   return {
     ...{ member: context.member, conditions, source, roles },
     ...{ primary, replicator, verification, probe, status, switchover, commands },
@@ -158,7 +172,7 @@ function tasksOf({ verification, replicator, switchover, probe }: Parts): Tasks 
 
 function flagOf({ urls: [first] }: SourceSettings): Flag {
   if (first === undefined) return "nothing";
-  return first.includes("/") && !first.includes("://") ? "directory" : "urls";
+  return isUrl(first) ? "urls" : "directory";
 }
 
 function sourceOf(

@@ -17,8 +17,12 @@ export const standbyLimits = {
   primarySilentMsMax: 7_000,
   /** A primary without a leader for longer is fenced. An election takes less, and an operator who decides on a failover more. */
   leaderlessMsMax: 2_000,
-  /** A primary whose timer is late by more was frozen, and is fenced too. Load alone delays a timer far less. */
-  frozenMsMax: 3_000,
+  /** The same for a primary whose process has not run for longer. */
+  frozenMsMax: 2_000,
+  /** A primary notes this often that it runs. So a freeze may count as longer than it was by this much, but never as shorter. */
+  pulseMs: 250,
+  /** A fenced primary waits so long for the other sites. One that it cannot reach needs a second to find it, and a few round trips. */
+  fenceMsMax: 3_000,
   /** A primary resumes its writes after this time in a switchover. A standby that is near fetches the last write much faster. */
   switchoverMsMax: 8_000,
   /** A revision that another cluster reports is refused above this, so that revisions stay exact in JavaScript (2^53). */
@@ -37,7 +41,7 @@ export const standbyLimits = {
   redirectedMsMax: 1_000,
   /** npm's etcd3 avoids an endpoint for 5 s after three refusals. After a switchover, that endpoint is the primary, so its calls wait. */
   breakerMs: 5_300,
-  /** A call waits so long at a fenced primary without a leader, ms: the usual request timeout. */
+  /** A call waits so long at a fenced primary, ms: the usual request timeout. */
   fencedHoldMs: 7_000,
   /** The same for each attempt of clientv3. Its 100 attempts then last as long. */
   fencedAttemptMs: 50,

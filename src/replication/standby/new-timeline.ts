@@ -19,14 +19,15 @@ export interface TimelineDeps {
   readonly logger: Logger;
 }
 
-/** Makes a standby or a demoted cluster the primary, on a new timeline well above the last known revision. */
+/** Makes a standby or a demoted cluster the primary, on the new timeline `history`, well above the last known revision. */
 export async function promoteWithGap(
-  { member, clock, random }: TimelineDeps,
+  { member, clock }: TimelineDeps,
+  history: string,
   known: LastKnown,
   caller: Caller,
 ): Promise<void> {
   const firstRevision = BigInt(firstUnusedRevision(known, clock.nowMs()));
-  const value = { history: randomId(random), firstRevision, isPractice: false };
+  const value = { history, firstRevision, isPractice: false };
   await writeRoleStep(member, { $case: "promotion", value }, caller);
 }
 

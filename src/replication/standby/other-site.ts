@@ -2,12 +2,15 @@
 import type { EpochMs } from "../../base/brand.js";
 import type { QuorateClient } from "../../client/client.js";
 import { AuthError, TlsError } from "../../client/errors.js";
+import type { CallOptions } from "../../client/options.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { compareTimelines } from "../../core/replication/precedence.js";
+import type { Timeline } from "../../core/replication/timelines.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
-import type { Access, StandbyPorts } from "./ports.js";
+import type { StandbyPorts } from "./ports.js";
 
-/** A fenced cluster waits this long for a site that is down. */
-const answerMsMax = 800;
+/** A command waits this long for a member that is down. */
+const surveyMsMax = 800;
 
 export interface Answer {
   readonly url: string;
@@ -15,60 +18,68 @@ export interface Answer {
   /** On this member's wall clock. */
   readonly askedMs: EpochMs;
   readonly answeredMs: EpochMs;
+  readonly askedMonotonicMs: number;
 }
 
 export interface Failure {
   readonly url: string;
   readonly error: Error;
-  /** True if a server is there and TLS failed. False: the site may be down. */
-  readonly isTls: boolean;
-}
-
-/** A member whose certificate could not be verified is in both lists. */
-export interface Survey {
-  readonly answers: readonly Answer[];
-  readonly failures: readonly Failure[];
 }
 
 export interface SurveyDeps extends Pick<StandbyPorts, "connect"> {
   readonly clock: Clock;
 }
 
-/**
- * Asks all URLs at once, without a password: the status needs none, and a wrong one must not hide the other site.
- *
- * A primary often lacks the CA of its standby, because replication connects the other way. It then asks again without verifying the
- * certificate. That request carries no secret, and its answer can at most stop writes here; data only flows over verified connections.
- */
-export async function survey(urls: readonly string[], deps: SurveyDeps): Promise<Survey> {
-  const outcomes = await Promise.all(
-    [...new Set(urls)].map(async (url) => {
-      const verified = await ask(url, "anonymous", deps);
-      if (!("error" in verified) || !verified.isTls) return [verified];
-      const unverified = await ask(url, "unverified", deps);
-      return "error" in unverified ? [{ ...verified, isTls: unverified.isTls }] : [verified, unverified];
-    }),
-  );
-  const all = outcomes.flat();
-  return { answers: all.filter((one) => "status" in one), failures: all.filter((one) => "error" in one) };
+/** Asks all URLs once, and returns the answers that come in time. */
+export async function survey(urls: readonly string[], deps: SurveyDeps): Promise<readonly Answer[]> {
+  const outcomes = [...new Set(urls)].map(async (url) => {
+    let client: QuorateClient | undefined;
+    const open = (): QuorateClient => {
+      client = deps.connect([url], "anonymous");
+      return client;
+    };
+    const outcome = await askStatus(url, open, deps, { timeoutMs: surveyMsMax });
+    await client?.close();
+    return outcome;
+  });
+  return (await Promise.all(outcomes)).filter((one) => "status" in one);
 }
 
-async function ask(url: string, access: Access, { connect, clock }: SurveyDeps): Promise<Answer | Failure> {
-  const askedMs = clock.nowMs();
+/** `open` throws for a malformed URL, which is a failure like any other. */
+export async function askStatus(
+  url: string,
+  open: () => QuorateClient,
+  { clock }: SurveyDeps,
+  options: CallOptions,
+): Promise<Answer | Failure> {
+  const asked = { askedMs: clock.nowMs(), askedMonotonicMs: clock.monotonicMs() };
   try {
-    await using client = connect([url], access);
-    const status = await client.standby.status({ timeoutMs: answerMsMax });
-    return { url, status, askedMs, answeredMs: clock.nowMs() };
+    const status = await open().standby.status(options);
+    return { url, status, ...asked, answeredMs: clock.nowMs() };
   } catch (error) {
-    return { url, error: error as Error, isTls: error instanceof TlsError && error.isFinal };
+    return { url, error: error as Error };
   }
 }
 
-/** The URLs of one cluster among `answers` that accepts writes. A member that lags may still say so of a cluster that has stopped. */
-export function primaryAmong(answers: readonly Answer[]): readonly string[] {
-  const timelineOf = ({ status }: Answer): string | undefined => status.histories.at(-1)?.id;
-  const demoted = answers.filter(({ status }) => status.role === "handed over").map(timelineOf);
-  const active = answers.filter((one) => one.status.role === "active" && !demoted.includes(timelineOf(one)));
+/** A site whose members have changed is remembered with each list of URLs. This keeps the newest one. */
+export function currentSites(sites: readonly (readonly string[])[]): readonly (readonly string[])[] {
+  return sites.filter(
+    (urls, at) => !sites.slice(at + 1).some((newer) => newer.some((url) => urls.includes(url))),
+  );
+}
+
+/**
+ * The URLs of one cluster among `answers` that accepts writes on a timeline related to `own`. A member that lags may still say so of a
+ * cluster that has stopped.
+ */
+export function otherPrimaryAmong(
+  answers: readonly Pick<Answer, "url" | "status">[],
+  own: readonly Timeline[],
+): readonly string[] {
+  const forks = answers.filter(({ status }) => compareTimelines(status.histories, own) !== 0);
+  const timelineOf = ({ status }: Pick<Answer, "status">): string | undefined => status.histories.at(-1)?.id;
+  const demoted = forks.filter(({ status }) => status.role === "handed over").map(timelineOf);
+  const active = forks.filter((one) => one.status.role === "active" && !demoted.includes(timelineOf(one)));
   return active.filter((one) => timelineOf(one) === timelineOf(active[0]!)).map(({ url }) => url);
 }
 

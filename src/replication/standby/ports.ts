@@ -3,15 +3,11 @@ import { rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { readOrElse } from "../../base/one-at-a-time.js";
 import { connect, type QuorateClient } from "../../client/client.js";
-import type { ConnectOptions } from "../../client/options.js";
 import { PartLog } from "../../storage/file-parts.js";
 import type { StandbySettings } from "./settings.js";
 
-/**
- * "replication": with --standby-user and the TLS flags. "anonymous": without the user. "unverified": anonymous, and any server certificate
- * is accepted; only for the status (other-site.ts).
- */
-export type Access = "replication" | "anonymous" | "unverified";
+/** "replication": with --standby-user and the TLS flags. "anonymous": without the user. */
+export type Access = "replication" | "anonymous";
 
 export interface StandbyPorts {
   /** A client of members of another cluster. The default access is "replication". */
@@ -25,19 +21,14 @@ export interface StandbyPorts {
 export type KeptLog = Pick<PartLog, "append" | "parts" | typeof Symbol.asyncDispose>;
 
 export function serverPorts({ connect: options, dataDir, logFile }: StandbySettings): StandbyPorts {
-  const { tls } = options;
-  const byAccess: Readonly<Record<Access, Pick<ConnectOptions, "tls" | "auth">>> = {
-    replication: options,
-    anonymous: { tls },
-    unverified: { tls: () => ({ ...tls?.(), skipVerify: true }) },
-  };
   let path = "";
   const find = readOrElse(
     async () => (await stat(path).catch(() => undefined)) && path,
     () => path,
   );
   return {
-    connect: (endpoints, access = "replication") => connect({ endpoints, ...byAccess[access] }),
+    connect: (endpoints, access = "replication") =>
+      connect({ endpoints, ...(access === "replication" ? options : { tls: options.tls }) }),
     openLog: async () => {
       await rm(logFile, { force: true });
       return PartLog.open(logFile);

@@ -63,11 +63,6 @@ export class Primary {
     return [this.follow(), this.take(), this.confirm(), this.wait()];
   }
 
-  /** True if a standby that is no drill is connected to this member. */
-  get hasStandby(): boolean {
-    return [...this.readers, ...this.takers].some(({ request }) => request.isPractice !== true);
-  }
-
   /** The standbys that read from this member now, drills included. */
   standbys(): StandbyReader[] {
     const taking = [...this.takers].map(({ request, takenBytes, wholeBytes }) => ({
@@ -185,7 +180,7 @@ export class Primary {
     const { history, revision, lastRevision, endpoints, isPractice } = request;
     if (history === "" || isPractice === true) return undefined;
     if (lastRevision !== undefined) return lastRevision > revision ? Number(lastRevision) : undefined;
-    const { answers } = await survey(endpoints, this.deps);
+    const answers = await survey(endpoints, this.deps);
     const { timelines } = this.deps.member.timelines.history;
     const diverged = answers.flatMap(({ status: { histories, header } }) => {
       const last = Number(header?.revision ?? 0n);
@@ -203,27 +198,28 @@ export class Primary {
       logged: "refusals",
       limited: false,
       handle: async ({ history, revision, left, standby, divergedRevision }, caller) => {
-        if (left.length > 0) await this.forget(left, caller);
+        const isUnknown = left.length > 0 && !(await this.forget(left, caller));
         if (divergedRevision !== undefined) await continueAbove(this.deps, Number(divergedRevision), caller);
         this.confirmations.confirm(
           { timeline: history, revision: Number(revision) },
           standby?.endpoints ?? [],
         );
-        return {};
+        return { isUnknown };
       },
     });
   }
 
-  /** The site at `endpoints` does not come back, and is not missed. Its stream may end after this call. */
-  private async forget(endpoints: string[], caller: Caller): Promise<void> {
+  /** The site at `endpoints` does not come back, and is not missed. Its stream may end after this call. Returns false if there is none. */
+  private async forget(endpoints: string[], caller: Caller): Promise<boolean> {
     const { member } = this.deps;
     const isGone = (urls: readonly string[]): boolean => urls.some((url) => endpoints.includes(url));
     this.left.delete(endpoints.join());
     for (const reader of this.readers)
       if (reader.request.endpoints.join() === endpoints.join()) this.readers.delete(reader);
     await member.requests.linearize(caller);
-    if (member.access.standby.relatedSites.some((site) => isGone(site.endpoints)))
-      await writeSite(member, { $case: "forgotten", value: { endpoints } }, caller);
+    const isKnown = member.access.standby.relatedSites.some((site) => isGone(site.endpoints));
+    if (isKnown) await writeSite(member, { $case: "forgotten", value: { endpoints } }, caller);
+    return isKnown;
   }
 
   private wait(): ServiceMethod {

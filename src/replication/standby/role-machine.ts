@@ -2,12 +2,14 @@
 import { assert } from "../../base/assert.js";
 import type { EpochMs } from "../../base/brand.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { isFreshlyRepaired } from "../../core/replication/precedence.js";
 import type { ReplicationRecord } from "../../core/replication/record.js";
 import { acceptsWrites, type Role } from "../../core/replication/role.js";
 import type { ReplicationState } from "../../core/replication/state.js";
 import type { Member } from "../../member/contract.js";
 import type { Conditions } from "./conditions.js";
 import { standbyLimits } from "./limits.js";
+import { isUrl } from "./steps.js";
 import {
   type Effect,
   type Event,
@@ -34,11 +36,16 @@ export interface RoleMachineDeps {
 
 const timerMs: Readonly<Record<Timer, number>> = {
   leaderless: standbyLimits.leaderlessMsMax,
+  pulse: standbyLimits.pulseMs,
   switchover: standbyLimits.switchoverMsMax,
   silence: standbyLimits.primarySilentMsMax,
 };
 
 export class RoleMachine {
+  /** The client URLs of each other site, the newest last. Replaced when it changes. */
+  sites: readonly (readonly string[])[] = [];
+  /** When the timer "pulse" last started, on the monotonic clock. */
+  private pulseMs = 0;
   /** Undefined before `start` and after `stop`. */
   private tasks: Tasks | undefined;
   private current: State | undefined;
@@ -74,18 +81,19 @@ export class RoleMachine {
     return this.standby.isReadOnly ? this.standby.others : [];
   }
 
-  /** Client URLs of the clusters that may have replaced this one. */
-  get otherSites(): readonly string[] {
-    const { flag, urls } = this.options;
-    const known = this.standby.relatedSites.flatMap(({ endpoints }) => endpoints);
-    return [...new Set([...(flag === "urls" ? urls : []), ...known])];
+  /** True if this cluster was restored to be a standby of the one that its flag names, for all that it knows. */
+  get yields(): boolean {
+    return this.options.flag === "urls" && isFreshlyRepaired(this.deps.member.timelines.history);
   }
 
   /** Whom this member asks while it does not know who the primary is; otherwise undefined. */
   get awaited(): readonly string[] | undefined {
     const kind = this.current?.role.kind;
     if (kind === "joining") return this.options.urls;
-    return kind === "fenced" ? this.otherSites : undefined;
+    // After a freeze, the requests that have waited in the sockets come before the timers.
+    return kind === "fenced" || (kind === "primary" && this.wasFrozen)
+      ? [...new Set(this.sites.flat())]
+      : undefined;
   }
 
   /** How long this member of a standby has had no news from the primary, at most since it started or became one. */
@@ -125,7 +133,14 @@ export class RoleMachine {
   }
 
   dispatch(event: Event): void {
-    if (this.tasks !== undefined) this.enter(transition(this.state, event));
+    if (this.tasks === undefined) return;
+    const saysItRuns = event.type === "verified" || (event.type === "timeout" && event.timer === "pulse");
+    const isLate = saysItRuns && this.stops.has("pulse") && this.wasFrozen;
+    this.enter(transition(this.state, isLate ? { type: "thawed" } : event));
+  }
+
+  private get wasFrozen(): boolean {
+    return this.deps.clock.monotonicMs() - this.pulseMs > standbyLimits.frozenMsMax;
   }
 
   private get state(): State {
@@ -144,10 +159,18 @@ export class RoleMachine {
     return leader === 0n ? "none" : leader === memberId ? "self" : "other";
   }
 
+  /** Also updates `sites`. */
   private stored(): Stored {
-    const { role, relatedSites, timelines } = this.standby;
+    const { role, relatedSites, timelines, others, isReadOnly } = this.standby;
+    const listed = [
+      this.yields && relatedSites.length === 0 ? this.options.urls : [],
+      ...relatedSites.map(({ endpoints }) => endpoints),
+      isReadOnly ? others : [],
+    ];
+    const sites = listed.map((urls) => urls.filter(isUrl)).filter((urls) => urls.length > 0);
+    if (sites.join(" ") !== this.sites.join(" ")) this.sites = sites;
     const isEmpty = timelines.length === 0 && this.deps.member.header().revision === 1;
-    return { role, hasOtherSite: relatedSites.length > 0, isEmpty };
+    return { role, hasOtherSite: sites.length > 0, isEmpty };
   }
 
   private noteNews(): void {
@@ -186,6 +209,7 @@ export class RoleMachine {
   /** Returns how to stop it. */
   private begin(activity: Task | Timer): () => void {
     const { clock, fail } = this.deps;
+    if (activity === "pulse") this.pulseMs = clock.monotonicMs();
     if (isTimer(activity))
       return clock.after(timerMs[activity], () => this.dispatch({ type: "timeout", timer: activity }));
     const controller = new AbortController();

@@ -158,11 +158,12 @@ export class StandbyPolicy implements RoutingPolicy {
     const primary = this.primary();
     const seen = [roles.role.kind, this.isPrimarySilent, isReadOnly, isPartial, primary].join();
     if (seen === this.seen) return;
+    const wasFenced = this.seen.startsWith("fenced");
     this.seen = seen;
     this.closedMs = isReadOnly ? (this.closedMs ?? this.clock.monotonicMs()) : undefined;
     this.forwarding?.target.setEndpoints(primary);
     this.listener?.();
-    if (this.refusal === undefined) this.waits.release();
+    if (this.refusal === undefined || wasFenced) this.waits.release();
     this.grace = undefined;
     if (!isReadOnly && this.former.length > 0) {
       const untilMs = this.clock.monotonicMs() + standbyLimits.formerTokensMs;
@@ -218,8 +219,8 @@ export class StandbyPolicy implements RoutingPolicy {
     if (method.kind !== "unary" || wantsRedirects(call) || wantsLeader(call)) return 0;
     const { member, roles } = this.site!;
     const { timeoutMs = Number.POSITIVE_INFINITY } = call;
-    // Without a standby, the call would wait for a leader too. clientv3 waits by repeating it.
-    if (roles.role.kind === "fenced" && member.cluster.leader === 0n)
+    // A fence ends by itself once there is a leader, for which the call would wait anyway. clientv3 waits by repeating it.
+    if (roles.awaited !== undefined && roles.role.kind !== "joining")
       return isGoClient(call) ? standbyLimits.fencedAttemptMs : standbyLimits.fencedHoldMs;
     const isEtcd3 = call.metadata("user-agent")?.includes("grpc-node-js") === true;
     if (!isEtcd3 || !member.access.standby.isDemoted || this.closedMs === undefined) return 0;

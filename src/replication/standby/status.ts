@@ -12,6 +12,7 @@ import type { StandbyPorts } from "./ports.js";
 import type { Primary } from "./primary.js";
 import type { Probe } from "./probe.js";
 import type { Replicator } from "./replicator.js";
+import type { Risks } from "./risks.js";
 import type { RoleMachine } from "./role-machine.js";
 import type { Verification } from "./verification.js";
 
@@ -32,7 +33,8 @@ export interface StatusDeps extends Pick<StandbyPorts, "findFile"> {
   readonly primary: Primary;
   readonly replicator: Replicator;
   readonly verification: Verification;
-  readonly probe: Probe;
+  readonly probe: Pick<Probe, "round">;
+  readonly risks: Risks;
 }
 
 export class StandbyStatus {
@@ -60,12 +62,12 @@ export class StandbyStatus {
 
   /** How old a standby's state is, and how many revisions it lacks, as far as this member knows. */
   lag(): { readonly ageMs: number; readonly behind: number } {
-    const { member, clock, roles, replicator, probe } = this.deps;
+    const { member, clock, roles, replicator, risks } = this.deps;
     const { role, timelines } = member.access.standby;
     if (role.kind !== "standby") return { ageMs: 0, behind: 0 };
     const { timeMs } = role.logPosition;
     // Without any data, it is as old as the wait for them.
-    const byClockMs = timeMs === 0 ? clock.nowMs() - role.begunMs : probe.primaryNowMs - timeMs;
+    const byClockMs = timeMs === 0 ? clock.nowMs() - role.begunMs : risks.primaryNowMs - timeMs;
     return {
       // A wall clock may be wrong. The silence is measured on the monotonic one.
       ageMs: Math.ceil(Math.max(byClockMs, roles.silentMs)),
@@ -76,13 +78,13 @@ export class StandbyStatus {
   /** For the status of a member. */
   troubles(): readonly TroubleKind[] {
     void this.findDivergedWrites();
-    const { primary, probe, verification } = this.deps;
+    const { primary, risks, verification } = this.deps;
     const { role, others: endpoints, problem, timeMs, ageMs, givenUp, rivals } = this.status();
     const saved: TroubleKind[] =
       givenUp === undefined
         ? []
         : [{ $case: "saved", value: { file: givenUp.file, count: Number(givenUp.count) } }];
-    const always = [...saved, ...probe.risks];
+    const always = [...saved, ...risks.list()];
     if (role === "handed over") return [{ $case: "successor", value: { endpoints, state: "" } }, ...always];
     if (role === "standby") {
       const age = timeMs === 0n ? "no data yet" : `${(Number(ageMs) / 1_000).toFixed(1)} s behind`;
@@ -91,19 +93,18 @@ export class StandbyStatus {
     }
     const own: TroubleKind[] = [];
     if (rivals.length > 0) own.push({ $case: "rival", value: { endpoints: rivals, state: "" } });
-    if (verification.fenceProblem !== "") own.push({ $case: "fenced", value: verification.fenceProblem });
     if (verification.flagProblem !== "") own.push({ $case: "flag", value: verification.flagProblem });
     return [...own, ...primary.troubles(), ...always];
   }
 
   showMetrics(shown: MetricRegistry<typeof standbyMetrics>): void {
-    const { primary, probe } = this.deps;
+    const { primary, risks } = this.deps;
     const { ageMs, behind } = this.lag();
     shown.gauge("quorate_standby_age_seconds").set(ageMs / 1_000);
     shown.gauge("quorate_standby_behind_revisions").set(behind);
     shown.gauge("quorate_standby_readers").set(primary.standbys().length);
-    shown.gauge("quorate_standby_split_brain").set(probe.otherPrimary.length > 0 ? 1 : 0);
-    shown.gauge("quorate_standby_failover_risks").set(probe.risks.length);
+    shown.gauge("quorate_standby_split_brain").set(risks.otherPrimary.length > 0 ? 1 : 0);
+    shown.gauge("quorate_standby_failover_risks").set(risks.list().length);
   }
 
   private async findDivergedWrites(): Promise<void> {
@@ -111,8 +112,8 @@ export class StandbyStatus {
     if (name !== undefined) this.found = { name, path: await this.deps.findFile(name) };
   }
 
-  private status(): StandbyStatusResponse {
-    const { member, clock, primary, replicator, verification, probe } = this.deps;
+  status(): StandbyStatusResponse {
+    const { member, clock, roles, primary, replicator, verification, probe, risks } = this.deps;
     const { follows, isDemoted, timelines, others, logPosition, divergedWrites } = member.access.standby;
     const isChecked = this.found?.name === divergedWrites?.file;
     const file = isChecked ? this.found?.path : divergedWrites?.file;
@@ -123,16 +124,18 @@ export class StandbyStatus {
       others: [...others],
       timeMs: BigInt(logPosition.timeMs),
       firstRevision: BigInt(replicator.primaryRevision),
-      problem: follows ? replicator.problem : verification.fenceProblem || verification.flagProblem,
+      problem: follows ? replicator.problem : verification.flagProblem,
       readers: primary.standbys(),
       ageMs: BigInt(this.lag().ageMs),
       takenBytes: BigInt(replicator.progress.takenBytes),
       wholeBytes: BigInt(replicator.progress.wholeBytes),
       givenUp: file === undefined ? undefined : { ...divergedWrites!, file },
-      rivals: [...probe.otherPrimary],
+      rivals: [...risks.otherPrimary],
       nowMs: BigInt(Math.round(clock.nowMs())),
       authRevision: BigInt(member.access.auth.enabled ? member.access.auth.revision : 0),
       quotaBytes: BigInt(Math.max(0, member.upkeep.status().quotaBytes)),
+      round: probe.round,
+      yields: roles.yields,
     };
   }
 }

@@ -54,6 +54,11 @@ export function clientUrlsOf({ cluster }: Member): string[] {
   return cluster.members().flatMap(({ clientUrls }) => clientUrls);
 }
 
+/** False for the directory that a standby may follow instead of a cluster. */
+export function isUrl(name: string): boolean {
+  return name.includes("://") || !name.includes("/");
+}
+
 export function refused(status: keyof typeof GrpcCode, reason: string): StoreError {
   return new StoreError({ code: "Other", status, text: `etcdserver: ${reason}` });
 }

@@ -99,7 +99,7 @@ export class Switchover {
     const { storeBytesInUse } = member.upkeep.status();
     const others = member.cluster.members().filter(({ id }) => id !== member.memberId);
     const urls = others.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
-    const { answers } = await survey(urls, this.deps);
+    const answers = await survey(urls, this.deps);
     const isAboveQuota =
       member.keys.spaceLeftBytes <= 0 ||
       answers.some(

@@ -4,7 +4,7 @@
  *
  * The log decides the stored role (core/replication/state.ts), so all members agree on it. This machine adds what only a running member
  * knows: who leads, how much time has passed, and whether the stored role is still true. A primary that was down or without a quorum
- * may have been replaced meanwhile, so it is fenced until it has asked the other site.
+ * may have been replaced meanwhile, so it is fenced until the other sites have answered, or the time for that is up.
  *
  * Every task and timer belongs to a state (`activitiesOf`) and stops when the member leaves that state. A standalone member has none.
  */
@@ -14,7 +14,7 @@ import { acceptsWrites, type Role } from "../../core/replication/role.js";
 /** What the store says. */
 export interface Stored {
   readonly role: Role;
-  /** It had a standby, or was one. */
+  /** It had a standby, or was one, or was restored and has --standby-of. */
   readonly hasOtherSite: boolean;
   /** Nothing was ever written. */
   readonly isEmpty: boolean;
@@ -43,6 +43,8 @@ export interface State {
 export type Timer =
   /** A primary without a leader. */
   | "leaderless"
+  /** Repeats, and is late if the process was frozen. */
+  | "pulse"
   /** A switchover that is not complete. */
   | "switchover"
   /** A standby without news from the primary. */
@@ -53,14 +55,14 @@ export type Task =
   | "catchUp"
   /** Makes an empty cluster a standby. */
   | "join"
-  /** Asks the other site whether it was promoted, and demotes this cluster if so. */
+  /** Waits for the other sites to say whether this cluster was replaced. */
   | "findSuccessor"
   /** Makes a demoted cluster a standby of the one that the flag names. */
   | "rejoin"
   | "checkFlag"
   | "replicate"
   | "abortSwitchover"
-  /** Watches the other site for split brain, and for what would make a failover fail. */
+  /** Keeps the connections to the other sites. */
   | "probe";
 
 export type Event =
@@ -100,8 +102,8 @@ export function transition(before: State, event: Event): Transition {
   const state = withRole(after(before, event));
   const [was, is] = [activitiesOf(before), activitiesOf(state)];
   const restarted = restartedBy(before, event);
-  const stopped = was.filter((activity) => !is.includes(activity) || activity === restarted);
-  const started = is.filter((activity) => !was.includes(activity) || activity === restarted);
+  const stopped = was.filter((activity) => !is.includes(activity) || restarted.includes(activity));
+  const started = is.filter((activity) => !was.includes(activity) || restarted.includes(activity));
 
   assert(!acceptsWrites(state.role) || state.stored.role.kind === "primary", "only the log allows writes");
   assert(state.role.kind !== "primary" || state.isVerified, "a primary has verified its role");
@@ -135,6 +137,7 @@ function after(state: State, event: Event): State {
       return { ...state, isPrimarySilent: false };
     case "timeout":
       assert(activitiesOf(state).includes(event.timer), "only a running timer fires");
+      if (event.timer === "pulse") return state;
       if (event.timer === "leaderless") return { ...state, isVerified: false };
       if (role.kind === "switching") return { ...state, isSwitchoverOverdue: true };
       assert(role.kind === "standby", "only a standby listens for the primary");
@@ -162,7 +165,7 @@ function roleOf({ stored, isVerified, flag }: State): Role {
   // The flag counts only before the role is verified: one that was left behind changes no role later.
   if (isVerified) return { kind: stored.hasOtherSite ? "primary" : "standalone" };
   if (flag !== "nothing" && stored.isEmpty) return { kind: "joining" };
-  return { kind: flag === "urls" || stored.hasOtherSite ? "fenced" : "standalone" };
+  return { kind: stored.hasOtherSite ? "fenced" : "standalone" };
 }
 
 /** The tasks and timers that run in a state. */
@@ -177,15 +180,16 @@ export function activitiesOf(state: State): readonly (Task | Timer)[] {
     case "joining":
       return verification;
     case "primary":
-      return [...leaderless, ...checkFlag, "probe"];
+      return [...leaderless, ...checkFlag, "pulse", "probe"];
     case "fenced":
+      return [...verification, "pulse", "probe"];
     case "demoted":
       return [...verification, "probe"];
     case "switching": {
       const ending = state.isSwitchoverOverdue
         ? when(leader === "self", "abortSwitchover")
         : (["switchover"] as const);
-      return [...verification, ...leaderless, ...ending, "probe"];
+      return [...verification, ...leaderless, ...ending, "pulse", "probe"];
     }
     case "standby":
       return [
@@ -204,12 +208,15 @@ function verificationOf({ role, flag }: State): Task {
   return role.kind === "demoted" && flag !== "nothing" ? "rejoin" : "catchUp";
 }
 
-/** The timer that starts from zero although its state continues. */
-function restartedBy({ role }: State, event: Event): Timer | undefined {
-  if (event.type === "primaryHeard") return "silence";
+/** What starts anew although its state continues. */
+function restartedBy({ role }: State, event: Event): readonly (Task | Timer)[] {
+  if (event.type === "primaryHeard") return ["silence"];
+  // The answers from before the freeze are outdated.
+  if (event.type === "thawed") return ["pulse", "findSuccessor"];
+  if (event.type === "timeout") return when(event.timer === "pulse", "pulse");
   if (event.type !== "stored" || event.stored.role.kind !== "switching" || role.kind !== "switching")
-    return undefined;
-  return event.stored.role.switchoverId === role.switchoverId ? undefined : "switchover";
+    return [];
+  return when(event.stored.role.switchoverId !== role.switchoverId, "switchover");
 }
 
 function when(condition: boolean, activity: Task | Timer): readonly (Task | Timer)[] {

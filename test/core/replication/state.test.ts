@@ -88,6 +88,18 @@ test("no revision that the lost cluster may have given out gets another meaning 
   ]);
 });
 
+test("a drill has the same gaps as after a restart, because it stores no timelines", () => {
+  const state = new State();
+  const head = headOf({
+    histories: [{ ...history, lastRevision: 1n }, newTimeline("after a failover", 1_000)],
+  });
+  apply(state, { $case: "takeBegun", value: head });
+  apply(state, { $case: "taken", value: head });
+  expect(state.store.gaps.has(3)).toBe(true);
+  apply(state, { $case: "promotion", value: { history: "own", firstRevision: 0n, isPractice: true } });
+  expect([state.standby.timelines, state.store.gaps.isEmpty]).toEqual([[], true]);
+});
+
 test("a member that was promoted and has just started asks for patience, until it knows that nobody has taken its place", () => {
   const state = freshStandby();
   const refusal = (): unknown => {

@@ -14,26 +14,29 @@ import {
   outcomeOfPut,
   replicated,
   server,
+  splitBrain,
   startSites,
   typed,
 } from "./sites.js";
 
 test("the winner of a split brain continues above the loser's revisions, and tells the watches that saw them", async () => {
-  const { first, standby } = await startSites();
-  const [a, b] = [first.client(), standby.client()];
-  await b.standby.promote();
+  const { a: first, b: second } = await splitBrain();
+  const [a, b] = [first.local, second.local];
   const seen = (await b.kv.put("x", "diverged")).header!.revision;
   const next = (startRevision: bigint) => a.watch("x", { startRevision })[Symbol.asyncIterator]().next();
   const ofLoser = next(seen + 1n).catch((error: unknown) => error);
-  const ofWinner = next((await a.kv.put("y", "kept")).header!.revision + 1n);
+  const kept = (await a.kv.put("y", "kept")).header!.revision;
 
-  await b.standby.begin([first.endpoint]);
+  first.link.resume();
+  await b.standby.begin([first.url]);
+  second.link.resume();
+  const ofWinner = next(kept + 1n);
   const { header } = await a.kv.put("x", "kept");
   expect(header!.revision).toBeGreaterThan(seen);
   expect(await ofLoser).toBeInstanceOf(WatchCanceledError);
   expect((await ofWinner).value).toMatchObject({ events: [{ kv: { modRevision: header!.revision } }] });
   await caughtUp(a, b);
-  await b.standby.begin([first.endpoint]);
+  await b.standby.begin([first.url]);
   expect((await a.standby.status()).histories).toHaveLength(2);
 });
 
@@ -91,15 +94,24 @@ test("a standby that is down delays the start of its primary, which reports it u
     .toContain(`cannot reach the other site at ${standby.endpoint}`);
   expect(await typed(primary, "standby", "forget", standby.endpoint)).toContain("Forgot");
   await expect.poll(() => typed(primary, "why")).toContain("Nothing is wrong");
+  expect(await typed(primary, "standby", "forget", "http://127.0.0.1:1")).toMatch(
+    /^Error: .*knows no site at/,
+  );
 });
 
-test("a demoted cluster is not promoted, and resumes only when its successor is no primary", async () => {
+test("a demoted cluster is reported as no standby, is not promoted, and resumes only when its successor is no primary", async () => {
   const { first, standby } = await startSites();
   await standby.client().standby.promote({ afterLastWrite: true });
   await first.client().standby.begin([standby.endpoint]);
   await caughtUp(standby.client(), first.client());
   await first.client().standby.promote({ afterLastWrite: true });
 
+  await expect
+    .poll(() => typed(first, "why"))
+    .toContain(`quorate standby follow ${first.endpoint} --endpoints=${standby.endpoint}`);
+  expect(await (await fetch(`${first.endpoint}/metrics`)).text()).toContain(
+    "quorate_standby_failover_risks 1",
+  );
   expect(await typed(standby, "standby", "promote")).toMatch(/^Error: .*quorate standby resume/);
   expect(await typed(standby, "standby", "resume")).toContain("would cause a split brain");
   expect(await outcomeOfPut(standby.client())).toContain("handed over");

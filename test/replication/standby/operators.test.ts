@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { GrpcCode } from "../../../src/base/grpc-code.js";
 import type { QuorateClient } from "../../../src/client/index.js";
-import { server, type TwoSites, typed } from "./sites.js";
+import { server, splitBrain, type TwoSites, typed } from "./sites.js";
 
 /** A cluster with one key, and a standby that has it. */
 async function twoSites(): Promise<TwoSites> {
@@ -19,26 +19,25 @@ async function valueAt(client: QuorateClient, key: string): Promise<string | und
   return kvs[0] && Buffer.from(kvs[0].value).toString();
 }
 
-test("two clusters that both take writes name each other, and the one that is given up saves its own ones", async () => {
-  const { first, standby } = await twoSites();
-  expect(await typed(standby, "standby", "promote")).toContain("promoted");
-  for (const value of ["1", "2"]) await first.client().kv.put("lost", value);
-  await standby.client().kv.put("kept", "1");
-  const choice = `quorate standby follow ${standby.endpoint} --endpoints=${first.endpoint}`;
-  for (const site of [first, standby]) await expect.poll(() => typed(site, "why")).toContain(choice);
+test("the primary that a split brain has stopped says how to go on, and saves the writes that only it has", async () => {
+  const { a, b } = await splitBrain();
+  for (const value of ["1", "2"]) await a.local.kv.put("lost", value);
+  await b.local.kv.put("kept", "1");
+  for (const { link } of [a, b]) link.resume();
+  await expect.poll(() => typed(a, "why")).toContain(`quorate standby follow ${b.url}`);
 
-  expect(await typed(first, "standby", "follow", standby.endpoint)).toContain("Follows");
-  await expect.poll(() => valueAt(first.client(), "kept")).toBe("1");
-  expect(await valueAt(first.client(), "lost")).toBeUndefined();
-  const { givenUp } = await first.client().standby.status();
+  expect(await typed(a, "standby", "follow", b.url)).toContain("Follows");
+  await expect.poll(() => valueAt(a.local, "kept")).toBe("1");
+  expect(await valueAt(a.local, "lost")).toBeUndefined();
+  const { givenUp } = await a.local.standby.status();
   const lines = readFileSync(givenUp!.file, "utf8").trim().split("\n");
   expect(lines.map((line) => JSON.parse(line))).toMatchObject([
     { writtenAfter: expect.any(String) },
     { type: "put", key: "lost", value: "1" },
     { type: "put", key: "lost", value: "2" },
   ]);
-  expect(await typed(first, "why")).toContain(givenUp!.file);
-  await expect.poll(() => typed(standby, "why")).not.toContain("both accept writes");
+  expect(await typed(a, "why")).toContain(givenUp!.file);
+  await expect.poll(() => typed(b, "why")).toContain("Nothing is wrong");
 });
 
 test("a promotion that is typed twice ends in one state, and says so", async () => {

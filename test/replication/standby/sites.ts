@@ -3,6 +3,7 @@ import { expect, onTestFinished } from "vitest";
 import { type ConnectOptions, connect, type QuorateClient } from "../../../src/client/index.js";
 import { type ServerFlags, startServer, type TestServer } from "../../../src/embedded/testing.js";
 import { run } from "../../cli/fake-host.js";
+import { startProxy } from "../../client/breaking-proxy.js";
 import { freePorts } from "../../support/ports.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 
@@ -52,6 +53,39 @@ export async function lastingSite(
   onTestFinished(remove);
   const [port] = await freePorts(1);
   return { dataDir: path, listenClientUrls: `${scheme}://127.0.0.1:${port}` };
+}
+
+/** A site that the other one reaches through `link` alone. `local` is a client beside it. */
+export async function siteBehindLink(flags: ServerFlags = {}) {
+  const own = await lastingSite();
+  const link = await startProxy(new URL(own.listenClientUrls).host);
+  onTestFinished(() => link.stop());
+  const url = `http://${link.endpoint}`;
+  const all = { ...own, advertiseClientUrls: url, ...flags };
+  const site = await server(all);
+  return {
+    site,
+    flags: all,
+    link,
+    url,
+    endpoint: own.listenClientUrls,
+    local: clientOf([own.listenClientUrls]),
+  };
+}
+
+/** Two sites that both accept writes, because both links are down. Each has the key "both". */
+export async function splitBrain() {
+  const a = await siteBehindLink();
+  const b = await siteBehindLink({ standbyOf: [a.url] });
+  await a.local.kv.put("both", "1");
+  await replicated(a.local, b.url);
+  for (const { link } of [a, b]) link.pause();
+  await b.local.standby.promote();
+  return { a, b };
+}
+
+export function roleOf(client: QuorateClient): Promise<string> {
+  return client.standby.status().then(({ role }) => role);
 }
 
 /** Returns all that `quorate` prints. */

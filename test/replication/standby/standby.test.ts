@@ -5,7 +5,7 @@ import { startCluster, type TestServer } from "../../../src/embedded/testing.js"
 import { run } from "../../cli/fake-host.js";
 import { freePorts } from "../../support/ports.js";
 import { makeTempDir } from "../../support/temp-dir.js";
-import { caughtUp, server } from "./sites.js";
+import { caughtUp, replicated, server } from "./sites.js";
 
 async function temporaryDirectory(): Promise<string> {
   const { path, remove } = await makeTempDir("standby");
@@ -62,7 +62,6 @@ test("a standby has the same revisions, leases and users, refuses writes, and ta
   const put = await b.kv.put("new/2", "2");
   expect(put.header!.revision).toBeGreaterThan(revision + 1_000_000n);
   expect((await b.auth.roleList()).roles).toEqual(["reader"]);
-  await a.kv.put("only here", "1");
   await expect.poll(() => events).toHaveLength(2);
 });
 
@@ -71,15 +70,19 @@ test("the old cluster comes back as a standby without what it alone had written,
   const first = await server({ dataDir });
   const a = first.client();
   await a.kv.put("both", "1");
-  const standby = await standbyOf(first);
-  const b = standby.client();
-  await caughtUp(a, b);
-  await b.standby.promote();
+  const ofStandby = { dataDir: await temporaryDirectory(), standbyOf: [first.endpoint] };
+  const standby = await server(ofStandby);
+  await replicated(a, standby.endpoint);
+  await standby.stop();
   for (let at = 0; at < 5; at++) await a.kv.put("only old", `${at}`);
-  await b.kv.put("new", "1");
   await first.stop();
+  // Both sites come back at other addresses, so only the flag leads from one to the other.
+  const promoted = await server(ofStandby);
+  const b = promoted.client();
+  await b.standby.promote();
+  await b.kv.put("new", "1");
 
-  const back = await server({ dataDir, standbyOf: [standby.endpoint] });
+  const back = await server({ dataDir, standbyOf: [promoted.endpoint] });
   const c = back.client();
   await caughtUp(b, c);
   await expectSameStore(b, c);

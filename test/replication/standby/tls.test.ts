@@ -43,19 +43,15 @@ test("a primary that lacks the CA says so, and is still demoted when it returns 
   await expect.poll(async () => (await a.standby.status()).role).toBe("handed over");
 });
 
-test("a primary that the standby does not let in accepts writes once that one connects, or an operator says so", async () => {
+test("a primary that the standby does not let in accepts writes, until the standby says that it was promoted", async () => {
   const { primary, standby, flags, tls, words } = await sites({ isMutual: true });
   await primary.stop();
   const restarted = await server(flags);
   await expect.poll(() => outcomeOfPut(restarted.client({ tls }))).toBe("accepted");
+  await expect.poll(() => typed(restarted, "why", ...words)).toContain("cannot reach the other site");
 
   await restarted.stop();
   await standby.client({ tls }).standby.promote();
-  const replaced = await server(flags);
-  await expect
-    .poll(() => typed(replaced, "why", ...words))
-    .toContain("cannot ask whether its standby was promoted");
-  expect(await outcomeOfPut(replaced.client({ tls }))).not.toBe("accepted");
-  expect(await typed(replaced, "standby", "resume", ...words)).toContain("Writes resumed");
-  expect(await outcomeOfPut(replaced.client({ tls }))).toBe("accepted");
+  const replaced = (await server(flags)).client({ tls });
+  await expect.poll(async () => (await replaced.standby.status()).role).toBe("handed over");
 });

@@ -51,14 +51,14 @@ test("a standalone member accepts writes from its start, and runs nothing once i
 
 test("a member is fenced if the end of its log names a standby", () => {
   expect(story(alone, "nothing", [leads, stored(primary)]).at(-1)).toBe(
-    "fenced withdraw -catchUp +findSuccessor +probe",
+    "fenced withdraw -catchUp +findSuccessor +pulse +probe",
   );
 });
 
 test("a primary is fenced after a start and after a long time without a leader, but not by an election", () => {
   const timeout: Event = { type: "timeout", timer: "leaderless" };
   expect(story(primary, "nothing", [leads, verified, noLeader, follows, noLeader, timeout, leads])).toEqual([
-    "fenced +probe",
+    "fenced +pulse +probe",
     "fenced +findSuccessor",
     "primary -findSuccessor",
     "primary +leaderless",
@@ -71,19 +71,21 @@ test("a primary is fenced after a start and after a long time without a leader, 
 
 test("a primary that was frozen is fenced, and a standalone member is not", () => {
   const events = [leads, verified, { type: "thawed" } as const];
-  expect(story(primary, "nothing", events).at(-1)).toBe("fenced withdraw +findSuccessor");
+  expect(story(primary, "nothing", events).at(-1)).toBe("fenced withdraw -pulse +findSuccessor +pulse");
+  const whileAsking = story(primary, "nothing", [leads, { type: "thawed" }]);
+  expect(whileAsking.at(-1)).toBe("fenced -findSuccessor -pulse +findSuccessor +pulse");
   expect(story(alone, "nothing", events).at(-1)).toBe("standalone");
 });
 
 test("a primary that was replaced follows its successor where a flag says so, and otherwise waits for an operator", () => {
   const replaced = [leads, stored(demoted)];
-  expect(story(primary, "urls", replaced).at(-1)).toBe("demoted -findSuccessor +rejoin");
-  expect(story(primary, "nothing", replaced).at(-1)).toBe("demoted -findSuccessor +catchUp");
+  expect(story(primary, "urls", replaced).at(-1)).toBe("demoted -findSuccessor -pulse +rejoin");
+  expect(story(primary, "nothing", replaced).at(-1)).toBe("demoted -findSuccessor -pulse +catchUp");
 });
 
 test("a flag that was left behind changes no role of a running cluster", () => {
   const events = [leads, verified, { type: "flagChecked" } as const, stored(demoted)];
-  expect(story(primary, "urls", events).at(-1)).toBe("demoted");
+  expect(story(primary, "urls", events).at(-1)).toBe("demoted -pulse");
 });
 
 test("an empty member with the flag becomes a standby, whose leader replicates until its promotion", () => {
@@ -94,7 +96,7 @@ test("an empty member with the flag becomes a standby, whose leader replicates u
     "standby -join +catchUp +silence +probe",
     "standby -catchUp",
     "standby +replicate",
-    "primary -replicate -silence",
+    "primary -replicate -silence +pulse",
   ]);
 });
 
@@ -125,7 +127,7 @@ test("in every reachable state, the effects keep exactly the activities of that 
   for (const flag of ["nothing", "urls", "directory"] as const)
     for (const role of roles) reach(initial(role, flag).state);
   for (const before of states.values()) {
-    const timers = (["leaderless", "switchover", "silence"] as const).filter((timer) =>
+    const timers = (["leaderless", "pulse", "switchover", "silence"] as const).filter((timer) =>
       activitiesOf(before).includes(timer),
     );
     for (const event of [...always, ...timers.map((timer) => ({ type: "timeout", timer }) as const)]) {

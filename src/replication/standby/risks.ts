@@ -1,0 +1,225 @@
+/**
+ * What the answers of the other sites (probe.ts) mean for an operator: split brain, and what would make a failover or a failback fail. A
+ * site cannot be reached or logged in to, it follows nobody, the clocks differ, or a quota is too small.
+ */
+import type { EpochMs } from "../../base/brand.js";
+import { shell } from "../../base/printed-text.js";
+import { AuthError, TlsError } from "../../client/errors.js";
+import type { Clock } from "../../core/ports/clock.js";
+import { commonPosition, type Timeline } from "../../core/replication/timelines.js";
+import type { Member } from "../../member/contract.js";
+import type { TroubleKind } from "../../net/api/troubles.js";
+import {
+  type Answer,
+  currentSites,
+  type Failure,
+  otherPrimaryAmong,
+  tryLogin,
+  withRemedy,
+} from "./other-site.js";
+import type { StandbyPorts } from "./ports.js";
+import type { RoleMachine } from "./role-machine.js";
+import { clientUrlsOf } from "./steps.js";
+
+/** A login hashes a password and appears in the audit log. So it is repeated only when the users change, or this long after a failure. */
+const loginRetryMs = 30_000;
+const loginMsMax = 5_000;
+/** The limit at which etcd warns about the clocks of its members. */
+const clocksDifferMsMax = 1_000;
+/** The share of a quota from which `why` warns about this cluster's own. */
+const fullShare = 0.8;
+
+export interface RisksDeps extends Pick<StandbyPorts, "connect"> {
+  readonly member: Member;
+  readonly clock: Clock;
+  readonly roles: Pick<RoleMachine, "role" | "sites">;
+}
+
+type RiskKind = "unreachable" | "login" | "clock" | "quota" | "standby";
+
+interface Login {
+  readonly authRevision: number;
+  readonly atMs: number;
+  readonly error: string;
+}
+
+export class Risks {
+  /** The last one at each URL. */
+  private readonly outcomes = new Map<string, Answer | Failure>();
+  private readonly logins = new Map<string, Login>();
+  /** The timelines of this cluster when it asked. An answer from before a promotion would look like split brain. */
+  private timelines: readonly Timeline[] = [];
+  private otherPrimaryUrls: readonly string[] = [];
+  /** The primary's wall clock minus this member's monotonic one, rounded up. Undefined unless the wall clocks are known to differ. */
+  private primaryClockOffsetMs: number | undefined;
+
+  constructor(private readonly deps: RisksDeps) {}
+
+  /** Client URLs of a related cluster that accepts writes too; empty if none is known. */
+  get otherPrimary(): readonly string[] {
+    const { member, roles } = this.deps;
+    const isCurrent = roles.role.kind === "primary" && this.timelines === member.access.standby.timelines;
+    return isCurrent ? this.otherPrimaryUrls : [];
+  }
+
+  /** The time on the primary's wall clock. The ages of a standby's data are measured on it. */
+  get primaryNowMs(): EpochMs {
+    const { clock } = this.deps;
+    const offsetMs = this.primaryClockOffsetMs;
+    return offsetMs === undefined ? clock.nowMs() : Math.ceil(clock.monotonicMs() + offsetMs);
+  }
+
+  /** What would make a failover or a failback fail. A standby depends on its primary alone. */
+  list(): readonly TroubleKind[] {
+    const { member, roles } = this.deps;
+    const { follows, others } = member.access.standby;
+    return (follows ? [others] : currentSites(roles.sites)).flatMap((urls) => {
+      const related = this.relatedAt(urls);
+      const loginFailed = related.map(({ url }) => url).filter((url) => !this.mayLogIn(url));
+      return [
+        ...this.unreachable(urls, related),
+        ...loginFailed.slice(0, 1).map((url) => risk("login", loginFailed, this.logins.get(url)!.error)),
+        ...(roles.role.kind === "primary" ? demotedRisk(related, member) : []),
+        ...clockRisk(related),
+        ...quotaRisk(related, member),
+      ];
+    });
+  }
+
+  isFailing(url: string): boolean {
+    return "error" in (this.outcomes.get(url) ?? {});
+  }
+
+  mayLogIn(url: string): boolean {
+    return (this.logins.get(url)?.error ?? "") === "";
+  }
+
+  /** `timelines`: of this cluster when it asked. */
+  note(outcome: Answer | Failure, timelines: readonly Timeline[]): void {
+    const { member, roles } = this.deps;
+    if (timelines !== member.access.standby.timelines) return;
+    if (timelines !== this.timelines) this.reset();
+    this.timelines = timelines;
+    this.outcomes.set(outcome.url, outcome);
+    // A site that is silent may still accept writes.
+    if ("error" in outcome) return;
+    this.otherPrimaryUrls = otherPrimaryAmong(this.relatedAt(roles.sites.flat()), timelines);
+    this.noteClocks(this.relatedAt(member.access.standby.others));
+    if (this.isRelated(outcome)) void this.checkLogin(outcome);
+  }
+
+  reset(): void {
+    this.outcomes.clear();
+    this.logins.clear();
+    this.otherPrimaryUrls = [];
+  }
+
+  private relatedAt(urls: readonly string[]): readonly Answer[] {
+    const outcomes = [...new Set(urls)].flatMap((url) => this.outcomes.get(url) ?? []);
+    return outcomes.filter((one) => "status" in one).filter((answer) => this.isRelated(answer));
+  }
+
+  /** An unrelated cluster may have got an old address. One without a timeline is a standby before its first data. */
+  private isRelated({ status }: Answer): boolean {
+    const own = this.deps.member.timelines.history;
+    return (
+      status.role === "standby" ||
+      own.timelines.length === 0 ||
+      commonPosition(own, status.histories) !== undefined
+    );
+  }
+
+  /** One member that answers is enough, but a TLS error is a mistake of the setup wherever it occurs. */
+  private unreachable(urls: readonly string[], related: readonly Answer[]): readonly TroubleKind[] {
+    const failures = urls.flatMap((url) => this.outcomes.get(url) ?? []).filter((one) => "error" in one);
+    const tls = failures.filter(({ error }) => error instanceof TlsError && error.isFinal);
+    if (tls.length > 0)
+      return [
+        risk(
+          "unreachable",
+          tls.map(({ url }) => url),
+          withRemedy(tls[0]!.error),
+        ),
+      ];
+    if (related.length > 0 || urls.length === 0 || !urls.every((url) => this.outcomes.has(url))) return [];
+    return [risk("unreachable", urls, failures[0]?.error.message ?? "an unrelated cluster answers there")];
+  }
+
+  private noteClocks(related: readonly Answer[]): void {
+    if (related.length === 0) return;
+    const primary = related.filter(({ status }) => status.role !== "standby" && status.nowMs > 0n);
+    const offsets = primary.map(({ status, askedMonotonicMs }) => Number(status.nowMs) - askedMonotonicMs);
+    const differs = primary.some((answer) => clockAheadMs(answer) !== 0);
+    this.primaryClockOffsetMs = differs ? Math.max(...offsets) : undefined;
+  }
+
+  private async checkLogin(answer: Answer): Promise<void> {
+    const { member, clock, connect } = this.deps;
+    const [authRevision, atMs] = [authRevisionOf(answer, member), clock.monotonicMs()];
+    const { url } = answer;
+    const last = this.logins.get(url);
+    if (authRevision === 0) return void this.logins.delete(url);
+    if (last?.authRevision === authRevision && (last.error === "" || atMs - last.atMs < loginRetryMs)) return;
+    this.logins.set(url, { authRevision, atMs, error: last?.error ?? "" });
+    try {
+      await using client = connect([url]);
+      await tryLogin(client, loginMsMax);
+      this.logins.set(url, { authRevision, atMs, error: "" });
+    } catch (error) {
+      if (error instanceof AuthError) this.logins.set(url, { authRevision, atMs, error: withRemedy(error) });
+      else this.logins.delete(url);
+    }
+  }
+}
+
+/** After a switchover or a failback, the former primary replicates nothing until an operator says so. */
+function demotedRisk(related: readonly Answer[], member: Member): readonly TroubleKind[] {
+  if (related.length === 0 || related.some(({ status }) => status.role !== "handed over")) return [];
+  const urls = related.map(({ url }) => url);
+  const command = shell`quorate standby follow ${clientUrlsOf(member).join(",")} --endpoints=${urls.join(",")}`;
+  return [risk("standby", urls, `demoted, and replicates nothing until you run: ${command}`)];
+}
+
+/** 0: no login is needed there. An earlier release does not say it, and has the users of this store once it has any data. */
+function authRevisionOf({ status }: Answer, { access: { auth } }: Member): number {
+  if (status.nowMs > 0n) return Number(status.authRevision);
+  const hasData = status.role !== "standby" || status.timeMs > 0n;
+  return auth.enabled && hasData ? auth.revision : 0;
+}
+
+/** How far the other member's clock is at least ahead, or behind if negative. 0 if they agree, and for a release that does not say. */
+function clockAheadMs({ status, askedMs, answeredMs }: Answer): number {
+  const theirsMs = Number(status.nowMs);
+  if (theirsMs === 0) return 0;
+  const aheadMs = theirsMs - Math.min(Math.max(theirsMs, askedMs), answeredMs);
+  return Math.abs(aheadMs) > clocksDifferMsMax ? aheadMs : 0;
+}
+
+function clockRisk(related: readonly Answer[]): readonly TroubleKind[] {
+  const differing = related.filter((answer) => clockAheadMs(answer) !== 0);
+  if (differing.length === 0) return [];
+  const aheadMs = clockAheadMs(differing[0]!);
+  const endpoints = differing.map(({ url }) => url);
+  const state = `${Math.round(Math.abs(aheadMs) / 1_000)} s ${aheadMs > 0 ? "ahead" : "behind"}`;
+  return [risk("clock", endpoints, state)];
+}
+
+/** Equal quotas are no risk of a failover: the store is then equally full at both sites. */
+function quotaRisk(related: readonly Answer[], { upkeep }: Member): readonly TroubleKind[] {
+  const { quotaBytes, storeBytesInUse } = upkeep.status();
+  const limitOf = (bytes: number): number => (bytes > 0 ? bytes : Number.POSITIVE_INFINITY);
+  const own = limitOf(quotaBytes);
+  // An earlier release reports neither its time nor its quota.
+  for (const { url, status } of related.filter((answer) => answer.status.nowMs > 0n)) {
+    const theirs = limitOf(Number(status.quotaBytes));
+    const smaller = Math.min(own, theirs);
+    if (theirs === own || storeBytesInUse <= fullShare * smaller) continue;
+    const state = `the store has ${storeBytesInUse} bytes, and the quota ${theirs < own ? "there" : "here"} is ${smaller}`;
+    return [risk("quota", [url], state)];
+  }
+  return [];
+}
+
+function risk($case: RiskKind, endpoints: readonly string[], state: string): TroubleKind {
+  return { $case, value: { endpoints: [...endpoints], state } };
+}

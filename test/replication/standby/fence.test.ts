@@ -1,0 +1,131 @@
+/** The fencing rule between running sites. If this fails, two sites accept writes, none does, or a stranger can stop a primary. */
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { GrpcCode } from "../../../src/base/grpc-code.js";
+import { silentLogger } from "../../../src/base/logger.js";
+import type { QuorateClient } from "../../../src/client/index.js";
+import { branch, newTimeline } from "../../../src/core/replication/timelines.js";
+import { quietClock } from "../../../src/embedded/quiet-clock.js";
+import type { ServerFlags } from "../../../src/embedded/testing.js";
+import { embedMember } from "../../../src/server/embed.js";
+import { run } from "../../cli/fake-host.js";
+import {
+  caughtUp,
+  clientOf,
+  lastingSite,
+  outcomeOfPut,
+  replicated,
+  roleOf,
+  server,
+  siteBehindLink,
+  splitBrain,
+  typed,
+} from "./sites.js";
+
+test.for(["a", "b"] as const)("the old primary stops when only the link to site %s returns", async (name) => {
+  const sites = await splitBrain();
+  const { a, b } = sites;
+  expect(await outcomeOfPut(a.local)).toBe("accepted");
+  sites[name].link.resume();
+  await expect.poll(() => outcomeOfPut(a.local)).toMatch(new RegExp(`handed over.*${b.url}`));
+  expect(await outcomeOfPut(b.local)).toBe("accepted");
+});
+
+test("an old primary that is revived by force accepts no write, and wins only when an operator resumes it", async () => {
+  const { a, b } = await splitBrain();
+  await a.site.stop();
+  b.link.resume();
+  await server({ ...a.flags, forceNewCluster: true });
+  expect(await outcomeOfPut(a.local)).not.toBe("accepted");
+  await expect.poll(() => roleOf(a.local)).toBe("handed over");
+
+  await a.local.standby.handOver([], { force: true });
+  await expect.poll(() => roleOf(b.local)).toBe("handed over");
+  expect(await outcomeOfPut(a.local)).toBe("accepted");
+});
+
+test("an old primary learns of a third site from the standby of that one", async () => {
+  const { a, b } = await splitBrain();
+  await a.site.stop();
+  b.link.resume();
+  const c = await server({ standbyOf: [b.url] });
+  await caughtUp(b.local, c.client());
+  await c.client().standby.promote({ afterLastWrite: true });
+  await b.local.standby.begin([c.endpoint]);
+  await caughtUp(c.client(), b.local);
+  await server(a.flags);
+  await expect.poll(() => outcomeOfPut(a.local)).toMatch(new RegExp(`handed over.*${c.endpoint}`));
+});
+
+test("of two sites that are restored from one snapshot, the one with the flag follows the other", async () => {
+  const original = await server();
+  await original.client().kv.put("a", "saved");
+  await original.client().timelines.check();
+  const [a, b] = [await lastingSite(), await lastingSite()];
+  const file = join(a.dataDir!, "backup.db");
+  await run(["snapshot", "save", file, `--endpoints=${original.endpoint}`]);
+  const restored = async (flags: ServerFlags): Promise<QuorateClient> => {
+    const dataDir = join(flags.dataDir!, "restored");
+    await run(["snapshot", "restore", file, "--data-dir", dataDir], { program: "etcdutl" });
+    return (await server({ ...flags, dataDir })).client();
+  };
+  const primary = await restored(a);
+  const standby = await restored({ ...b, standbyOf: [a.listenClientUrls] });
+  expect(await outcomeOfPut(standby)).not.toBe("accepted");
+  expect(await outcomeOfPut(primary)).toBe("accepted");
+  await caughtUp(primary, standby);
+});
+
+test("a site that was forgotten is not missed, although the flag still names it", async () => {
+  const { a, b } = await splitBrain();
+  expect(await typed(b, "standby", "forget", a.url)).toContain("Forgot");
+  await b.site.stop();
+  await server(b.flags);
+  expect(await outcomeOfPut(b.local)).toBe("accepted");
+  expect(await typed(b, "why")).toContain("Nothing is wrong");
+});
+
+test("a primary that was frozen for 2 s holds the first write that it reads, before any timer has run", async () => {
+  const { dataDir = "", listenClientUrls: endpoint } = await lastingSite();
+  let frozenMs = 0;
+  const primary = await embedMember(
+    { "data-dir": dataDir, "listen-client-urls": endpoint, "advertise-client-urls": "http://127.0.0.1:1" },
+    {
+      clock: { ...quietClock, monotonicMs: () => quietClock.monotonicMs() + frozenMs },
+      ...{ logger: silentLogger, holdsProcess: false, alone: true, guardsHeap: false },
+      turned: () => {},
+      reach: (connect) => connect,
+    },
+  );
+  onTestFinished(() => primary.abort());
+  const a = clientOf([endpoint]);
+  const b = await siteBehindLink({ standbyOf: [endpoint] });
+  await replicated(a, b.url);
+  await b.site.stop();
+  frozenMs = 2_001;
+  expect(await outcomeOfPut(a)).not.toBe("accepted");
+  await expect.poll(() => outcomeOfPut(a)).toBe("accepted");
+});
+
+test("only root can tell a primary that it was replaced, and only with a related timeline", async () => {
+  const primary = await server({ bcryptCost: 4 });
+  const { auth, kv, timelines, standby } = primary.client();
+  await kv.put("a", "1");
+  await timelines.check();
+  for (const user of ["root", "other"]) await auth.userAdd(user, { password: "pw" });
+  await auth.userGrantRole("root", "root");
+  await auth.enable();
+  const as = (user: string) => primary.client({ auth: { user, password: "pw" } });
+  const own = await standby.status();
+  const histories = branch({ timelines: own.histories, revision: 2 }, newTimeline("next"), 1);
+  const request = { status: { ...own, histories }, endpoints: ["http://127.0.0.1:1"], round: 0n };
+
+  await expect(standby.fence(request)).rejects.toThrow("user name is empty");
+  await expect(as("other").standby.fence(request)).rejects.toMatchObject({ code: GrpcCode.PermissionDenied });
+  const root = as("root");
+  await root.standby.fence({ ...request, status: { ...own, histories: histories.slice(1) } });
+  await root.standby.fence({ ...request, endpoints: [] });
+  expect(await roleOf(root)).toBe("active");
+  await root.standby.fence(request);
+  expect(await roleOf(root)).toBe("handed over");
+});
