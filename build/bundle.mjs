@@ -126,7 +126,7 @@ async function bundleServer() {
 
 /**
  * `quorate/server` and `quorate/testing` for `import`, and all modules of the package for `require`: programs of some test runners
- * can load no others. They run the server's bundle, and share one client, so that `instanceof` works with its errors.
+ * can load no others. They run the server's bundle, and share one client.
  */
 async function bundleEmbedded() {
   const shared = (client) => ({
@@ -136,18 +136,6 @@ async function bundleEmbedded() {
       onResolve({ filter: /^(?:\.\.\/client|\.\.)\/index\.js$/ }, () => ({ path: client, external: true }));
     },
   });
-  // The recipes also contain modules of the client that it does not export, and those throw and test its errors.
-  const clientErrors = join(root, "src/client/errors.ts");
-  const sharedErrors = {
-    name: "shared errors",
-    setup({ onResolve }) {
-      onResolve({ filter: /\/errors\.js$/ }, ({ path, resolveDir }) =>
-        join(resolveDir, path).replace(/js$/, "ts") === clientErrors
-          ? { path: "./client-errors.cjs", external: true }
-          : undefined,
-      );
-    },
-  };
   const embedded = {
     ...common,
     ...compact,
@@ -170,12 +158,11 @@ async function bundleEmbedded() {
       recipes: "src/client/recipes/index.ts",
       etcd3: "src/client/etcd3/index.ts",
       client: "src/client/index.ts",
-      "client-errors": clientErrors,
       "bundled-member": `${room}/bundled-member.ts`,
     },
     outExtension: { ".js": ".cjs" },
     format: "cjs",
-    plugins: [shared("./client.cjs"), sharedErrors],
+    plugins: [shared("./client.cjs")],
   });
 }
 

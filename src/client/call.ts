@@ -10,8 +10,8 @@ import type { DuplexHandlers, DuplexStream } from "./connection.js";
 import {
   AuthError,
   authProblemOf,
+  ClosedError,
   canceledBy,
-  closedText,
   GrpcCode,
   QuorateClientError,
   unsent,
@@ -164,7 +164,7 @@ export function openDuplex<Request, Response>(
     stream.cancel();
     if (error !== undefined) handlers.onEnd(error);
   };
-  const onClose = (): void => finish(unsent(GrpcCode.Canceled, closedText));
+  const onClose = (): void => finish(new ClosedError());
   const stream = target.channel.grpc!.openStream(method.path, target.metadata, {
     onMessage: (bytes) => {
       if (!isOver) handlers.onMessage(decoded(method, bytes));

@@ -5,7 +5,7 @@ import { setInterval, setTimeout } from "../base/timers.js";
 import type { GrpcChannelSettings } from "../http2/client.js";
 import { parseEndpoint } from "./endpoint.js";
 import { type DatedFailure, type Dial, EndpointChannel } from "./endpoint-channel.js";
-import { closedText, GrpcCode, QuorateClientError, TlsError, type TlsProblem } from "./errors.js";
+import { ClosedError, GrpcCode, QuorateClientError, TlsError, type TlsProblem } from "./errors.js";
 import { clientLimits } from "./limits.js";
 import type { ConnectOptions } from "./options.js";
 import { TlsSettings } from "./tls-settings.js";
@@ -132,7 +132,7 @@ export class ChannelSet {
   }
 
   close(): void {
-    this.closing.abort(new QuorateClientError(GrpcCode.Canceled, closedText, false, undefined));
+    this.closing.abort(new ClosedError());
     for (const channel of this.channels) channel.close();
   }
 

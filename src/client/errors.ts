@@ -1,6 +1,7 @@
 /** The errors of the client: one class with the gRPC code and the server's message. */
 import { GrpcCode } from "../base/grpc-code.js";
 import type { ResponseHeader, WatchResponse } from "../gen/etcdserver.js";
+import { brandErrors } from "./error-brand.js";
 
 export { GrpcCode } from "../base/grpc-code.js";
 
@@ -18,6 +19,10 @@ export function grpcCodeName(code: number): string {
  * happen. Typical codes are `DeadlineExceeded`, `Canceled` and `Unavailable`.
  */
 export class QuorateClientError extends Error {
+  static {
+    brandErrors(QuorateClientError, "QuorateClientError");
+  }
+
   override readonly name = "QuorateClientError";
   constructor(
     readonly code: GrpcCode,
@@ -65,6 +70,10 @@ export type TlsProblem =
 
 /** There is no connection, because of TLS. The call was not sent. */
 export class TlsError extends QuorateClientError {
+  static {
+    brandErrors(TlsError, "TlsError");
+  }
+
   constructor(
     code: GrpcCode,
     message: string,
@@ -115,6 +124,10 @@ export type AuthProblem = (typeof authProblems)[keyof typeof authProblems] | "un
 
 /** The call was refused because of the caller's identity or rights, or because of a mistake about users and roles. */
 export class AuthError extends QuorateClientError {
+  static {
+    brandErrors(AuthError, "AuthError");
+  }
+
   constructor(
     code: GrpcCode,
     message: string,
@@ -147,6 +160,10 @@ const compactedText = "etcdserver: mvcc: required revision has been compacted";
  * that read.
  */
 export class WatchCanceledError extends QuorateClientError {
+  static {
+    brandErrors(WatchCanceledError, "WatchCanceledError");
+  }
+
   constructor(
     code: GrpcCode,
     message: string,
@@ -180,6 +197,17 @@ export function watchCanceled(response: WatchResponse): WatchCanceledError {
 
 /** The message of every call on a closed client. */
 export const closedText = "the client is closed";
+
+/** The error of every call on a closed client. */
+export class ClosedError extends QuorateClientError {
+  static {
+    brandErrors(ClosedError, "ClosedError");
+  }
+
+  constructor() {
+    super(GrpcCode.Canceled, closedText, false, undefined);
+  }
+}
 
 /** The message of a member without a vote, which serves few calls. It is new, or it is being rebuilt. */
 export const learnerText = "etcdserver: rpc not supported for learner";

@@ -3,10 +3,12 @@
  * server starts to count later, and the client leaves a margin for clocks that drift. So the client knows that a lease is lost before
  * it expires at the server.
  */
+
 import { setMaxListeners } from "node:events";
 import { onAbort } from "../base/on-abort.js";
 import { setTimeout, type Timer } from "../base/timers.js";
 import type { LeaseKeepAliveResponse, ResponseHeader } from "../gen/etcdserver.js";
+import { brandErrors } from "./error-brand.js";
 import { GrpcCode, isClientError, QuorateClientError } from "./errors.js";
 import { clientLimits } from "./limits.js";
 import type { LeaseNames } from "./names.js";
@@ -25,6 +27,10 @@ const asksPerTtl = 6;
  * itself, also by closing the client. The server deletes the keys attached to it when it ends.
  */
 export class LeaseLostError extends QuorateClientError {
+  static {
+    brandErrors(LeaseLostError, "LeaseLostError");
+  }
+
   constructor(
     code: GrpcCode,
     message: string,

@@ -13,7 +13,7 @@ import {
 } from "../gen/etcdserver.js";
 import type { IntegerLike } from "./bytes.js";
 import type { Connection } from "./connection.js";
-import { closedText, GrpcCode, isClientError, QuorateClientError, unsent } from "./errors.js";
+import { ClosedError, GrpcCode, QuorateClientError, unsent } from "./errors.js";
 import {
   type KeepAliveOptions,
   KeptLease,
@@ -181,7 +181,7 @@ class LeaseKeeper implements LeaseOwner {
    * passed.
    */
   private failed(error: QuorateClientError): void {
-    if (isClientError(error, GrpcCode.Canceled, closedText)) {
+    if (error instanceof ClosedError) {
       this.eachLease((lease) => lease.lose(new LeaseLostError(error.code, error.message, lease.id, error)));
       return;
     }

@@ -3,7 +3,7 @@ import type { Connection, DuplexStream } from "./connection.js";
 import {
   AuthError,
   type AuthProblem,
-  closedText,
+  ClosedError,
   GrpcCode,
   isClientError,
   learnerText,
@@ -46,7 +46,7 @@ function isWrongMember(error: QuorateClientError): boolean {
 
 /** True if another endpoint or a later attempt may succeed. */
 export function isTransient(error: unknown): error is QuorateClientError {
-  if (!(error instanceof QuorateClientError) || error.message === closedText) return false;
+  if (!(error instanceof QuorateClientError) || error instanceof ClosedError) return false;
   return transientCodes.includes(error.code) || isWrongMember(error);
 }
 

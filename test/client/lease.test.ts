@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/new-message.js";
-import { GrpcCode } from "../../src/client/errors.js";
+import { ClosedError, GrpcCode } from "../../src/client/errors.js";
 import { HomeKeeper } from "../../src/client/home-endpoint.js";
 import type { KeepAliveOptions, KeptLease, LeaseLostError } from "../../src/client/kept-lease.js";
 import { Leases } from "../../src/client/lease.js";
@@ -196,7 +196,7 @@ describe("a kept lease", () => {
 
   test("is lost when its client is closed", async () => {
     const { connection, lease } = await keep();
-    connection.latest.break(failure(GrpcCode.Canceled, "the client is closed"));
+    connection.latest.break(new ClosedError());
     expect(reasonOf(lease)).toMatchObject({ code: GrpcCode.Canceled });
   });
 

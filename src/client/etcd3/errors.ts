@@ -2,11 +2,16 @@
  * The error classes of npm's `etcd3`. A failed call throws the error of this package, which says more. Each class counts the errors of
  * its kind as its instances, so `instanceof` and `toThrow` work as there.
  */
+import { brandErrors } from "../error-brand.js";
 import { closedText } from "../errors.js";
 import { GrpcCode, isClientError, LeaseLostError, QuorateClientError } from "../index.js";
 
 /** The lock is taken. */
 export class EtcdLockFailedError extends Error {
+  static {
+    brandErrors(EtcdLockFailedError, "EtcdLockFailedError");
+  }
+
   override readonly name = "EtcdLockFailedError";
 }
 

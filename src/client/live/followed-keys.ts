@@ -10,14 +10,7 @@
 import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
 import type { KeyRange } from "../bytes.js";
-import {
-  closedText,
-  GrpcCode,
-  isClientError,
-  type QuorateClientError,
-  unsent,
-  WatchCanceledError,
-} from "../errors.js";
+import { ClosedError, GrpcCode, type QuorateClientError, unsent, WatchCanceledError } from "../errors.js";
 import { clientLimits } from "../limits.js";
 import type { CallOptions } from "../options.js";
 import { pagesOf } from "../pages.js";
@@ -140,7 +133,7 @@ export class FollowedKeys {
         await this.follow();
       } catch (error) {
         if (signal.aborted) return;
-        if (isClientError(error, GrpcCode.Canceled, closedText)) return this.fail(error);
+        if (error instanceof ClosedError) return this.fail(error);
         // After a compaction, there still is a server, and the keys are read again.
         const isCompacted = error instanceof WatchCanceledError && error.compactRevision !== undefined;
         if (isCompacted) this.mustRead = true;

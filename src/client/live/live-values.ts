@@ -1,5 +1,7 @@
 /** The values of a live copy as the program wants them. */
+
 import type { BytesLike } from "../bytes.js";
+import { brandErrors } from "../error-brand.js";
 import type { StoredChange, StoredPair } from "./key-store.js";
 import { keyOfName, nameOfKey } from "./key-text.js";
 
@@ -22,6 +24,10 @@ export interface LiveChange<Value> {
 
 /** A value that `decode` has refused. `cause` is what it threw. */
 export class LiveDecodeError extends Error {
+  static {
+    brandErrors(LiveDecodeError, "LiveDecodeError");
+  }
+
   override readonly name = "LiveDecodeError";
   constructor(
     /** As in the copy: without the prefix. */

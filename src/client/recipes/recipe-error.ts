@@ -1,5 +1,11 @@
+import { brandErrors } from "../error-brand.js";
+
 /** An error of a recipe, other than a failed call. */
 export class RecipeError extends Error {
+  static {
+    brandErrors(RecipeError, "RecipeError");
+  }
+
   override readonly name = "RecipeError";
   constructor(
     readonly reason:

@@ -3,7 +3,7 @@
  * with what is there. It runs after each check, after a lost lease, and when somebody else changes the entry.
  */
 import { pause, setTimeout } from "../../base/timers.js";
-import { closedText } from "../errors.js";
+import { ClosedError } from "../errors.js";
 import {
   type CallOptions,
   GrpcCode,
@@ -122,7 +122,7 @@ export class Registration implements AsyncDisposable {
         if (this.closing.signal.aborted) return;
         this.report(error as Error);
         // Nothing can be written through a client that was closed.
-        if (isClientError(error, GrpcCode.Canceled, closedText)) return;
+        if (error instanceof ClosedError) return;
         isRetry = true;
       }
     }
