@@ -1,5 +1,5 @@
 /** Live copies of members that answer too early or with older data. No real member can be made to do so at the right moment. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { KeyRange } from "../../src/client/bytes.js";
 import { GrpcCode, unsent } from "../../src/client/errors.js";
 import { LiveCopies } from "../../src/client/live/live-copies.js";
@@ -144,4 +144,20 @@ test("a member that lags behind after a lost connection takes nothing back, and 
   copy.close();
   await following;
   expect(values).toEqual(["12", "5"]);
+});
+
+test("a closed copy ends its wait for the newest revision, and leaves no timer that keeps the process alive", async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const member = new FakeMember();
+  member.version = "3.5.7";
+  const copy = await open(member);
+  await vi.advanceTimersByTimeAsync(1);
+  member.revision = 11n;
+  const fresh = copy.fresh().catch((error) => error.code);
+  await vi.advanceTimersByTimeAsync(1);
+  copy.close();
+  await vi.advanceTimersByTimeAsync(0);
+  expect(vi.getTimerCount()).toBe(0);
+  expect(await fresh).toBe(GrpcCode.Canceled);
 });

@@ -47,7 +47,7 @@ export function clientSource(
     get: (key, options) => kv.get(key, options),
     watch: ({ key, rangeEnd }, startRevision) => watches.watchOneServer(key, { rangeEnd, startRevision }),
     requestProgress: (watch) => watches.requestProgressOf(watch as Watcher),
-    status: () => maintenance.status(),
+    status: (options) => maintenance.status(options),
     warn: (error) => process.emitWarning(error),
   };
 }

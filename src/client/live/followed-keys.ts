@@ -80,6 +80,7 @@ export class FollowedKeys {
       revision: () => this.revision,
       size: () => this.store.size,
       watcher: () => this.watcher,
+      closed: this.closing.signal,
     });
   }
 
@@ -281,7 +282,7 @@ export class FollowedKeys {
       this.checkRoom(this.store.bytes);
     }
     this.progress.moved();
-    if (this.watcher !== undefined) this.guard.nameLate(this.confirm);
+    if (this.watcher !== undefined) this.guard.nameLate(this.confirm, this.closing.signal);
   }
 
   /** Finds out from time to time that the copy has the newest state, or that no server can say so. */

@@ -90,7 +90,9 @@ export interface LiveSource {
   watch(range: KeyRange, startRevision: bigint): SourceWatch;
   requestProgress(watch: SourceWatch): void;
   /** The release of a member, as etcd numbers them. */
-  status(): Promise<{ readonly header: SourceHeader | undefined; readonly version: string }>;
+  status(options: {
+    readonly signal: AbortSignal;
+  }): Promise<{ readonly header: SourceHeader | undefined; readonly version: string }>;
   /** Shows a problem that the program does not listen to. */
   warn(error: Error): void;
 }

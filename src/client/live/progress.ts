@@ -1,4 +1,5 @@
 /** Finds out whether a live copy has all changes up to a moment. */
+import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
 import { WallTime } from "../../base/wall-time.js";
 import type { KeyRange } from "../bytes.js";
@@ -14,6 +15,8 @@ export interface CopyState {
   readonly size: () => number;
   /** Undefined while nobody knows whether the server still has the history of the copy. */
   readonly watcher: () => SourceWatch | undefined;
+  /** Aborted when the copy is closed. Calls and timers end then, or they would keep the process alive. */
+  readonly closed: AbortSignal;
 }
 
 /** Below a difference of so many ms, both clocks agree. */
@@ -119,7 +122,19 @@ export class Progress {
     return this.shared;
   }
 
-  private async catchUp({ timeoutMs = this.source.callMs, signal }: CallOptions): Promise<void> {
+  private async catchUp(options: CallOptions): Promise<void> {
+    const over = new AbortController();
+    const listeners = [options.signal, this.copy.closed].map((signal) =>
+      onAbort(signal, () => over.abort(signal?.reason)),
+    );
+    try {
+      await this.reachNewest(options.timeoutMs ?? this.source.callMs, over.signal);
+    } finally {
+      for (const stopListening of listeners) stopListening();
+    }
+  }
+
+  private async reachNewest(timeoutMs: number, signal: AbortSignal): Promise<void> {
     const startedMs = performance.now();
     this.request();
     const revision = this.copy.revision();
@@ -134,7 +149,7 @@ export class Progress {
     const hasAll = (): boolean => !hasGoneBack && isAlive() && this.copy.revision() >= target;
     const isThere = (): boolean => this.confirmedMs >= startedMs || hasAll();
     for (let attempt = 1; !isThere(); attempt++) {
-      if (signal?.aborted === true) throw canceledBy(signal);
+      if (signal.aborted) throw canceledBy(signal);
       // Only requests that a watch has got can go unanswered.
       if (this.copy.watcher() === undefined) attempt = 1;
       if (performance.now() - startedMs > timeoutMs) {
@@ -167,7 +182,7 @@ export class Progress {
   private async isOrdered(): Promise<boolean> {
     if (this.member === undefined || !this.ordered.has(this.member)) {
       // Without the right to ask, nothing is known.
-      const status = await this.source.status().catch(() => undefined);
+      const status = await this.source.status({ signal: this.copy.closed }).catch(() => undefined);
       if (status === undefined) return false;
       const memberId = status.header!.memberId;
       this.ordered.set(memberId, keepsOrder(status.version));
@@ -186,13 +201,14 @@ export class Progress {
       minModRevision: revision + 1n,
       keysOnly: true,
       limit: 1,
+      signal: this.copy.closed,
     });
     return kvs.length === 0 && count === size && this.copy.revision() === revision;
   }
 
-  private async change(longestMs: number, signal: AbortSignal | undefined): Promise<void> {
+  private async change(longestMs: number, signal: AbortSignal): Promise<void> {
     const over = new AbortController();
     this.wakers.push(() => over.abort());
-    await pause(longestMs, signal === undefined ? over.signal : AbortSignal.any([over.signal, signal]));
+    await pause(longestMs, AbortSignal.any([over.signal, signal]));
   }
 }

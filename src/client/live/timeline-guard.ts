@@ -71,12 +71,12 @@ export class TimelineGuard {
    * A store has no timeline before its first write, and the keys may have been compared instead. Asks again, if that would save much.
    * `confirm` resolves if the watch is still connected afterwards, so that the answer is about its store.
    */
-  nameLate(confirm: () => Promise<void>): void {
+  nameLate(confirm: () => Promise<void>, signal: AbortSignal): void {
     if (this.timeline !== "" || this.isPartlyOld || this.isSmall || performance.now() < this.nextNamingMs)
       return;
     this.nextNamingMs = performance.now() + clientLimits.clientLiveCheckMs;
     const name = async (): Promise<void> => {
-      const timeline = (await this.ask("", undefined))?.timeline ?? "";
+      const timeline = (await this.ask("", signal))?.timeline ?? "";
       if (timeline === "") return;
       await confirm();
       if (!this.isPartlyOld) this.timeline ||= timeline;
