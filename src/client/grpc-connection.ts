@@ -229,7 +229,7 @@ export class GrpcConnection implements Connection {
     options: EndpointCallOptions,
     deadlineMs: number,
   ): Promise<CallTarget> {
-    const token = method.path === authenticateMethod.path ? noToken : this.tokens.get();
+    const token = this.tokenFor(method);
     const tokenText = token === noToken ? undefined : await awaitWithin(token, deadlineMs, options.signal);
     let channel = await this.channelFor(options, deadlineMs);
     const hasOthers = options.endpoint === undefined && this.channels.size > 1;
@@ -254,6 +254,14 @@ export class GrpcConnection implements Connection {
       hasOthers,
       startedMs: performance.now(),
     };
+  }
+
+  private tokenFor({
+    path,
+    isProbe,
+  }: Pick<ClientMethod<never, unknown>, "path" | "isProbe">): CallTarget["token"] {
+    if (path === authenticateMethod.path) return noToken;
+    return isProbe === true ? this.tokens.withoutLogin() : this.tokens.get();
   }
 
   private async channelFor(options: EndpointCallOptions, deadlineMs: number): Promise<EndpointChannel> {

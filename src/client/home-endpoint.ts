@@ -5,12 +5,15 @@ import { setTimeout, type Timer } from "../base/timers.js";
 import { RangeRequest, RangeResponse } from "../gen/etcdserver.js";
 import type { ChannelSet } from "./channel.js";
 import type { Connection } from "./connection.js";
-import { GrpcCode, isClientError } from "./errors.js";
+import { AuthError, GrpcCode, isClientError } from "./errors.js";
 import { clientLimits } from "./limits.js";
 import { clientMethod } from "./method.js";
 
 /** Declared as a write so that the connection does not retry it elsewhere and hide the failure. */
-const probeMethod = clientMethod("/etcdserverpb.KV/Range", "write", RangeRequest, RangeResponse);
+const probeMethod = {
+  ...clientMethod("/etcdserverpb.KV/Range", "write", RangeRequest, RangeResponse),
+  isProbe: true,
+};
 
 export class HomeKeeper {
   private timer: Timer | undefined;
@@ -55,8 +58,9 @@ export class HomeKeeper {
       await this.connection.unary(probeMethod, request, { endpoint, signal });
       return true;
     } catch (error) {
-      // Also healthy: the member checks permissions with a linearizable read.
-      return isClientError(error, GrpcCode.PermissionDenied);
+      // Also healthy: the member checks permissions with a linearizable read, also those of a caller without a token.
+      const isAnonymous = error instanceof AuthError && error.problem === "no-user-name";
+      return isAnonymous || isClientError(error, GrpcCode.PermissionDenied);
     }
   }
 }

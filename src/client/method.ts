@@ -12,6 +12,8 @@ export interface ClientMethod<Request, Response> {
   readonly repeatable: boolean;
   /** True if the answer can depend on other clients, as that to a lock. Then a late answer says nothing about the member. */
   readonly waits?: boolean;
+  /** True if the call never logs in, and has a token only if the client has one. A login may wait at the member that is in doubt. */
+  readonly isProbe?: boolean;
   encode(request: Request): Uint8Array;
   decode(bytes: Uint8Array): Response;
 }

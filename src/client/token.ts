@@ -14,6 +14,8 @@ function checkToken(token: string): void {
 
 export class TokenSource {
   private pending: Promise<string | undefined> | undefined;
+  /** The last fetch that has returned a token. */
+  private fetched: Promise<string | undefined> | undefined;
 
   /** Errors: `AuthError` for a fixed token that cannot be sent. */
   constructor(
@@ -33,6 +35,12 @@ export class TokenSource {
     return this.pending;
   }
 
+  /** As `get`, but `noToken` instead of a login. */
+  withoutLogin(): Promise<string | undefined> {
+    if (this.auth === undefined || "token" in this.auth) return this.get();
+    return this.pending !== undefined && this.pending === this.fetched ? this.pending : noToken;
+  }
+
   /** Drops a token that a server rejected. Returns false if no other token can be fetched. */
   renew(refused: Promise<string | undefined>): boolean {
     if (this.auth === undefined || "token" in this.auth) return false;
@@ -44,7 +52,9 @@ export class TokenSource {
     const logIn = async (): Promise<string | undefined> => {
       const password = typeof auth.password === "string" ? auth.password : auth.password();
       const token = await this.authenticate(auth.user, password);
-      if (token !== undefined) checkToken(token);
+      if (token === undefined) return undefined;
+      checkToken(token);
+      this.fetched = fetched;
       return token;
     };
     const fetched = logIn();

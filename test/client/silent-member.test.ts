@@ -1,8 +1,13 @@
 /** A frozen member keeps its connections open. Its clients must not wait for their deadlines, and must not send a write twice. */
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from "vitest";
+import { newMessage } from "../../src/base/new-message.js";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { AuthenticateResponse, RangeResponse } from "../../src/gen/etcdserver.js";
 import { type BreakingProxy, startProxy } from "./breaking-proxy.js";
+import { startFakeServer } from "./fake-server.js";
+
+const invalidToken = { code: 16, details: "etcdserver: invalid auth token" };
 
 let server: TestServer;
 /** Two ways to the server stand for two members. The client uses the first. */
@@ -58,3 +63,42 @@ test("a write waits for its own member and is executed once, and later writes go
   await stuck;
   expect((await client.kv.get("stuck")).kvs[0]!.version).toBe(1n);
 });
+
+test.each(["expired", "is being renewed"])(
+  "a client whose token %s leaves a frozen member",
+  async (state) => {
+    let isFrozen = false;
+    const frozen = await startFakeServer({
+      authenticate: () => (isFrozen ? "never" : newMessage(AuthenticateResponse, { token: "old" })),
+      range: () => {
+        if (isFrozen) return "never";
+        isFrozen = true;
+        return invalidToken;
+      },
+    });
+    const serving = await startFakeServer({
+      authenticate: () => newMessage(AuthenticateResponse, { token: "new" }),
+      range: (_request, metadata) => {
+        const [token] = metadata.get("token");
+        if (token === undefined) return { code: 3, details: "etcdserver: user name is empty" };
+        return token === "new" ? newMessage(RangeResponse, { count: 7n }) : invalidToken;
+      },
+    });
+    first.leadTo(frozen.endpoint);
+    second.leadTo(serving.endpoint);
+    await using user = connect({
+      endpoints: [first.endpoint, second.endpoint],
+      balance: "ordered",
+      auth: { user: "u", password: "p" },
+      timeouts: { callMs: Infinity, dialMs: Infinity, keepaliveMs: Infinity },
+    });
+    onTestFinished(() => {
+      frozen.stop();
+      serving.stop();
+    });
+    await user.auth.logIn();
+    second.resume();
+    isFrozen = state === "expired";
+    expect((await user.kv.get("k")).count).toBe(7n);
+  },
+);
