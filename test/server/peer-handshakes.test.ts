@@ -66,7 +66,7 @@ test("impatient callers do not flood the peer's accept queue", async () => {
     failures.push(handshakes.connect(500).catch((error: Error) => error.message));
     await vi.advanceTimersByTimeAsync(100);
   }
-  expect(attempts).toHaveLength(3);
+  expect(attempts).toHaveLength(5);
   await vi.advanceTimersByTimeAsync(500);
   expect(new Set(await Promise.all(failures))).toEqual(new Set(["no connection within 500 ms"]));
 });
@@ -76,4 +76,14 @@ test("a refusal reaches the caller at once", async () => {
   attempts[0]!.refuse();
   await expect(connected).rejects.toThrow("refused");
   expect(attempts).toHaveLength(1);
+});
+
+test("the lanes do not wait for the lost attempt of a caller that has given up", async () => {
+  const probe = handshakes.connect(1_000).catch(() => {});
+  await vi.advanceTimersByTimeAsync(1_100);
+  await probe;
+  const lanes = Promise.all([lane(), lane()]);
+  expect(attempts).toHaveLength(3);
+  for (const attempt of attempts.slice(1)) attempt.accept();
+  expect(await lanes).toEqual(attempts.slice(1));
 });

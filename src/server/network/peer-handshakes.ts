@@ -19,7 +19,7 @@ const unwantedMsMax = 2_000;
 export interface HandshakesOptions<Channel> {
   /** Must reject, and leave nothing open, when `signal` is aborted. */
   readonly open: (signal: AbortSignal) => Promise<Channel>;
-  /** After this time, another attempt starts beside one. */
+  /** After this time, or when a caller has timed out, another attempt starts beside one. */
   readonly overdueMs: number;
   /** Called when no attempt and no caller is left. */
   readonly onIdle: () => void;
@@ -53,7 +53,10 @@ export class PeerHandshakes<Channel extends { close(): void }> {
         timeoutMs,
         () => {
           waiter.reject(new RpcStatus(StatusCode.Unavailable, `no connection within ${timeoutMs} ms`));
-          this.update();
+          // A proxy may have lost the attempt, so the next caller should not depend on it.
+          const [oldest] = this.fresh;
+          if (oldest !== undefined && this.overdue.size < overdueAttemptsMax) this.age(oldest);
+          else this.update();
         },
         false,
       );
@@ -100,7 +103,7 @@ export class PeerHandshakes<Channel extends { close(): void }> {
   }
 
   private age(attempt: AbortController): void {
-    this.fresh.delete(attempt);
+    if (!this.fresh.delete(attempt)) return;
     if (this.overdue.size >= overdueAttemptsMax) attempt.abort();
     this.overdue.add(attempt);
     this.update();
