@@ -78,7 +78,11 @@ describe("the log of a restarted member says", () => {
   test("that its data belongs to another cluster", async () => {
     plan = await planCluster(2);
     start(0, "--initial-cluster-token=new");
-    await logs(start(1, "--initial-cluster-token=old"), otherCluster);
+    const refused = start(1, "--initial-cluster-token=old");
+    await logs(refused, otherCluster);
+    // Hydra warns its user after this line.
+    const line = /"level":"error".*"msg":"request sent was ignored due to cluster ID mismatch"/;
+    await refused.process.stderr.waitFor("etcd's error", (text) => line.test(text));
   });
 
   test("that its peers take it for another member", async () => {

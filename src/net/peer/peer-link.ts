@@ -267,12 +267,17 @@ export class PeerLink<Other extends Link> {
     const fields = { "peer-id": this.peer.id.toString(16), url, error: message };
     if (isRefusal) this.deps.logger.warn(caller, "peer refuses this member", fields);
     else this.deps.logger.info(caller, "cannot reach peer yet; retrying", fields);
-    // etcd's line. Scripts match its error exactly.
-    if (isRefusal && message.startsWith(clusterMismatchText))
-      this.deps.logger.warn(caller, "request sent was ignored by remote peer due to cluster ID mismatch", {
-        ...this.endsInLog,
-        error: clusterMismatchText,
-      });
+    if (!isRefusal || !message.startsWith(clusterMismatchText)) return;
+    // etcd's lines. Scripts match the error of the first, and the level and message of the second.
+    const ends = {
+      ...this.endsInLog,
+      "local-member-cluster-id": this.deps.introduction.clusterId.toString(16),
+    };
+    this.deps.logger.warn(caller, "request sent was ignored by remote peer due to cluster ID mismatch", {
+      ...ends,
+      error: clusterMismatchText,
+    });
+    this.deps.logger.error(caller, "request sent was ignored due to cluster ID mismatch", ends);
   }
 
   private get endsInLog(): LogFields {
