@@ -4,9 +4,9 @@
  */
 import { concatBytes, emptyBytes } from "./bytes.js";
 
-/** Why the value of an environment variable is refused. Shells and Docker keep the CR of a Windows line end in it. */
+/** Shells and Docker keep the CR of a Windows line end in a variable. As in etcd, it is a part of the value. */
 export const carriageReturnText =
-  "it ends with a carriage return; save the environment file with Unix line ends (LF)";
+  "environment variable ends with a carriage return; save the environment file with Unix line ends (LF)";
 
 /** The byte-order marks. Only their encodings are recognized. */
 const marks = [

@@ -13,7 +13,7 @@ import {
 } from "../base/go/flags.js";
 import type { LogFields } from "../base/logger.js";
 import { similarName } from "../base/similar-name.js";
-import { badArguments, CliExit, ExitCode } from "./failure.js";
+import { CliExit, ExitCode } from "./failure.js";
 import type { CliHost } from "./host.js";
 
 export const outputFormats = ["simple", "fields", "json", "protobuf", "table"] as const;
@@ -87,7 +87,7 @@ export function applyEnvironment(flags: FlagValues, specs: readonly FlagSpec[], 
       });
       continue;
     }
-    if (value.endsWith("\r")) throw badArguments(`invalid value for ${name}: ${carriageReturnText}`);
+    if (value.endsWith("\r")) log(host, "warn", carriageReturnText, { "environment-variable": name });
     try {
       flags.set(spec, value);
     } catch {

@@ -113,7 +113,10 @@ test("at the prompt, a backspace removes one character, or one byte that is not 
   expect(outcome.exitCode).toBe(0);
 });
 
-test("a variable from a file with Windows line ends is refused", async () => {
-  const { error } = await run(["get", "a"], { environment: { ETCDCTL_USER: "root:secret\r" } });
-  expect(error).toMatch(/^Error: invalid value for ETCDCTL_USER: it ends with a carriage return/);
+test("a variable from a file with Windows line ends is used, with a warning", async () => {
+  const environment = { ETCDCTL_USER: "root:secret\r" };
+  const { error, exitCode } = await run(["get", "a", `--endpoints=${member.endpoint}`], { environment });
+  expect(error).toMatch(/"warn".*ends with a carriage return.*ETCDCTL_USER/);
+  expect(error).not.toContain("secret");
+  expect(exitCode).toBe(0);
 });

@@ -36,6 +36,7 @@ export function applyEnvironment(environment: Environment, values: FlagValues): 
       continue;
     }
     setFromVariable(values, name, variable, text);
+    if (text.endsWith("\r")) values.advise(carriageReturnText, { "environment-variable": variable });
     const shown = isSecret(name) ? hidden : text;
     notices.push({
       level: "info",
@@ -48,10 +49,10 @@ export function applyEnvironment(environment: Environment, values: FlagValues): 
 
 function setFromVariable(values: FlagValues, name: string, variable: string, text: string): void {
   try {
-    if (text.endsWith("\r")) throw new ConfigError(carriageReturnText);
     values.set(name, text);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    throw new ConfigError(`invalid value ${JSON.stringify(text)} for ${variable}: ${error.message}`);
+    const hint = text.endsWith("\r") ? ` (${carriageReturnText})` : "";
+    throw new ConfigError(`invalid value ${JSON.stringify(text)} for ${variable}: ${error.message}${hint}`);
   }
 }

@@ -56,6 +56,8 @@ export async function loadConfig(sources: LoadSources): Promise<LoadedConfig> {
     else notices.push(...(await applyConfigFile(path, effective)));
     notices.push(...inertNotices(effective));
     const context = { fromFile: path !== "", defaultHost, extensions };
+    // They may explain why the settings are invalid.
+    notices.push(...effective.advice.splice(0));
     const config = buildServerConfig(effective, context);
     notices.push(...effective.advice);
     return { kind: "run", config, notices };

@@ -202,11 +202,22 @@ describe("the environment", () => {
     },
   );
 
-  test("must not keep the CR of a Windows line end", async () => {
-    expect(JSON.stringify(await load([], { ETCD_NAME: "m1\r" }))).toContain(
-      "for ETCD_NAME: it ends with a carriage return",
+  test("keeps the CR of a Windows line end as etcd does, with a warning", async () => {
+    const environment = { ETCD_INITIAL_CLUSTER_TOKEN: "shop\r" };
+    expect((await configOf([], environment)).bootstrap.token).toBe("shop\r");
+    expect(await warningsOf([], environment)).toContainEqual(
+      expect.stringMatching(/ends with a carriage return.*ETCD_INITIAL_CLUSTER_TOKEN/),
     );
   });
+
+  test.each(["ETCD_SNAPSHOT_COUNT", "ETCD_AUTO_COMPACTION_RETENTION"])(
+    "names the CR that makes %s invalid",
+    async (name) => {
+      const loaded = await load([], { [name]: "5\r" });
+      expect(loaded.kind).toBe("invalid");
+      expect(JSON.stringify(loaded)).toContain("ends with a carriage return");
+    },
+  );
 
   test("a misspelt variable logs a warning without its value", async () => {
     const warnings = await warningsOf(["--name=m1", "--data-dir=d"], { ETCD_NAMME: "secret", OTHER: "x" });
