@@ -46,7 +46,7 @@ export type HostRule = "etcd" | "node" | "reverse-lookup";
 
 /** Every check of a host name or an IP address against a certificate is made here. */
 export function isValidForHost(certificate: X509Certificate, host: string, rule: HostRule): boolean {
-  const address = host.replace(/^\[(.*)\]$/, "$1").replace(/%.*/, "");
+  const address = addressOf(host);
   if (isIP(address) !== 0) return certificate.checkIP(address) !== undefined;
   if (rule === "node") return checkServerIdentity(host, certificate.toLegacyObject()) === undefined;
   const name = lowerCase(host).replace(/\.$/, "");
@@ -58,6 +58,15 @@ export function isValidForHost(certificate: X509Certificate, host: string, rule:
     const suffix = pattern.slice(1);
     return rule === "etcd" ? name.replace(/^[^.]+/, "") === suffix : name.endsWith(suffix);
   });
+}
+
+/** False if `isValidForHost` accepts no ordinary certificate for `host`, such as ".example.org" or "db:2379". */
+export function isHostOrAddress(host: string): boolean {
+  return isIP(addressOf(host)) !== 0 || hostName.test(host.replace(/^\*\.|\.$/, ""));
+}
+
+function addressOf(host: string): string {
+  return host.replace(/^\[(.*)\]$/, "$1").replace(/%.*/, "");
 }
 
 /** Go compares anything else only for equality. */

@@ -1,4 +1,5 @@
 /** Converts the values of the TLS flags to settings. */
+import { isHostOrAddress } from "../../http2/certificate-name.js";
 import type { TlsPolicy } from "./config-parts.js";
 import type { FlagValues } from "./flag-values.js";
 import { isBroken, tlsPolicy } from "./tls-policy.js";
@@ -24,6 +25,11 @@ export function buildTls(values: FlagValues, side: "client" | "peer") {
   const wantsAutoTls = values.bool(`${prefix}auto-tls`);
   const autoTls = wantsAutoTls && certFile === "" && keyFile === "";
   if (wantsAutoTls && !autoTls) values.advise(`ignoring ${side} auto TLS since certs given`);
+  const hostFlag = `${side}-cert-allowed-hostname`;
+  for (const name of values.list(hostFlag).filter((host) => !isHostOrAddress(host))) {
+    const advice = "list whole host names or IP addresses; a domain does not stand for its hosts";
+    values.advise("allowed host name admits nobody", { flag: `--${hostFlag}`, name, advice });
+  }
   return {
     certFile,
     keyFile,
@@ -35,7 +41,7 @@ export function buildTls(values: FlagValues, side: "client" | "peer") {
     clientCertAuth: values.bool(`${prefix}client-cert-auth`),
     /** Empty: any name. */
     allowedCommonNames: values.list(`${side}-cert-allowed-cn`),
-    allowedHostnames: values.list(`${side}-cert-allowed-hostname`),
+    allowedHostnames: values.list(hostFlag),
     /**
      * The member creates its own certificate at start (auto-tls.ts), because none was given. It then does not verify the certificates of
      * the members that it calls.

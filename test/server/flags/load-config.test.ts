@@ -258,3 +258,15 @@ test("help and version are recognised among other flags", async () => {
     message: "flag provided but not defined: -nope",
   });
 });
+
+test.each(["client", "peer"])(
+  "an allowed host name of a %s that admits nobody logs a warning",
+  async (side) => {
+    const useless = [".shop.test", "db:2379", "https://db", "10.0.0.0/8"];
+    const names = ["db", "db.shop.test.", "*.shop.test", "10.0.0.1", "[::1]", ...useless];
+    const warnings = await warningsOf([`--${side}-cert-allowed-hostname=${names.join()}`]);
+    expect(warnings.flatMap((text) => /admits nobody.*"name":"(.*?)"/.exec(text)?.[1] ?? [])).toEqual(
+      useless,
+    );
+  },
+);
