@@ -28,7 +28,12 @@ const tls = "--listen-peer-urls=https://127.0.0.1:2380";
 const shared = "it trusts the CA of their certificates";
 
 async function watch(flags: readonly string[]) {
-  const loaded = await loadConfig({ args: flags, environment: {}, defaultHost: undefined, extensions: [] });
+  const args = [
+    "--listen-client-urls=https://127.0.0.1:2379",
+    "--advertise-client-urls=https://127.0.0.1:2379",
+    ...flags,
+  ];
+  const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extensions: [] });
   if (loaded.kind !== "run") throw new Error(JSON.stringify(loaded));
   const warned: unknown[] = [];
   const exposure = watchPeerExposure(loaded.config, {
@@ -40,6 +45,7 @@ async function watch(flags: readonly string[]) {
 
 test.each<[title: string, flags: readonly string[], reason?: string]>([
   ["an open member", []],
+  ["a client CA that no client port uses", [clients(root), "--listen-client-urls=http://127.0.0.1:2379"]],
   ["two CAs with one name", [tls, clients(root), peers(other)]],
   ["one CA", [tls, clients(root), peers(other, root)], shared],
   ["one intermediate CA", [tls, clients(below), peers(below)], shared],

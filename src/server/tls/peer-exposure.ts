@@ -33,7 +33,8 @@ function exposureOf(config: ServerConfig): WatchedFiles<string | undefined> {
   const { clientTls, peerTls } = config;
   // File permissions protect a unix socket.
   const urls = config.listenPeerUrls.filter((url) => !isUnix(url));
-  if (urls.length === 0 || !requiresCertificates(clientTls)) return always(undefined);
+  const servesTls = [...config.listenClientUrls, ...config.listenClientHttpUrls].some(usesTls);
+  if (urls.length === 0 || !servesTls || !requiresCertificates(clientTls)) return always(undefined);
   if (!urls.every(usesTls)) return always("it serves without TLS");
   if (!requiresCertificates(peerTls)) return always("it requires no certificate");
   if (peerTls.allowedCommonNames.length + peerTls.allowedHostnames.length > 0) return always(undefined);
