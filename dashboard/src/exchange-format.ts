@@ -39,7 +39,7 @@ export function textOf(file: Uint8Array): string {
 /** The pairs of a file that this page has saved, in either format. Throws an Error that says what is wrong, and where. */
 export function fromLines(text: string): readonly ExchangedPair[] {
   const content = text.replace(/^\ufeff/, "");
-  const [, separator] = /^"?key"?([,;\t])"?value"?\s*?(?:\r?\n|$)/i.exec(content) ?? [];
+  const [, separator] = tableHeader.exec(content.trimStart()) ?? [];
   if (separator !== undefined) return fromTable(content, separator);
   const start = content.trimStart()[0];
   if (start !== undefined && start !== "{")
@@ -59,6 +59,9 @@ export function fromLines(text: string): readonly ExchangedPair[] {
     });
 }
 
+/** Spreadsheets save empty columns after the used ones. */
+const tableHeader = /^"?key"? *([,;\t]) *"?value"?(?:[ \t,;]|"")*(?:\r?\n|$)/i;
+
 const wanted =
   'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table with the columns key and value.';
 
@@ -76,10 +79,11 @@ function fromLine(line: string): ExchangedPair {
 }
 
 function fromTable(text: string, separator: string): readonly ExchangedPair[] {
-  const [, ...rows] = tableRows(text, separator);
+  // The header is blanked, not removed, so that errors have the file's line numbers.
+  const rows = tableRows(text.replace(/\S.*/, ""), separator);
   return rows.map(({ cells, line }) => {
     const [key = "", value = ""] = cells;
-    if (cells.length > 2)
+    if (cells.slice(2).some((cell) => cell.trim() !== ""))
       throw new Error(`Line ${line}: it has ${cells.length} cells, not a key and a value`);
     if (key === "") throw new Error(`Line ${line}: it has no key`);
     try {

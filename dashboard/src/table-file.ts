@@ -16,11 +16,12 @@ export interface TableRow {
   readonly line: number;
 }
 
-/** `separator`: between the cells. Throws an Error for a cell that does not end. */
+/** `separator`: between the cells. Leaves out rows that have only separators and unquoted spaces. Throws an Error for a cell that does not end. */
 export function tableRows(text: string, separator: string): readonly TableRow[] {
   const rows: TableRow[] = [];
   let cells: string[] = [];
   let [line, rowLine] = [1, 1];
+  let isBlank = true;
   const cell = new RegExp(
     `(?:"((?:[^"]|"")*)"|([^"${separator}\\r\\n][^${separator}\\r\\n]*)?)(${separator}|\\r?\\n|$)`,
     "y",
@@ -33,9 +34,11 @@ export function tableRows(text: string, separator: string): readonly TableRow[] 
     const value = quoted?.replaceAll('""', '"') ?? plain;
     cells.push(/^'/.test(value) && formula.test(value) ? value.slice(1) : value);
     line += whole.split("\n").length - 1;
+    isBlank &&= (quoted ?? plain.trim()) === "";
     if (end === separator) continue;
-    if (cells.length > 1 || cells[0] !== "") rows.push({ cells, line: rowLine });
+    if (!isBlank) rows.push({ cells, line: rowLine });
     cells = [];
+    isBlank = true;
     rowLine = line;
   }
   return rows;

@@ -49,6 +49,8 @@ test.each([
   ['{"key":"a"}', "Line 1: it has no value"],
   ['{"value":"a"}', "Line 1: it has no key"],
   ["key,value\na,b,c", "Line 2: it has 3 cells"],
+  ["\nkey,value\n,\n,1", "Line 4: it has no key"],
+  ["key,value,\na,b,c", "Line 2: it has 3 cells"],
   ['key,value\na,"b', "Line 2: a cell does not end"],
 ])("the file %j is refused with what is wrong, and what is wanted", (file, message) => {
   expect(() => fromLines(file)).toThrow(message);
@@ -61,4 +63,23 @@ test("byte-order marks and line ends in keys and values survive an export", () =
   };
   expect(fromLines(toLine(pair))).toEqual([pair]);
   expect(fromLines(`key,value\r\n${toRow(pair)}`)).toEqual([pair]);
+});
+
+test.each([
+  "key,value\na,1\n   \n",
+  'key,value\n,\na,1\n , ,\n"",""\n',
+  "key, value\na,1\n",
+  '\n "Key" ; "Value" \r\na;1\r\n',
+  "key,value,\na,1,\n",
+  "key\tvalue\t\t\na\t1\t\t\n\t\t\t\n",
+])("the table %j has one pair", (file) => {
+  expect(asBytes(fromLines(file))).toEqual([[Buffer.from("a"), Buffer.from("1")]]);
+});
+
+test("spaces in keys and values are kept, and a quoted key of spaces is a key", () => {
+  const texts = asBytes(fromLines('key,value\n a , 1\n" ",""')).map((pair) => pair.map(String));
+  expect(texts).toEqual([
+    [" a ", " 1"],
+    [" ", ""],
+  ]);
 });
