@@ -6,9 +6,13 @@
  * The client's token travels with it. The name in the client's certificate counts only if the receiver has proof of who forwards it
  * (server/compose-routing.ts). A call that depends on a name without that proof is handed back, and is treated as without forwarding.
  */
+
+import { equalBytes, utf8Bytes } from "../../../base/bytes.js";
 import { clientMemory, type MemoryAccount, unlimitedAccount } from "../../../base/memory-budget.js";
+import { ProtoWriter } from "../../../base/protowire.js";
 import type { CallMetadata } from "../../../http2/client.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import { saysUnvouched } from "./last-release/unvouched.js";
 import { metadataOf } from "./relay.js";
 
 const prefix = "/forwarded";
@@ -48,16 +52,24 @@ export function namesClient(call: CallContext): boolean {
   return call.metadata(nameKey) !== undefined;
 }
 
-/** The text is how the forwarding member tells this from a denial of its client. The one for a standby is that of 0.2.0. */
+/** A google.rpc.Status with one empty detail. By its type, the forwarding member tells `unvouched` from a denial of its client. */
+function unvouchedDetails(text: string): Uint8Array {
+  const type = utf8Bytes("type.googleapis.com/quorate.peer.v1.Unvouched");
+  const status = new ProtoWriter().int64Field(1, StatusCode.PermissionDenied).bytesField(2, utf8Bytes(text));
+  return status.messageField(3, (detail) => detail.bytesField(1, type)).finish();
+}
+
+/** Members of 0.2.1 match the start of the text. */
 export function unvouched(forwarder: "member" | "standby", condition: string): RpcStatus {
   const text = `etcdserver: a ${forwarder} cannot forward the call of a user who is known by a certificate, unless ${condition}`;
-  return new RpcStatus(StatusCode.PermissionDenied, text);
+  return new RpcStatus(StatusCode.PermissionDenied, text, unvouchedDetails(text));
 }
 
 /** True if the receiver does not let this member speak for the client. The call has had no effect. */
 export function isUnvouched(error: unknown): error is RpcStatus {
-  const isDenial = error instanceof RpcStatus && error.code === StatusCode.PermissionDenied;
-  return isDenial && /^etcdserver: a (?:member|standby) cannot forward /.test(error.message);
+  if (!(error instanceof RpcStatus) || error.code !== StatusCode.PermissionDenied) return false;
+  const { details, message } = error;
+  return details === undefined ? saysUnvouched(message) : equalBytes(details, unvouchedDetails(message));
 }
 
 /** For all calls that other members forward. Their connections are not charged, and must stay open. */
