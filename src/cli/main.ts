@@ -3,11 +3,12 @@
  * was called.
  */
 import { isatty } from "node:tty";
+import { exactArguments, exactEnvironment, isNotUtf8, notUtf8Text } from "../base/argument-bytes.js";
 import { fileErrorText } from "../base/file-error.js";
 import { nameProcess } from "../base/shown-arguments.js";
 import { certificateWarningCode } from "../base/tls-error.js";
 import { resolveSrv } from "../server/network/resolve-srv.js";
-import { exactArguments, exactEnvironment } from "./argument-bytes.js";
+import { warnOfChanged } from "./changed-words.js";
 import { execute } from "./execute.js";
 import { ExitCode } from "./failure.js";
 import type { CliHost, ProgramName, TerminalScreen } from "./host.js";
@@ -25,7 +26,11 @@ const host: CliHost = {
   out: (text) => void process.stdout.write(text),
   error: (text) => void process.stderr.write(text),
   errorIsTerminal: process.stderr.isTTY === true,
-  execute: (command, environment) => execute(command, environment, "inherit"),
+  execute(command, environment) {
+    warnOfChanged(command, host);
+    for (const name of changedVariables.splice(0)) host.error(`Warning: ${name}: ${notUtf8Text}\n`);
+    return execute(command, environment, "inherit");
+  },
   untilInterrupted() {
     const controller = new AbortController();
     for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => controller.abort());
@@ -45,6 +50,11 @@ const host: CliHost = {
     process.kill(0, "SIGTSTP");
   },
 };
+
+/** A program that a command starts inherits them. They are reported once, and without their values, which may be secret. */
+const changedVariables = Object.keys(host.environment).filter((name) =>
+  isNotUtf8(host.environment[name] ?? ""),
+);
 
 /** Some terminals do not say their size. */
 const usualSize = { columns: 80, rows: 24 } as const;

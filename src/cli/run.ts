@@ -9,7 +9,9 @@ import {
   parseArguments,
 } from "../base/go/flags.js";
 import { escapeControls } from "../base/printed-text.js";
+import { shownArguments } from "../base/shown-arguments.js";
 import { QuorateClientError } from "../client/errors.js";
+import { warnOfChanged } from "./changed-words.js";
 import type { CommandContext } from "./command.js";
 import { rootCommand } from "./commands/index.js";
 import { CliExit, CliFailure, clientErrorText, ExitCode } from "./failure.js";
@@ -98,6 +100,7 @@ async function runCommand(path: CommandPath, parsed: ParsedArguments, host: CliH
   };
   try {
     await path.spec.run!(context);
+    if (path.entry?.rawArguments !== true) warnOfChanged(shownArguments(path.rest), host);
     return ExitCode.Success;
   } catch (error) {
     return reportFailure(error, host);

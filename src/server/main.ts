@@ -1,6 +1,7 @@
 /** Entry point of `etcd …` and `quorate server …`. Each way to start loads only what it needs. */
 import { existsSync, realpathSync } from "node:fs";
 
+import { exactArguments } from "../base/argument-bytes.js";
 import { nameProcess } from "../base/shown-arguments.js";
 import { versionText } from "./process/version-text.js";
 import { programs } from "./programs.js";
@@ -11,12 +12,14 @@ export async function main(args: readonly string[]): Promise<void> {
     process.stdout.write(versionText());
     return;
   }
+  // The title replaces the command line that `exactArguments` reads.
+  const exact = exactArguments(args);
   if (process.env.QUORATE_ARGV0 === "quorate") nameProcess("quorate", ["server", ...args]);
   else nameProcess("etcd", args);
   const program = programs.find(({ name }) => name === args[0]);
-  if (program !== undefined) return program.run(args.slice(1));
+  if (program !== undefined) return program.run(exact.slice(1));
   const { runServer } = await import("./run-server.js");
-  await runServer(args);
+  await runServer(exact);
 }
 
 /** For programs that embed a member (src/embedded/). */

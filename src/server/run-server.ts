@@ -1,5 +1,6 @@
 /** Runs a server process: reads the flags, opens the log and the data directory, and runs the member until it stops. */
 
+import { exactEnvironment } from "../base/argument-bytes.js";
 import { DamageError } from "../base/etcd/errors.js";
 import { quorateCommit } from "../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../base/etcd/version.js";
@@ -41,7 +42,12 @@ Buffer.poolSize = 64 * 1024;
 /** Runs a member until a signal stops it. `args` are flags, without the names of interpreter and program. */
 export async function runServer(args: readonly string[]): Promise<void> {
   const defaultHost = findDefaultHost();
-  const loaded = await loadConfig({ args, environment: process.env, defaultHost, extensions });
+  const loaded = await loadConfig({
+    args,
+    environment: exactEnvironment(process.env),
+    defaultHost,
+    extensions,
+  });
   switch (loaded.kind) {
     case "help":
       process.stdout.write(`${usageText}${flagsText(new FlagTable(extensions))}`);

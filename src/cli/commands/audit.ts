@@ -3,6 +3,7 @@
 import { createReadStream } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { fileErrorText } from "../../base/file-error.js";
 import { listFlag, switchFlag, textFlag } from "../../base/go/flags.js";
@@ -11,7 +12,6 @@ import { keyAlone, prefixRange } from "../../base/key-interval.js";
 import { rotatedName, rotationStamp } from "../../base/rotated-files.js";
 import type { AuditLine, KeysText, KeyText } from "../../extensions/audit/line.js";
 import { type AuditQuery, AuditSearch } from "../../extensions/audit/search.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandContext, CommandSpec } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 

@@ -1,10 +1,10 @@
 /** `del`: deletes a key or a range of keys. */
 
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { type FlagSpec, type FlagValues, switchFlag } from "../../base/go/flags.js";
 import { quoteBytes } from "../../base/go/format.js";
 import { pause } from "../../base/timers.js";
 import type { DeleteOptions } from "../../client/index.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments } from "../failure.js";
 

@@ -1,7 +1,8 @@
 /** `elect`: participates in an election or shows its leader. */
+
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { AuthError, type KeyValue, type QuorateClient, type ResponseHeader } from "../../client/index.js";
 import { Election, openSession, RecipeError } from "../../client/recipes/index.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandContext, CommandSpec } from "../command.js";
 import { untilAborted } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";

@@ -1,8 +1,8 @@
 /** `get`: reads a key or a range of keys. */
 
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { type FlagSpec, type FlagValues, intFlag, switchFlag, textFlag } from "../../base/go/flags.js";
 import type { GetOptions, RangeResponse } from "../../client/index.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandContext, CommandSpec } from "../command.js";
 import { isSerializable } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";

@@ -1,9 +1,9 @@
 /** `limit`: sets, lists and removes what users and prefixes may use. */
 
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { type FlagSpec, type FlagValues, intFlag, textFlag } from "../../base/go/flags.js";
 import { bytesAsText } from "../../base/printed-text.js";
 import type { LimitSubject, LimitUse } from "../../client/index.js";
-import { argumentBytes } from "../argument-bytes.js";
 import { type CommandContext, type CommandSpec, type Subcommand, subcommands } from "../command.js";
 import { badArguments } from "../failure.js";
 

@@ -1,9 +1,10 @@
 /** `make-mirror`: copies keys to another cluster, and then each change, until it is stopped. */
+
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { concatBytes } from "../../base/bytes.js";
 import { type FlagValues, intFlag, parseArguments, switchFlag, textFlag } from "../../base/go/flags.js";
 import { setInterval } from "../../base/timers.js";
 import { del, put, type QuorateClient, type WatchEvent } from "../../client/index.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments, onlyArgument } from "../failure.js";
 import { globalFlags } from "../global-flags.js";

@@ -1,9 +1,9 @@
 /** The keys of a permission on the command line: `<key> [endkey]`, --prefix, --from-key. */
 
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { zeroByte } from "../../base/bytes.js";
 import { type FlagSpec, type FlagValues, switchFlag } from "../../base/go/flags.js";
 import { type KeyRange, toKeyRange } from "../../client/bytes.js";
-import { argumentBytes } from "../argument-bytes.js";
 import { badArguments } from "../failure.js";
 
 export const rangeFlags: readonly FlagSpec[] = [

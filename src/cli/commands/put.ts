@@ -1,10 +1,10 @@
 /** `put`: writes a key. */
 
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { type FlagSpec, type FlagValues, intFlag, switchFlag, textFlag } from "../../base/go/flags.js";
 import { parseInteger } from "../../base/go/values.js";
 import type { PutOptions } from "../../client/index.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments } from "../failure.js";
 import type { CliHost } from "../host.js";

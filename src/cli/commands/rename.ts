@@ -3,6 +3,8 @@
  * the old ones, if nobody has changed them since they were read. So a reader finds each key under exactly one name, and the command can be
  * stopped and run again at any time.
  */
+
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { concatBytes } from "../../base/bytes.js";
 import {
   compare,
@@ -14,7 +16,6 @@ import {
   type QuorateClient,
   type TxnBuilder,
 } from "../../client/index.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import { Progress } from "../progress.js";

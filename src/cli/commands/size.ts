@@ -1,9 +1,9 @@
 /** `size`: what fills the store, folder by folder. */
 
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { intFlag } from "../../base/go/flags.js";
 import { humanBytes } from "../../base/go/format.js";
 import { KeyListOrder } from "../../gen/quorate.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments } from "../failure.js";
 import { safe } from "../top/lines.js";

@@ -1,7 +1,8 @@
 /** `undelete`: brings a deleted key back. */
+
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { equalBytes } from "../../base/bytes.js";
 import { compare, GrpcCode, isClientError, put } from "../../client/index.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandSpec } from "../command.js";
 import { CliFailure, ExitCode, onlyArgument } from "../failure.js";
 import { safe } from "../top/lines.js";

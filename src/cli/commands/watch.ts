@@ -1,5 +1,6 @@
 /** `watch`: prints changes as they happen, and can run a program for each. */
 
+import { argumentBytes } from "../../base/argument-bytes.js";
 import { latin1ToBytes } from "../../base/bytes.js";
 import {
   FlagError,
@@ -13,7 +14,6 @@ import {
 import { quoteBytes, quoteText } from "../../base/go/format.js";
 import { QuorateClientError, WatchCanceledError } from "../../client/errors.js";
 import type { WatchEvent, Watcher, WatchOptions } from "../../client/index.js";
-import { argumentBytes } from "../argument-bytes.js";
 import type { CommandContext, CommandSpec } from "../command.js";
 import { badArguments, CliExit, CliFailure, clientErrorText, ExitCode } from "../failure.js";
 import type { CliHost } from "../host.js";

@@ -1,5 +1,6 @@
 /** The flags of `etcd gateway` and `etcd grpc-proxy`: those of etcd, with its defaults. */
 
+import { isNotUtf8, notUtf8Text, withReplacements } from "../../base/argument-bytes.js";
 import {
   durationFlag,
   type FlagSpec,
@@ -12,6 +13,7 @@ import {
   textFlag,
 } from "../../base/go/flags.js";
 import type { Logger } from "../../base/logger.js";
+import { shownArguments } from "../../base/shown-arguments.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { ExitStatus } from "../../server/process/process-life.js";
 
@@ -124,6 +126,8 @@ interface StartFlags {
   readonly flags: FlagValues;
   /** As in etcd, the words after `start` have no effect. */
   readonly ignored: readonly string[];
+  /** The arguments that are not UTF-8. */
+  readonly changed: readonly string[];
 }
 
 /**
@@ -132,7 +136,7 @@ interface StartFlags {
  */
 export function parseStart(start: StartCommand, args: readonly string[]): StartFlags | undefined {
   const specs = [...start.flags, ...start.missing, helpFlag("start")];
-  const { flags, positional } = parseArguments(specs, args);
+  const { flags, positional } = parseArguments(specs, args.map(withReplacements));
   const [command, ...ignored] = positional;
   if (flags.bool(helpFlagName) || command === undefined) return undefined;
   if (command !== "start") throw new Error(`unknown command "${command}"`);
@@ -141,7 +145,7 @@ export function parseStart(start: StartCommand, args: readonly string[]): StartF
   );
   if (missing !== undefined)
     throw new ConfigError(`--${missing.name} is not supported: this proxy does not have the feature`);
-  return { flags, ignored };
+  return { flags, ignored, changed: shownArguments(args).filter(isNotUtf8) };
 }
 
 function startUsage({ program, flags }: StartCommand): string {
@@ -165,8 +169,9 @@ export async function runStart(
   }
 }
 
-/** One of the words can be the value of a switch, which needs a "=". */
-export function warnOfWords(words: readonly string[], log: Logger): void {
+/** One of the ignored words can be the value of a switch, which needs a "=". */
+export function warnOfWords({ ignored: words, changed }: Omit<StartFlags, "flags">, log: Logger): void {
+  for (const argument of changed) log.warn("server/flags", notUtf8Text, { argument });
   if (words.length === 0) return;
   log.warn("server/flags", 'ignoring words that are no flags; the value of a switch follows "="', { words });
 }

@@ -32,9 +32,9 @@ interface Endpoint extends Address {
 
 /** Runs until a signal ends the process. `args` follow the word "gateway". */
 export function runGateway(args: readonly string[]): Promise<void> {
-  return runStart(gateway, args, async ({ flags, ignored }) => {
+  return runStart(gateway, args, async ({ flags, ...words }) => {
     const log = openLogWriter(defaultLogConfig);
-    warnOfWords(ignored, log);
+    warnOfWords(words, log);
     const endpoints = await findAddresses(flags, log);
     const options = { endpoints, retryDelayMs: flags.durationMs("retry-delay") };
     const server = startGateway(parseAddress(flags.string("listen-addr")), options, log);

@@ -40,11 +40,11 @@ const stopGraceMs = 1_000;
 
 /** Runs until a signal ends the process. `args` follow the word "grpc-proxy". */
 export function runProxy(args: readonly string[]): Promise<void> {
-  return runStart(grpcProxy, args, async ({ flags, ignored }) => {
+  return runStart(grpcProxy, args, async ({ flags, ...words }) => {
     const config = buildProxyConfig(flags);
     const log = openLogWriter({ ...defaultLogConfig, level: config.debug ? "debug" : "info" });
     guardProcess(log);
-    warnOfWords(ignored, log);
+    warnOfWords(words, log);
     const life = new ProcessLife(log);
     try {
       life.serve(await startProxy(config, log));

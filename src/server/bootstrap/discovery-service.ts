@@ -1,5 +1,6 @@
 /** A small client of the etcd cluster in which the members of a new cluster find each other. */
 
+import { isNotUtf8 } from "../../base/argument-bytes.js";
 import { utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { prefixSpan } from "../../base/key-interval.js";
 import { silentLogger } from "../../base/logger.js";
@@ -16,6 +17,7 @@ import {
 import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
 import { pathOf } from "../../http2/generated-codec.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
+import { ConfigError } from "../flags/config-error.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { DiscoveryConfig } from "../flags/server-config.js";
 import { certifiedName, parseEndpointUrl, socketAddress, usesTls } from "../flags/urls.js";
@@ -43,10 +45,14 @@ export class EtcdDiscoveryService implements DiscoveryService {
   /** The next endpoint to try. */
   private turn = 0;
 
+  /** Errors: ConfigError. */
   constructor(
     private readonly config: DiscoveryConfig,
     private readonly policy: TlsPolicy,
-  ) {}
+  ) {
+    if (config.user !== "" && isNotUtf8(config.user + config.password))
+      throw new ConfigError("--discovery-user and --discovery-password must be UTF-8");
+  }
 
   async list(prefix: string): Promise<readonly StoredPair[]> {
     const request = newMessage(RangeRequest, prefixSpan(utf8Bytes(prefix)));

@@ -2,9 +2,11 @@
  * The values of all flags while they are collected from defaults, command line, environment or file. Each
  * text is checked when it is set, so that the error can name its source.
  */
+import { isNotUtf8, notUtf8Text, withReplacements } from "../../base/argument-bytes.js";
 import { assert } from "../../base/assert.js";
 import { GoValueError, parseBool, parseDurationMs, parseInteger } from "../../base/go/values.js";
 import type { LogFields, LogLevel } from "../../base/logger.js";
+import { isSecret } from "../../base/shown-arguments.js";
 import { ConfigError } from "./config-error.js";
 import { type FeatureGates, inertGatesIn, parseFeatureGates } from "./feature-gates.js";
 import type { FlagSpec } from "./flag-spec.js";
@@ -34,7 +36,8 @@ export class FlagValues {
   }
 
   /** Sets a flag from text. Errors: ConfigError with only the reason; the caller adds the source. */
-  set(name: string, text: string): void {
+  set(name: string, given: string): void {
+    const text = isNotUtf8(given) ? this.usable(name, given) : given;
     const spec = this.table.settings.get(name);
     assert(spec !== undefined, `flag ${name} is in the table`);
     this.given.add(name);
@@ -42,6 +45,13 @@ export class FlagValues {
     if (spec.kind === "urls" && text === "") return;
     if (spec.kind === "featureGates") this.addGates(spec, text);
     else this.values.set(name, parseFlagText(spec, text));
+  }
+
+  /** With U+FFFD, a password would be another one. It keeps its bytes, so that the login is refused before it is sent. */
+  private usable(name: string, text: string): string {
+    const message = isSecret(name) ? "value is not UTF-8; no login with it is possible" : notUtf8Text;
+    this.advise(message, { flag: `--${name}` });
+    return isSecret(name) ? text : withReplacements(text);
   }
 
   private addGates(spec: FlagSpec, text: string): void {
