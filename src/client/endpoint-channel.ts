@@ -1,4 +1,5 @@
 /** The connection to one endpoint. It is made when a call needs it, and again after it was lost. */
+import { backoffMs } from "../base/backoff.js";
 import { pause } from "../base/timers.js";
 import type { GrpcChannel, GrpcChannelOptions, GrpcChannelSettings } from "../http2/client.js";
 import { HandshakeError } from "../http2/client-connect.js";
@@ -102,7 +103,7 @@ export class EndpointChannel {
 /** From the start of an attempt to that of the next one. Random by ±20 %, so that clients do not all come at once. */
 function pauseMs(failures: number): number {
   if (failures === 0) return 0;
-  const { clientReconnectPauseMs, clientReconnectPauseMsMax } = clientLimits;
-  const meanMs = Math.min(clientReconnectPauseMs * 1.6 ** (failures - 1), clientReconnectPauseMsMax);
+  const { clientReconnectPauseMs: firstMs, clientReconnectPauseMsMax: msMax } = clientLimits;
+  const meanMs = backoffMs({ firstMs, msMax, factor: 1.6 }, failures - 1);
   return meanMs * (0.8 + 0.4 * Math.random());
 }

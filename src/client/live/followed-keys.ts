@@ -7,6 +7,7 @@
  *
  * The watch always begins before the read or the comparison. So no store can be replaced unnoticed between both.
  */
+import { backoffMs } from "../../base/backoff.js";
 import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
 import type { KeyRange } from "../bytes.js";
@@ -44,7 +45,7 @@ export interface KeyReader {
 
 /** A member with older data may answer after a lost connection. If it still does so after this time in ms, the store itself has gone back. */
 const olderMsMax = 1_000;
-const firstPauseMs = 50;
+const backoff = { firstMs: 50, msMax: clientLimits.clientLivePauseMsMax };
 
 export class FollowedKeys {
   private store: KeyStore;
@@ -223,7 +224,7 @@ export class FollowedKeys {
   /** `problem`: undefined if there still is a server. The pause is random, so that the clients of a member do not all come at once. */
   private backOff(problem: QuorateClientError | undefined, over: AbortSignal): Promise<void> {
     if (problem !== undefined) this.report(problem);
-    const pauseMs = Math.min(firstPauseMs * 2 ** this.failures++, clientLimits.clientLivePauseMsMax);
+    const pauseMs = backoffMs(backoff, this.failures++);
     return pause(pauseMs * (0.5 + Math.random() / 2), over);
   }
 

@@ -7,6 +7,7 @@
  * One request lists the keys of the lease, however many queues and requests there were, and each stray key costs a read and a write.
  * After a request with an unknown outcome, this is repeated until no member can still have it.
  */
+import { backoffMs } from "../../base/backoff.js";
 import { zeroByte } from "../../base/bytes.js";
 import { pause } from "../../base/timers.js";
 import { refusingRole } from "../errors.js";
@@ -61,17 +62,21 @@ export class StrayKeys {
     const endPause = (): void => this.pausing.abort();
     this.isRunning = true;
     lost.addEventListener("abort", endPause);
-    for (let pauseMs = firstPauseMs; !lost.aborted; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
+    for (let retry = 0; !lost.aborted; retry++) {
       const { length } = callers;
       const isDone = await this.round().then(() => true, failed);
       if (isDone) for (const resolve of callers.splice(0, length)) resolve();
-      if (isDone && length > 0) pauseMs = firstPauseMs;
+      if (isDone && length > 0) retry = 0;
       if (isDone && (this.isDue || this.names.isFull)) continue;
       if ((isDone && expected.size === 0) || lost.aborted) break;
       if (isDone) void this.settle();
       this.pausing = new AbortController();
       // New requests that are given up do not shorten the pause after a failure.
-      await pause(pauseMs, isDone ? this.pausing.signal : lost, false);
+      await pause(
+        backoffMs({ firstMs: firstPauseMs, msMax: pauseMsMax }, retry),
+        isDone ? this.pausing.signal : lost,
+        false,
+      );
     }
     lost.removeEventListener("abort", endPause);
     this.isRunning = false;

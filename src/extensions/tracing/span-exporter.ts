@@ -4,6 +4,7 @@
  */
 
 import { atMost } from "../../base/at-most.js";
+import { backoffMs } from "../../base/backoff.js";
 import { utf8Bytes } from "../../base/bytes.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
@@ -163,8 +164,7 @@ export class SpanExporter {
     this.waiting = all.slice(-spansWaitingMax);
     this.lose(all.length - this.waiting.length);
     if (this.isClosed) return;
-    const doubledMs = Math.min(firstRetryMs * 2 ** this.failures, retryMsMax);
-    this.failures = Math.min(this.failures + 1, 10);
+    const doubledMs = backoffMs({ firstMs: firstRetryMs, msMax: retryMsMax }, this.failures++);
     // A collector may say "at once", also by leaving out the time.
     const pauseMs = Math.max(delayMs ?? 0, doubledMs * (0.5 + Math.random()));
     this.cancelRetry = this.deps.clock.after(pauseMs, () => void this.flush());

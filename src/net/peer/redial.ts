@@ -2,11 +2,11 @@
  * When a peer is called again. As in etcd, pauses count from the last attempt: a member that was removed, and lost a call that stood for
  * long, learns it at once.
  */
+import { backoffMs } from "../../base/backoff.js";
 import { limits } from "../../base/limits.js";
 import type { Clock } from "../../core/ports/clock.js";
 
-/** Keeps the power of two small. The longest pause is reached long before. */
-const doublingsMax = 10;
+const backoff = { firstMs: limits.peerRetryMsMin, msMax: limits.peerRetryMsMax };
 /**
  * A process that dies may close a connection before its port, so that the first new call is reset and not refused. One more call
  * follows this soon, because a refusal starts an election (`PeerEvents.gone`).
@@ -40,8 +40,7 @@ export class Redial {
     this.cancel();
     if (this.isOver) return;
     this.isWaiting = true;
-    const doubledMs = limits.peerRetryMsMin * 2 ** Math.min(this.failures, doublingsMax);
-    const pauseMs = Math.max(pauseMsMin, Math.min(doubledMs, limits.peerRetryMsMax));
+    const pauseMs = Math.max(pauseMsMin, backoffMs(backoff, this.failures));
     const nowMs = this.clock.monotonicMs();
     const leftMs = Math.max(0, this.dialedMs + pauseMs - nowMs);
     if (this.failures === 0 && leftMs === 0) this.lostMs = nowMs;

@@ -7,6 +7,7 @@
  *
  * If more members register than the cluster shall have, the first ones form it.
  */
+import { backoffMs } from "../../base/backoff.js";
 import type { MemberId } from "../../base/brand.js";
 import type { Logger } from "../../base/logger.js";
 import { pause } from "../../base/timers.js";
@@ -27,9 +28,8 @@ interface Registry {
   readonly members: readonly StoredPair[];
 }
 
-/** The first pause before an attempt is repeated; it doubles up to the last. Both are etcd's. */
-const retryMsMin = 2_000;
-const retryMsMax = 256_000;
+/** The pauses between attempts; etcd's. */
+const backoff = { firstMs: 2_000, msMax: 256_000 };
 /** Pause between two looks for the other members. */
 const lookAgainMs = 1_000;
 
@@ -90,11 +90,12 @@ function refusal(reason: string): ConfigError {
 /** Returns a function that repeats an attempt until the service answers it. */
 function retrying(log: Logger, sleep: (ms: number) => Promise<unknown>) {
   return async <Result>(attempt: () => Promise<Result>): Promise<Result> => {
-    for (let delayMs = retryMsMin; ; delayMs = Math.min(2 * delayMs, retryMsMax)) {
+    for (let retry = 0; ; retry++) {
       try {
         return await attempt();
       } catch (error) {
         if (error instanceof ConfigError) throw error;
+        const delayMs = backoffMs(backoff, retry);
         log.warn(caller, "retry connecting to discovery service", {
           error: (error as Error).message,
           "backoff-ms": delayMs,

@@ -2,6 +2,7 @@
  * Slows the search for a password: each wrong one doubles the time until the next try of that user from that address. Names of
  * users that do not exist count in the same way, so the waits do not tell which exist.
  */
+import { backoffMs } from "../../../base/backoff.js";
 import { limits } from "../../../base/limits.js";
 import type { Clock } from "../../../core/ports/clock.js";
 
@@ -35,7 +36,7 @@ export class WrongTries {
       waitMs: () => {
         const tries = this.tries.get(key);
         if (tries === undefined) return 0;
-        const waitMs = Math.min(firstWaitMs * 2 ** (tries.count - 1), waitMsMax);
+        const waitMs = backoffMs({ firstMs: firstWaitMs, msMax: waitMsMax }, tries.count - 1);
         return tries.lastMs + waitMs - this.deps.clock.monotonicMs();
       },
       add: (wasRight) => {
