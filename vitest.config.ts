@@ -19,6 +19,13 @@ export default defineConfig({
     testTimeout: 1_200_000,
     hookTimeout: 1_200_000,
     expect: { poll: { timeout: 600_000 } },
+    // For `npm run coverage`. Members that run as processes of their own are not measured.
+    coverage: {
+      include: ["src/**/*.ts"],
+      exclude: ["src/gen/**"],
+      reporter: ["text-summary", "html", "lcovonly"],
+      reportOnFailure: true,
+    },
     pool: "forks",
     // One more than the cores of a small machine, because many tests wait for processes, disks and timers.
     poolOptions: { forks: { maxForks: 3 } },
