@@ -101,12 +101,7 @@ export function LoadView({ members, history }: LoadViewProps) {
       <div class="row between">
         <h2>Load of each member</h2>
         <div class="row">
-          <Choice
-            label="Times of half of the requests, or of 99 %"
-            options={shares}
-            value={share}
-            onChange={setShare}
-          />
+          <Choice label="Latency percentile" options={shares} value={share} onChange={setShare} />
           <Choice label="Range" options={ranges} value={minutes} onChange={setChosen} />
         </div>
       </div>

@@ -74,7 +74,7 @@ export function NewMemberForm({ onAdded }: { readonly onAdded: (settings: StartS
           checked={votes}
           onChange={({ currentTarget }) => setVotes(currentTarget.checked)}
         />
-        Give it a vote as soon as it has all data
+        Promote it as soon as it has caught up
       </label>
       {problem && <Notice kind="bad">{problem}</Notice>}
       <p class="row">

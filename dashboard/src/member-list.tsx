@@ -79,10 +79,6 @@ function Tolerance({ members }: { readonly members: readonly MemberView[] }) {
   if (voters.length === 1) return <Badge kind="quiet">single member</Badge>;
   const answering = voters.filter(({ status }) => status !== undefined).length;
   const spare = answering - (Math.floor(voters.length / 2) + 1);
-  if (spare < 0) return <Badge kind="bad">no majority: writes wait</Badge>;
-  return (
-    <Badge kind={spare === 0 ? "warn" : "good"}>
-      {spare === 0 ? "no member may fail" : `${spare} ${spare === 1 ? "member" : "members"} may fail`}
-    </Badge>
-  );
+  if (spare < 0) return <Badge kind="bad">no quorum: writes wait</Badge>;
+  return <Badge kind={spare === 0 ? "warn" : "good"}>{`Fault tolerance: ${spare}`}</Badge>;
 }

@@ -33,8 +33,8 @@ export function Remove({ member, view, changed }: ChangeProps & { readonly chang
         </li>
         <li>
           {tolerated(left) === tolerated(voters)
-            ? `As before, ${tolerated(left)} of the ${left} members with a vote may fail.`
-            : `Then ${tolerated(left)} of the ${left} members with a vote may fail; now it is ${tolerated(voters)} of ${voters}.`}
+            ? `The fault tolerance stays at ${tolerated(left)}, of ${left} voting members.`
+            : `The fault tolerance falls from ${tolerated(voters)} to ${tolerated(left)}, of ${left} voting members.`}
         </li>
         <li>
           Its process ends. Programs that know only {member.urls.join(" ") || "its address"} lose the cluster.
@@ -62,7 +62,8 @@ export function Repair({ member, view, changed }: ChangeProps & { readonly chang
           damaged.
         </li>
         <li>
-          Until it has them, it has no vote: {tolerated(voters - 1)} of the {voters - 1} others may fail.
+          Until it has them, it is a learner, and the fault tolerance is {tolerated(voters - 1)} of{" "}
+          {voters - 1}.
         </li>
         <li>Its process comes back by itself. If it has exited, start it with the same flags.</li>
       </ul>

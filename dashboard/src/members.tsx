@@ -31,7 +31,7 @@ export function Members({ readOnly }: PanelProps) {
   return (
     <Page
       title="Members"
-      about="Each member has all data. Writes need more than half of the members with a vote."
+      about="Each member has all data. Writes need a quorum: more than half of the voting members."
     >
       <Loaded from={cluster}>
         {(view) => (
@@ -61,8 +61,8 @@ export function Members({ readOnly }: PanelProps) {
 
 function toleranceText({ members }: ClusterView): string {
   const { voters, spare } = toleranceOf(members);
-  if (spare < 0) return "Too few members answer: writes wait";
-  return spare === 0 ? "No member may fail now" : `${spare} of ${voters} may fail now`;
+  if (spare < 0) return "No quorum: writes wait";
+  return `Fault tolerance: ${spare} of ${voters}`;
 }
 
 interface ColumnOptions {
@@ -103,12 +103,12 @@ function Actions({
       {isLearner && status && (
         <AskFirst
           label="Promote…"
-          title={`Give ${nameOf(member)} a vote?`}
+          title={`Promote ${nameOf(member)} to a voting member?`}
           action="Promote"
           isHarmless
           run={() => promoteMember(member).then(changed)}
         >
-          <p>It must have all data. From then on it counts for the majority that writes need.</p>
+          <p>It must have caught up with the leader. From then on it counts for the quorum.</p>
         </AskFirst>
       )}
       {!isLearner && status && !status.isLeader && <Lead {...{ member, view, changed }} />}

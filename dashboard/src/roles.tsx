@@ -103,7 +103,7 @@ interface RoleProps {
 
 function Grant(props: RoleProps) {
   return (
-    <DialogButton label="Allow…">{(onClose) => <GrantForm {...props} onClose={onClose} />}</DialogButton>
+    <DialogButton label="Grant…">{(onClose) => <GrantForm {...props} onClose={onClose} />}</DialogButton>
   );
 }
 
@@ -113,8 +113,8 @@ function GrantForm({ role, onChanged, onClose }: RoleProps & { readonly onClose:
   const [isPrefix, setPrefix] = useState(true);
   return (
     <Question
-      title={`Allow ${role.name} more`}
-      action="Allow"
+      title={`Grant a permission to ${role.name}`}
+      action="Grant"
       isHarmless
       isBlocked={key === "" && !isPrefix}
       run={async () => {
@@ -149,10 +149,10 @@ function Revoke({ role, permission, holders, onChanged }: LossProps & { readonly
   const keys = keysText(permission);
   return (
     <AskFirst
-      label="Forbid…"
-      title={`Forbid ${role.name} this?`}
+      label="Revoke…"
+      title={`Revoke this permission from ${role.name}?`}
       safe="Keep the permission"
-      action="Forbid it"
+      action="Revoke"
       run={() => {
         const { key, range_end } = permissionJson(permission);
         return call("auth/role/revoke", { role: role.name, key, range_end }).then(onChanged);

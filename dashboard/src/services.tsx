@@ -131,10 +131,10 @@ function summaryOf(services: readonly Service[]): string {
 }
 
 function State({ instances, gone }: Service) {
-  if (instances.length === 0) return <Badge kind="warn">none left</Badge>;
+  if (instances.length === 0) return <Badge kind="warn">no instances</Badge>;
   return (
     <span>
-      <Badge kind="good">{`${instances.length} there`}</Badge>{" "}
+      <Badge kind="good">{instances.length === 1 ? "1 instance" : `${instances.length} instances`}</Badge>{" "}
       {gone.length > 0 && <span class="quiet">{gone.length} gone</span>}
     </span>
   );

@@ -57,24 +57,24 @@ function Authentication({ data: { isEnabled, users }, readOnly, onChanged }: Use
         </span>
         {!readOnly && isEnabled && (
           <AskFirst
-            label="Turn users off…"
-            title="Turn off users?"
-            safe="Keep them on"
-            action="Let everybody in"
+            label="Disable authentication…"
+            title="Disable authentication?"
+            safe="Keep it enabled"
+            action="Disable"
             run={() => turn("auth/disable")}
           >
             <p>
               <strong>Whoever reaches a member may then read and change everything.</strong> The{" "}
-              {users.length} users and their roles stay, and count again when you turn them on.
+              {users.length} users and their roles stay, and apply again when you enable it.
             </p>
           </AskFirst>
         )}
         {!readOnly && !isEnabled && hasRoot && (
           <AskFirst
-            label="Turn users on…"
-            title="Turn on users?"
+            label="Enable authentication…"
+            title="Enable authentication?"
             safe="Not yet"
-            action="Ask everybody for a user"
+            action="Enable"
             run={() => turn("auth/enable")}
           >
             <p>

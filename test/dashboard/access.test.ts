@@ -149,9 +149,9 @@ test("a WebSocket of the page has its token, so services appear for a user too",
   await page.getByText("No services").waitFor();
   const client = server.client({ auth: { user: "root", password: "root's" } });
   await client.kv.put("/services/shop/10.0.0.7:80", "10.0.0.7:80");
-  await page.getByRole("row", { name: /shop.*1 there/ }).waitFor();
+  await page.getByRole("row", { name: /shop.*1 instance/ }).waitFor();
   await client.kv.delete("/services/shop/10.0.0.7:80");
-  await page.getByRole("row", { name: /shop.*none left/ }).waitFor();
+  await page.getByRole("row", { name: /shop.*no instances/ }).waitFor();
 });
 
 test("what one user has typed is not shown to the next one, and comes back", async () => {
@@ -185,12 +185,12 @@ test("a session that has ended asks for the password alone, and without users th
   await page.getByText("There are no leases").waitFor();
 
   await page.goto(`${server.endpoint}/dashboard/#users`);
-  await page.getByRole("button", { name: "Turn users off…" }).click();
+  await page.getByRole("button", { name: "Disable authentication…" }).click();
   await page
     .getByRole("dialog")
     .getByText("Whoever reaches a member may then read and change everything")
     .waitFor();
-  await page.getByRole("dialog").getByRole("button", { name: "Let everybody in" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Disable" }).click();
   await page.getByText("Authentication is off: whoever").waitFor();
   expect(await page.getByRole("button", { name: /Log (in|out)/ }).count()).toBe(0);
 });

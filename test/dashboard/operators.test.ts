@@ -110,13 +110,13 @@ test("services show who is there, and a machine loses its reboot slot only after
   const shop = await services.register("shop", "10.0.0.7:8080");
   await (await services.register("mail", "10.0.0.8:25")).close();
   const page = await dashboard.open("services");
-  await page.getByRole("row", { name: /shop.*1 there.*10\.0\.0\.7:8080/ }).waitFor();
-  await page.getByRole("row", { name: /mail.*none left.*10\.0\.0\.8:25 gone/ }).waitFor();
+  await page.getByRole("row", { name: /shop.*1 instance.*10\.0\.0\.7:8080/ }).waitFor();
+  await page.getByRole("row", { name: /mail.*no instances.*10\.0\.0\.8:25 gone/ }).waitFor();
   // The page has a live copy, so it draws as soon as somebody comes.
   const wiki = await services.register("wiki", "10.0.0.9:80");
-  await page.getByRole("row", { name: /wiki.*1 there/ }).waitFor();
+  await page.getByRole("row", { name: /wiki.*1 instance/ }).waitFor();
   await wiki.close();
-  await page.getByRole("row", { name: /wiki.*none left/ }).waitFor();
+  await page.getByRole("row", { name: /wiki.*no instances/ }).waitFor();
   await shop.close();
 
   const key = "com.coreos.airlock/groups/workers/v1/semaphore";
