@@ -7,6 +7,7 @@ import { bytesText, clockText } from "./numbers.js";
 import { Card } from "./parts/page.js";
 import { Badge } from "./parts/states.js";
 import { Table } from "./parts/table.js";
+import { Replication } from "./replication.js";
 import { RoleBadge } from "./role-badge.js";
 
 const shownHappenings = 6;
@@ -54,6 +55,7 @@ export function Members({ cluster: { members, newestIndex, revision }, history }
       </div>
       <ul class="happenings">
         <li>Revision {Number(revision).toLocaleString("en")}</li>
+        <Replication />
         {history &&
           happeningsOf(members, history)
             .slice(0, shownHappenings)

@@ -400,6 +400,8 @@ export interface StandbyStatusResponse {
   round: bigint;
   /** The cluster was restored, has --standby-of, and has no write on its new timeline. That timeline then replaces no other one. */
   yields: boolean;
+  /** The replication role of this member, which is finer than `role`: standalone, primary, standby, joining, fenced, switching or demoted. */
+  memberRole: string;
 }
 
 export interface StandbyFenceRequest {
@@ -3488,6 +3490,7 @@ function createBaseStandbyStatusResponse(): StandbyStatusResponse {
     authRevision: 0n,
     round: 0n,
     yields: false,
+    memberRole: "",
   };
 }
 
@@ -3573,6 +3576,9 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
     }
     if (message.yields !== false) {
       writer.uint32(144).bool(message.yields);
+    }
+    if (message.memberRole !== "") {
+      writer.uint32(154).string(message.memberRole);
     }
     return writer;
   },
@@ -3732,6 +3738,14 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
             }
 
             message.yields = reader.bool();
+            continue;
+          }
+          case 19: {
+            if (tag !== 154) {
+              break;
+            }
+
+            message.memberRole = reader.string();
             continue;
           }
         }

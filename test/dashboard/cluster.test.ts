@@ -154,3 +154,14 @@ test("a page that is open shows a member that is added later, and is not loaded 
   const other = await dashboard.visit(`${learner.endpoint}/dashboard/`);
   await other.getByText("All members answer").waitFor();
 });
+
+test("the first page shows the replication role, and the age of a standby's data", async () => {
+  await using primary = await startServer({ enableDashboard: true });
+  await primary.client().kv.put("k", "1");
+  const page = await dashboard.visit(`${primary.endpoint}/dashboard/`);
+  await page.getByText("Replication role: standalone").waitFor();
+  await using standby = await startServer({ enableDashboard: true, standbyOf: primary.endpoint });
+  await page.getByText("Replication role: primary").waitFor();
+  await page.goto(`${standby.endpoint}/dashboard/`);
+  await page.getByText(/Replication role: standby of http.*; age of its data: [\d.]+ m?s/).waitFor();
+});

@@ -120,6 +120,7 @@ export class StandbyStatus {
     return {
       header: generatedHeader(member),
       role: follows ? "standby" : isDemoted ? "handed over" : "active",
+      memberRole: this.deps.roles.role.kind,
       histories: [...timelines],
       others: [...others],
       timeMs: BigInt(logPosition.timeMs),
