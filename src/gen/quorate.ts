@@ -211,6 +211,17 @@ export interface MemberLoadResponse {
   members: Member[];
   /** Why its peer port admits its clients; empty if it does not. Not among the errors of its status, which tools take for bad health. */
   peerExposure: string;
+  /** Absent from an earlier release. */
+  safeguards: Safeguards | undefined;
+}
+
+/** The settings of the production checklist that a member has. */
+export interface Safeguards {
+  autoCompaction: boolean;
+  backups: boolean;
+  /** False if a TCP port serves without TLS. */
+  clientTls: boolean;
+  peerTls: boolean;
 }
 
 export interface BrokenLink {
@@ -1875,6 +1886,7 @@ function createBaseMemberLoadResponse(): MemberLoadResponse {
     brokenLinks: [],
     members: [],
     peerExposure: "",
+    safeguards: undefined,
   };
 }
 
@@ -1981,6 +1993,9 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
     }
     if (message.peerExposure !== "") {
       writer.uint32(162).string(message.peerExposure);
+    }
+    if (message.safeguards !== undefined) {
+      Safeguards.encode(message.safeguards, writer.uint32(170).fork()).join();
     }
     return writer;
   },
@@ -2186,6 +2201,93 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
             }
 
             message.peerExposure = reader.string();
+            continue;
+          }
+          case 21: {
+            if (tag !== 170) {
+              break;
+            }
+
+            message.safeguards = Safeguards.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSafeguards(): Safeguards {
+  return { autoCompaction: false, backups: false, clientTls: false, peerTls: false };
+}
+
+export const Safeguards: MessageFns<Safeguards> = {
+  encode(message: Safeguards, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.autoCompaction !== false) {
+      writer.uint32(8).bool(message.autoCompaction);
+    }
+    if (message.backups !== false) {
+      writer.uint32(16).bool(message.backups);
+    }
+    if (message.clientTls !== false) {
+      writer.uint32(24).bool(message.clientTls);
+    }
+    if (message.peerTls !== false) {
+      writer.uint32(32).bool(message.peerTls);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Safeguards {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSafeguards();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.autoCompaction = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.backups = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.clientTls = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.peerTls = reader.bool();
             continue;
           }
         }

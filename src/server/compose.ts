@@ -46,6 +46,7 @@ import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
 import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
 import { loadPasswordHasher } from "./password-hasher.js";
+import { safeguardsOf } from "./safeguards.js";
 import {
   applyObserver,
   LoggedRequestTimes,
@@ -131,6 +132,7 @@ async function openAll(
   const fail = (error: unknown): void => failure.resolve(error);
   const removed = (): void => removal.resolve();
   const mapError = damageStops(errorMapper(logger), fail);
+  const instances: ExtensionInstance[] = [];
   const context = {
     clock,
     // The seed comes from the system's random source. A start time could repeat after the clock was set back.
@@ -140,12 +142,12 @@ async function openAll(
     measured: requestTimes,
     disk: diskOf(config.dataDir),
     peerExposure: watchPeerExposure(config, logger),
+    safeguards: () => safeguardsOf(config, instances),
     mapError,
     fail,
   };
 
   const tokensOf = readTokenConfig(config.auth.token, context);
-  const instances: ExtensionInstance[] = [];
   for (const open of config.extensions) instances.push(opened.add(await open(context)));
   const addresses = new KnownAddresses(config, { log: logger });
   const common = { ...context, host, comesAs, requestTimes, removed, instances, addresses };

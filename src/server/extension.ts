@@ -14,6 +14,7 @@ import type { Random } from "../base/prng.js";
 import type { AppliedRequest } from "../core/apply/applier.js";
 import type { Effects } from "../core/member/events.js";
 import type { Clock } from "../core/ports/clock.js";
+import type { Safeguards } from "../gen/quorate.js";
 import type { ErrorMapper } from "../http2/rpc.js";
 import type { Member, Requests } from "../member/contract.js";
 import type { MemberPorts } from "../member/ports.js";
@@ -61,6 +62,8 @@ export interface ExtensionContext {
   readonly disk: () => Promise<{ readonly sizeBytes: number; readonly freeBytes: number }>;
   /** Why the peer port admits the member's clients; undefined if it does not. */
   readonly peerExposure: () => Promise<string | undefined>;
+  /** Call this after all extensions are open. */
+  readonly safeguards: () => Safeguards | undefined;
   /** Turns an error into a status. Stops the member if its data are damaged. */
   readonly mapError: ErrorMapper;
   /** Receives an error after which the member cannot continue. */

@@ -1,8 +1,11 @@
 /** What operators ask on a bad day: what fills the store, why it is slow, and whether a deleted key can come back. */
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { checklistAdvice } from "../../src/cli/top/checklist-advice.js";
 import type { ClusterView, MemberPace, Problem } from "../../src/cli/top/cluster-view.js";
 import { problemsOf } from "../../src/cli/top/problems.js";
 import { startServer, type TestServer } from "../../src/embedded/testing.js";
+import { safeguardsOf } from "../../src/server/safeguards.js";
+import { configOf } from "../server/flags/loaded.js";
 import { type Outcome, run } from "./fake-host.js";
 
 let server: TestServer;
@@ -74,8 +77,12 @@ test("undelete and size need no more permissions than the keys that they are abo
 });
 
 test("why says that nothing is wrong, or what is", async () => {
-  expect((await quorate("why")).out.toString()).toBe("All members answer. Nothing is wrong.\n");
-  expect((await quorate("why", "-w", "json")).out.toString()).toBe('{"problems":[]}\n');
+  expect((await quorate("why")).out.toString()).toMatch(
+    /^All members answer. Nothing is wrong.\n\nAdvice for production:\n- Auto-compaction is off at /,
+  );
+  const json = JSON.parse((await quorate("why", "-w", "json")).out.toString());
+  expect(json.problems).toEqual([]);
+  expect(JSON.stringify(json.advice)).toMatch(/Auto-compaction.*backups.*client port/);
   const status = {
     version: "3.7.1",
     isLeader: true,
@@ -118,4 +125,30 @@ test("why says that nothing is wrong, or what is", async () => {
   ]);
   const profile = "go tool pprof http://10.0.0.1:2379/debug/pprof/profile";
   expect(found({ cpuShare: 0.97 })[0]!.advice).toContain(profile);
+});
+
+test("why gives advice only about what it knows to be missing", async () => {
+  const flags = [
+    "--auto-compaction-retention=1h",
+    "--listen-client-urls=https://127.0.0.1:1,unix://etcd:0",
+    "--advertise-client-urls=https://127.0.0.1:1",
+    "--listen-peer-urls=https://127.0.0.1:2",
+  ];
+  const config = await configOf(flags);
+  const archiving = {
+    name: "m1",
+    load: { safeguards: safeguardsOf(config, [{ backups: () => undefined as never }]) },
+  };
+  const plain = { name: "m2", load: { safeguards: safeguardsOf(config, [{}]) } };
+  const trial = { name: "m3", load: { safeguards: safeguardsOf(await configOf([]), []) } };
+  const texts = (...members: Parameters<typeof checklistAdvice>[0]) =>
+    checklistAdvice(members).map(({ text }) => text);
+  expect(texts(archiving, plain)).toEqual([]);
+  expect(texts(plain)).toEqual(["No member saves continuous backups"]);
+  expect(texts(plain, { name: "earlier release", load: {} }, { name: "down", load: undefined })).toEqual([]);
+  expect(texts(archiving, trial)).toEqual([
+    "Auto-compaction is off at m3",
+    "A client port serves without TLS at m3",
+    "A peer port serves without TLS at m3",
+  ]);
 });

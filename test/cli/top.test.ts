@@ -57,9 +57,9 @@ test("why answers at a learner too, which refuses etcd's call for the list of me
   };
   // It names itself in the list of members once it has joined.
   await expect.poll(() => quorate("top", leader)).toMatch(/│ +m2 │ +learner/);
-  expect(await quorate("why", leader)).toBe("All members answer. Nothing is wrong.\n");
-  expect(await quorate("why", learner, leader)).toBe("All members answer. Nothing is wrong.\n");
-  expect(await quorate("why", learner)).toBe("All members answer. Nothing is wrong.\n");
+  expect(await quorate("why", leader)).toMatch(/^All members answer. Nothing is wrong.\n/);
+  expect(await quorate("why", learner, leader)).toMatch(/^All members answer. Nothing is wrong.\n/);
+  expect(await quorate("why", learner)).toMatch(/^All members answer. Nothing is wrong.\n/);
 });
 
 test("into a pipe, top prints one table, or one after the other with --interval", async () => {

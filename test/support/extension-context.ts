@@ -20,6 +20,7 @@ export function testContext(): ExtensionContext {
     registry,
     measured: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
     peerExposure: async () => undefined,
+    safeguards: () => undefined,
     disk: async () => ({ sizeBytes: 0, freeBytes: 0 }),
     mapError: unexpected,
     fail: unexpected,

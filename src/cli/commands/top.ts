@@ -6,6 +6,8 @@ import { pause } from "../../base/timers.js";
 import type { CommandContext, CommandSpec } from "../command.js";
 import { badArguments, CliFailure, ExitCode, failureText } from "../failure.js";
 import type { Session } from "../session.js";
+import { checklistAdvice } from "../top/checklist-advice.js";
+import type { Problem } from "../top/cluster-view.js";
 import { ClusterReader } from "../top/load-cluster.js";
 import { plainTable, problemText } from "../top/plain-table.js";
 import { problemsOf } from "../top/problems.js";
@@ -49,7 +51,9 @@ Into a file or a pipe, it prints one table.`,
 export const whyCommand: CommandSpec = {
   use: "why",
   description: `Explains why the cluster is slow or rejects writes, and what to do about it: the disk, a busy CPU, one client or prefix, a
-member that lags or is unreachable, a full store. It measures for a second. Works without a majority.`,
+member that lags or is unreachable, a full store. It measures for a second. Works without a majority.
+
+It also gives advice if auto-compaction, backups or TLS are missing.`,
   reportsLogIn: true,
   async run({ host, session: open }) {
     const session = await open();
@@ -61,18 +65,31 @@ member that lags or is unreachable, a full store. It measures for a second. Work
       await pause(measuredMs, interrupted);
       interrupted.throwIfAborted();
       const view = await reader.read(interrupted);
-      const problems = problemsOf(view).map(({ text, advice }) => ({
-        text: escapeControls(text),
-        advice: escapeControls(advice),
-      }));
-      const rows = problems.map(({ text, advice }) => [text, advice]);
-      if (session.printer.format === "simple") host.out(problemText(view));
-      else session.printer.print({ kind: "rows", header: ["problem", "advice"], rows, data: { problems } });
+      const [problems, advice] = [problemsOf(view).map(escaped), checklistAdvice(view.members).map(escaped)];
+      const rows = problems.map((problem) => [problem.text, problem.advice]);
+      if (session.printer.format === "simple") host.out(problemText(view) + adviceText(advice));
+      else
+        session.printer.print({
+          kind: "rows",
+          header: ["problem", "advice"],
+          rows,
+          data: { problems, advice },
+        });
     } catch (error) {
       if (!interrupted.aborted) throw new CliFailure(ExitCode.Error, failureText(error));
     }
   },
 };
+
+function escaped({ text, advice }: Problem): Problem {
+  return { text: escapeControls(text), advice: escapeControls(advice) };
+}
+
+/** Only the lines of problems begin with "!", so that scripts can count them. */
+function adviceText(items: readonly Problem[]): string {
+  const lines = items.map(({ text, advice }) => `- ${text}\n  ${advice}\n`);
+  return lines.length === 0 ? "" : `\nAdvice for production:\n${lines.join("")}`;
+}
 
 /** People run `top` when something is wrong, and this may be what they see first. */
 async function logIn(session: Session): Promise<void> {

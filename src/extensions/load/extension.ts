@@ -43,7 +43,7 @@ export const load: Extension = {
 function memberLoad(
   busyNames: BusyNames,
   cpuWait: CpuWait,
-  { member, clock, disk, measured, peerExposure }: MemberExtensionContext,
+  { member, clock, disk, measured, peerExposure, safeguards }: MemberExtensionContext,
 ): ServiceMethod {
   return unary(LoadDefinition, "memberLoad", {
     json: ["member/load"],
@@ -75,6 +75,7 @@ function memberLoad(
         busyAddresses: busy.addresses.map(wireName),
         members: member.cluster.members().map(wireMember),
         peerExposure: (await peerExposure()) ?? "",
+        safeguards: safeguards(),
         brokenLinks: member.cluster.members().flatMap(({ id }) => {
           const { isActive, relay = 0n, problem } = member.cluster.about(id);
           const { reason = "", isRefusal = false } = problem ?? {};

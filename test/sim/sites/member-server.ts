@@ -65,6 +65,7 @@ export class MemberServer {
       // A standby asks for none of these.
       measured: undefined as never,
       peerExposure: async () => undefined,
+      safeguards: () => undefined,
       disk: () => Promise.reject(new Error("the size of this disk is unknown")),
       mapError: () => new RpcStatus(StatusCode.Unknown, ""),
       fail: deps.failed,
