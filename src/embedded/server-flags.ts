@@ -41,7 +41,7 @@ export interface ServerFlags {
   readonly grpcKeepaliveTimeout?: string | undefined;
   /** Serve the JSON API under /v3/. Default: true */
   readonly enableGrpcGateway?: boolean | undefined;
-  /** Features to enable or disable: Name=true|false, comma-separated. Known names: */
+  /** Features to enable or disable: Name=true|false, comma-separated. */
   readonly featureGates?: string | undefined;
   /** URLs at which other members reach this one. Default: http://localhost:2380 */
   readonly initialAdvertisePeerUrls?: string | readonly string[] | undefined;

@@ -1,4 +1,4 @@
-/** docs/reference/errors.md, from the tables of errors and exit codes. The compiler asks for the meaning of each new exit code. */
+/** docs/reference/errors.md, from the tables of errors and exit codes. The compiler asks for advice for each new error, and for the meaning of each new exit code. */
 import { failures, type PlainErrorCode } from "../../src/base/etcd/errors.js";
 import { GrpcCode } from "../../src/base/grpc-code.js";
 import { ExitCode } from "../../src/cli/failure.js";
@@ -8,10 +8,55 @@ import { code, page, table } from "./markdown.js";
 
 const unknownOutcome = "A write may or may not have been applied. Read before you repeat it.";
 
-/** For the errors whose text does not say what to do. */
-const advice: Partial<Record<PlainErrorCode, string>> = {
+const advice: Record<PlainErrorCode, string> = {
+  EmptyKey: "Give a key of at least one byte. For all keys, use the key `\\0` with the range end `\\0`.",
+  KeyNotFound: "A put with `ignore_value` or `ignore_lease` needs an existing key. Create it first.",
+  ValueProvided: "Leave out either the value or `ignore_value`.",
+  LeaseProvided: "Leave out either the lease or `ignore_lease`.",
+  DuplicateKey:
+    "Change each key at most once in a branch of the transaction. A put inside a deleted range counts too.",
+  InvalidClientAPIVersion: "Send the metadata `client-api-version` as UTF-8, or leave it out.",
+  InvalidSortOption: "Use a sort order and a sort target that the API defines.",
+  FutureRev:
+    "Read without a revision to learn the current one. After a restore or a failover, read all keys again.",
+  LeaseExist: "Choose another ID, or pass 0 to let the cluster choose.",
+  LeaseTTLTooLarge: "Ask for a shorter TTL: [limits](limits.md).",
+  MemberExist:
+    "The ID belongs to a current or removed member. Check `member list`, and add the member again if it is missing.",
+  PeerURLExist:
+    "Choose another peer URL, or first [remove the member](../operate/members.md#replace-a-member) that has it.",
+  MemberNotEnoughStarted:
+    "The change would leave no quorum of started members. Start or remove the unstarted ones first.",
+  MemberBadURLs: "Give each peer URL with scheme, host and port, and without a path.",
+  MemberNotFound: "Take the ID from `member list`. Commands expect it in hexadecimal.",
+  MemberNotLearner: "The member already votes. If this was a retry, the promotion has succeeded.",
+  TooManyLearners: "Promote or remove a learner, or raise `--max-learners`.",
+  RootUserNotExist: "Run `user add root` before `auth enable`.",
+  RootRoleNotExist: "Run `user grant-role root root` before `auth enable`.",
+  UserAlreadyExist: "Choose another name, or change the user with `user passwd`.",
+  UserNotFound: "Check the name with `user list`, or add the user.",
+  RoleAlreadyExist: "Choose another name, or change the role with `role grant-permission`.",
+  RoleNotFound: "Check the name with `role list`, or add the role.",
+  RoleEmpty: "Give the role a name.",
+  AuthFailed: "Check the name and the password. Root can set a new one with `user passwd`.",
+  PermissionNotGiven: "Include the permission in the request: its type and its keys.",
+  PermissionDenied:
+    "Grant the user a role that covers the whole key range. Administrative calls need the role `root`.",
+  RoleNotGranted: "There is nothing to revoke. `user get` lists the user's roles.",
+  PermissionNotGranted: "Give the key and the range end exactly as `role get` lists them.",
+  AuthNotEnabled: "Call without a login, or run `auth enable`.",
+  InvalidAuthMgmt:
+    "A permission needs a key, and a range end above it. The user `root` and its role stay while authentication is on.",
+  NotCapable:
+    "A member runs etcd or an older release that lacks this call. Finish the upgrade or the migration.",
+  BadLeaderTransferee: "Name a voting member from `member list`.",
+  WrongDowngradeVersionFormat: "Write the version as in `3.6`.",
+  InvalidDowngradeTargetVersion: "The target must be one minor version below the cluster version.",
+  ClusterVersionUnavailable: "Retry when the new cluster has a leader and has set its version.",
+  DowngradeInProcess: "Finish that downgrade, or run `downgrade cancel`.",
   Compacted: "Read the current state, and watch from its revision.",
-  NoSpace: "Compact or delete keys, then disarm the alarm: [space](../operate/space.md).",
+  NoSpace:
+    "The quota, the disk or the memory is full: `quorate why` says which. Delete keys and compact. By default, writes then resume without `alarm disarm`: [space](../operate/space.md).",
   LeaseNotFound: "The lease has expired or was revoked, and its keys are gone. Grant a new one.",
   LearnerNotReady: "Retry when the learner has caught up.",
   TooManyOps: "Split the transaction, or raise `--max-txn-ops`.",
@@ -61,7 +106,7 @@ function exitTable<Name extends string>(codes: Record<Name, number>, meanings: R
 const errors = (Object.keys(failures) as PlainErrorCode[]).map((name) => {
   const [status, text] = failures[name];
   const number = GrpcCode[status];
-  return [code(text), `${status} (${number})`, String(httpStatuses[number]), advice[name] ?? ""];
+  return [code(text), `${status} (${number})`, String(httpStatuses[number]), advice[name]];
 });
 
 export const errorsPage = page(

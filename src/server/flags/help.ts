@@ -34,6 +34,7 @@ function flagLines(spec: FlagSpec): readonly string[] {
   const lines = [`  --${spec.name} '${spec.defaultText}'`, `    ${spec.help}`];
   if (spec.choices !== undefined) lines.push(`    One of: ${spec.choices.join(", ")}.`);
   if (spec.kind === "featureGates") {
+    lines.push("    Known names:");
     for (const name of featureNames) {
       const { stage, enabled, noEffect }: FeatureSpec = featureSpecs[name];
       const note = noEffect === undefined ? "" : ` Accepted for compatibility: ${noEffect}.`;

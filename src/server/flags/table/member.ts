@@ -101,7 +101,7 @@ export const memberFlags: FlagGroup = {
       "feature-gates",
       "featureGates",
       "",
-      "Features to enable or disable: Name=true|false, comma-separated. Known names:",
+      "Features to enable or disable: Name=true|false, comma-separated.",
     ),
   ],
 };
