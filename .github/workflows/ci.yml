@@ -1,0 +1,42 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    name: Node.js ${{ matrix.node }}
+    runs-on: ubuntu-latest
+    # Debian, because .ci/run installs its packages: Ubuntu's chromium is only a snap.
+    container:
+      image: node:${{ matrix.node }}-bookworm
+      # Tests kill process trees, and something must reap the orphans.
+      options: --init
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        # The oldest supported version, and the one that the packages ship.
+        node: [20, 24]
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The upgrade tests build the last release from its commit.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Trust the checkout, which belongs to the runner's user
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache-dependency-path: test/**/go.sum
+      - run: .ci/run
