@@ -437,6 +437,7 @@ describe("files", () => {
       "README.md",
       "ARCHITECTURE.md",
       "CHANGELOG.md",
+      "CONTRIBUTING.md",
       ".ci/run",
       "package-lock.json",
       "docs/internals/dependencies.md",

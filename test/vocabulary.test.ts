@@ -70,6 +70,7 @@ test("the documents use the field's terms", () => {
     "README.md",
     "ARCHITECTURE.md",
     "CHANGELOG.md",
+    "CONTRIBUTING.md",
     "SECURITY.md",
     ...filesIn("docs", /\.md$/),
   ];
