@@ -47,7 +47,7 @@ export interface HandOverOptions extends CallOptions {
   /** Of one switchover: writes resume by themselves, unless the call is repeated with `isFinal`. Default: they stay rejected. */
   readonly id?: string | undefined;
   readonly isFinal?: boolean | undefined;
-  /** Resume writes although the other cluster says that it is a primary. Both then accept writes. */
+  /** Resume writes although the other cluster says that it is a primary. That one is demoted when it learns of it. */
   readonly force?: boolean | undefined;
 }
 
