@@ -1,6 +1,6 @@
 /**
- * How a cluster that accepts no writes sends each kind of client to its next endpoint. The text names the primary, for people and for
- * quorate/client.
+ * How a cluster that accepts no writes sends each kind of client to its next endpoint: always with a status, never with a reset, which a
+ * proxy takes for a broken server. The text names the primary, for people and for quorate/client.
  *
  * Go's clientv3 repeats a write only after `noConnection`, which names nothing. So a call that has no other endpoint, such as one of
  * etcdctl, gets the text in the end.
@@ -8,15 +8,13 @@
 import type { StoreError } from "../../base/etcd/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { isGoClient, noConnection, refused, wantsRedirects } from "../../net/api/routing/clients.js";
+import { isGoClient, noConnection, wantsRedirects } from "../../net/api/routing/clients.js";
 import type { RoutedCall } from "../../net/api/routing/policy.js";
-import { Retries } from "../../net/api/routing/retries.js";
+import { comesBackMsMax, Retries } from "../../net/api/routing/retries.js";
 import { standbyLimits } from "./limits.js";
 
-/** A login that has been coming back for so long is served here, ms: its client knows no other site. */
-const loginMsMax = 200;
-/** What comes sooner after a reset is the same call, ms. */
-const immediateMsMax = 15;
+/** A call gets the text once it has spent this part of the time that it has left. So a loop of equal calls under a long deadline does not. */
+const spentPartMin = 0.1;
 
 export class Refusals {
   private readonly retries: Retries;
@@ -29,15 +27,15 @@ export class Refusals {
   ofNewCall(refusal: StoreError, routed: RoutedCall): Error {
     const { method, call } = routed;
     if (!isGoClient(call) || method.kind === "bidi") return this.ofOpenCall(refusal, routed);
-    const attempts = this.retries.note(routed);
-    const { wasReset, ageMs, pauseMs } = attempts;
-    // A loop of equal calls under one deadline can be as old. But only a single call comes back at once after a reset.
-    const isOld = call.timeoutMs !== undefined && ageMs >= standbyLimits.redirectedMsMax;
     // clientv3 never repeats a call with a stream of responses.
-    const isStream = method.kind === "serverStream";
-    attempts.wasReset = !wasReset && (isOld || isStream);
-    if (wasReset && (isStream || (isOld && pauseMs < immediateMsMax))) return refusal;
-    return attempts.wasReset ? refused(refusal.shown[1]) : noConnection;
+    if (method.kind === "serverStream") return unavailable(refusal);
+    const attempts = this.retries.note(routed);
+    if (attempts.isImmediate) attempts.restart();
+    const { timeoutMs = Number.POSITIVE_INFINITY } = call;
+    if (attempts.ageMs < Math.max(standbyLimits.redirectedMsMax, spentPartMin * timeoutMs))
+      return noConnection;
+    attempts.restart();
+    return refusal;
   }
 
   /** The error that ends a stream, or a call that waits for a lock. */
@@ -46,17 +44,21 @@ export class Refusals {
       if (isGoClient(call)) return noConnection;
       if (readsText(call)) return refusal;
     }
-    // Patroni and npm's etcd3 try another endpoint after this code alone, and all clients open a stream again.
-    return new RpcStatus(StatusCode.Unavailable, refusal.shown[1]);
+    return unavailable(refusal);
   }
 
   /** True if a login of clientv3 keeps coming back. Otherwise it is better off at the primary, which knows no token of a standby. */
   insistsOnLogin(routed: RoutedCall): boolean {
     const attempts = this.retries.note(routed);
-    const insists = attempts.ageMs >= loginMsMax;
+    const insists = attempts.ageMs >= comesBackMsMax;
     if (insists) attempts.restart();
     return insists;
   }
+}
+
+/** Patroni and npm's etcd3 try another endpoint after this code alone, and all clients open a stream again. */
+function unavailable(refusal: StoreError): RpcStatus {
+  return new RpcStatus(StatusCode.Unavailable, refusal.shown[1]);
 }
 
 /** True for quorate/client, which finds the primary by the text. All libraries of gRPC send a user agent. */

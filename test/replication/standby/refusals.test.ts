@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
-import { type CallContext, RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
+import { type CallContext, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { noConnection } from "../../../src/net/api/routing/clients.js";
 import type { RoutedCall } from "../../../src/net/api/routing/policy.js";
 import { Refusals } from "../../../src/replication/standby/refusals.js";
@@ -33,9 +33,9 @@ test("etcdctl with one endpoint reads where the primary is in the end, also on a
   let answer: Error = noConnection;
   let attempts = 0;
   while (answer !== refusal && attempts < 100) {
-    const isRepeatedByGrpc = answer instanceof RefusedStatus;
-    nowMs += isRepeatedByGrpc ? 1 : 25;
-    if (!isRepeatedByGrpc) attempts++;
+    expect(answer).toBe(noConnection);
+    nowMs += 25;
+    attempts++;
     const lateMs = attempts > 6 && attempts % 3 === 0 ? 60 : 0;
     answer = refusals.ofNewCall(refusal, put(fromGo(deadlineMs - nowMs + lateMs)));
   }
@@ -59,26 +59,22 @@ test.each([1, 20, 25, 100])(
     for (const requestOf of [(call: number) => `k${call}`, () => "k"]) {
       const refusals = newRefusals();
       const deadlineMs = nowMs + 600_000;
-      let wasRefused = false;
       for (let call = 0; call < 300; call++) {
         nowMs += pauseMs;
         const answer = refusals.ofNewCall(refusal, put(fromGo(deadlineMs - nowMs), requestOf(call)));
-        // gRPC repeats a refused call, but only once.
-        if (wasRefused || !(answer instanceof RefusedStatus)) expect(answer).toBe(noConnection);
-        wasRefused = answer instanceof RefusedStatus;
+        expect(answer).toBe(noConnection);
       }
     }
   },
 );
 
-test("a RangeStream is refused, so that gRPC repeats it, and gets the text if it comes back", () => {
+test("a RangeStream gets the text at once, and no reset", () => {
   const refusals = newRefusals();
   const list = {
     ...put(fromGo()),
     method: { kind: "serverStream", path: "/etcdserverpb.KV/RangeStream" },
   } as const;
-  expect(refusals.ofNewCall(refusal, list)).toBeInstanceOf(RefusedStatus);
-  expect(refusals.ofNewCall(refusal, list)).toBe(refusal);
+  expect(refusals.ofNewCall(refusal, list)).toStrictEqual(unavailable);
 });
 
 test("other clients read at once where the primary is, with the code after which they try another endpoint", () => {

@@ -19,13 +19,8 @@ import {
 } from "./clients.js";
 import type { Forwarder } from "./forwarder.js";
 import { isLongLived, type RoutedCall, type Routes, type RoutingPolicy } from "./policy.js";
-import { Retries } from "./retries.js";
+import { comesBackMsMax, Retries } from "./retries.js";
 import { Waits } from "./waits.js";
-
-/** A call that has been coming back for so long has no healthy endpoint, ms. */
-const atOnceMsMax = 200;
-/** Each later attempt waits so long, ms. The 100 attempts of clientv3 then outlast the request timeout. */
-const holdMs = 500;
 
 export interface DegradedDeps {
   readonly health: Health;
@@ -71,13 +66,16 @@ export class DegradedPolicy implements RoutingPolicy {
   async redirect(routed: RoutedCall): Promise<"serve" | "again"> {
     if (wantsRedirects(routed.call)) throw noConnection;
     const attempts = this.retries.note(routed);
-    if (attempts.ageMs < atOnceMsMax) throw noConnection;
+    if (attempts.ageMs < comesBackMsMax) throw noConnection;
     // It has asked not to wait.
     if (wantsLeader(routed.call)) return "serve";
-    if (attempts.ageMs >= this.options.requestTimeoutMs) {
+    const { requestTimeoutMs } = this.options;
+    if (attempts.ageMs >= requestTimeoutMs) {
       attempts.restart();
       throw storeError("Timeout");
     }
+    // The waits grow: a call that was mistaken for a retry loses little, and a retry reaches the timeout within a few dozen attempts.
+    const holdMs = Math.min(attempts.ageMs / 2, requestTimeoutMs / 10);
     await attempts.hold(this.waits.atMost(holdMs), this.deps.clock);
     const routes = this.routes(routed);
     if (routes?.redirect === true && !routes.forward) throw noConnection;

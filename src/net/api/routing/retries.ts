@@ -1,24 +1,26 @@
 /**
- * Recognizes a redirected call when it comes back, because its client has no better endpoint: it has the same connection, method and
- * bytes, and less time left. A loop of equal calls without deadlines of their own looks the same, so the result is no proof.
+ * Tells how long a redirected call has been coming back, because its client has no better endpoint: it has the same connection, method
+ * and bytes, and less time left. A loop of equal calls without deadlines of their own looks the same, so the result is no proof.
  */
 import { crc32c } from "../../../base/crc32c.js";
 import { limits } from "../../../base/limits.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import type { RoutedCall } from "./policy.js";
 
-/** After a longer pause, an equal call is a new one, ms: well above the backoff of a client that retries. */
-const pauseMsMax = 250;
+/** A client that retries backs off. An equal call after a shorter or longer pause is a new one, ms. */
+const backoffMs = { min: 15, max: 250 };
+/** A call that has been coming back for so long has no other endpoint that serves it, ms. */
+export const comesBackMsMax = 200;
 
 /** Equal calls of one connection that follow each other closely. */
 export class Attempts {
   /** How long the newest one seems to have been coming back, ms. */
   ageMs = 0;
-  /** The time between the answer to the one before and the newest one, ms. */
-  pauseMs = 0;
-  /** For a policy that answers with a reset: it has done so to the one before. */
-  wasReset = false;
+  /** True if the newest one came without a backoff: it is a new call, or one of several concurrent ones. */
+  isImmediate = false;
   private held = 0;
+  /** True if the last one waited here, and no other came meanwhile. */
+  private wasHeldAlone = false;
   private timeoutMsMax = 0;
   private firstMs: number;
 
@@ -27,25 +29,29 @@ export class Attempts {
   }
 
   isOver(nowMs: number): boolean {
-    return this.held === 0 && nowMs - this.answeredMs > pauseMsMax;
+    return this.held === 0 && nowMs - this.answeredMs > backoffMs.max;
   }
 
   add(nowMs: number, timeoutMs: number | undefined): void {
+    this.isImmediate = nowMs - this.answeredMs < backoffMs.min;
+    this.answeredMs = nowMs;
+    // There are no concurrent calls, so another member has served the last one.
+    if (this.isImmediate && this.wasHeldAlone && this.held === 0) this.restart();
+    this.wasHeldAlone = false;
     this.timeoutMsMax = Math.max(this.timeoutMsMax, timeoutMs ?? 0);
     const spentMs = timeoutMs === undefined ? Number.POSITIVE_INFINITY : this.timeoutMsMax - timeoutMs;
     this.ageMs = Math.min(nowMs - this.firstMs, spentMs);
-    this.pauseMs = nowMs - this.answeredMs;
-    this.answeredMs = nowMs;
   }
 
-  /** The next one is another call. */
+  /** What came before was another call. */
   restart(): void {
     this.firstMs = this.answeredMs;
+    this.ageMs = 0;
   }
 
   /** Lets an attempt wait here. The pause before the next one counts from the end of the wait. */
   async hold(wait: Promise<void>, clock: Pick<Clock, "monotonicMs">): Promise<void> {
-    this.held++;
+    this.wasHeldAlone = this.held++ === 0;
     await wait;
     this.held--;
     this.answeredMs = clock.monotonicMs();

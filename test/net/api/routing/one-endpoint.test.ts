@@ -80,3 +80,26 @@ test.each([1, 25, 100])(
     expect(time.nowMs).toBe(500 * pauseMs);
   },
 );
+
+test("a tight loop of equal calls without a deadline is rarely delayed, and never fails", async () => {
+  const { time, attempt } = cutOff();
+  let delayed = 0;
+  for (let call = 0; call < 10_000; call++) {
+    const startedMs = time.nowMs;
+    expect(await attempt(undefined)).toBe(noConnection);
+    expect(time.nowMs - startedMs).toBeLessThanOrEqual(100);
+    if (time.nowMs > startedMs) delayed++;
+    time.nowMs += 1;
+  }
+  expect(delayed).toBeLessThan(100);
+});
+
+test("concurrent equal calls are not taken for such a loop", async () => {
+  const { time, attempt } = cutOff();
+  let errors: unknown[] = [];
+  for (let attempts = 0; attempts < 100 && errors.every((error) => error === noConnection); attempts++) {
+    errors = await Promise.all([attempt(undefined), attempt(undefined), attempt(undefined)]);
+    time.nowMs += 25;
+  }
+  expect(errors.some((error) => isStoreError(error, "Timeout"))).toBe(true);
+});
