@@ -347,10 +347,6 @@ export const limits = {
   /** Keep-alives of one stream in flight. The next one is read when one was answered. */
   keepAlivesPerStreamMax: 1_024,
 
-  /** A call waits so long for a connection to the member that it is forwarded to, ms. After a failure, the next attempt waits as long. */
-  forwardConnectMs: 1_000,
-  /** Time for the first answer on such a connection, ms. The member that asks may be short of CPU time. */
-  forwardGreetingMs: 3_000,
   /** Redirected calls whose attempts are counted: those of a quarter of a second at 64,000 a second. About 300 bytes each. */
   redirectedCallsMax: 16_384,
 

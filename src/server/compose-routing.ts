@@ -54,7 +54,7 @@ export function openRouting(
   const urlsOf = (id: bigint) => peerUrlsOf(member, id);
   // The peer port, because there a member is known as one, and may speak for its clients.
   const forwarder = new Forwarder(
-    { byCertificate: config.clientTls.clientCertAuth, patienceMs: 0 },
+    { byCertificate: config.clientTls.clientCertAuth, patienceMs: 0, timers: config.member },
     {
       clock,
       log: logger,
@@ -96,7 +96,7 @@ export function admitFromPeer(
   member: Pick<Member, "access" | "cluster">,
   deps: AdmissionDeps & Pick<PeerDialers, "connect" | "certificateAt">,
 ): AdmitForwarded {
-  const proof = new MemberProof({ ...deps, urlsOf: (id) => peerUrlsOf(member, id) });
+  const proof = new MemberProof({ ...deps, timers: config.member, urlsOf: (id) => peerUrlsOf(member, id) });
   const needsProof = requiresCertificates(config.clientTls);
   return async (call, row) => {
     const caller = readCaller(call);

@@ -139,6 +139,7 @@ async function openAll(
     random: seededRandom(randomBytes(8).readBigUInt64LE()),
     logger,
     registry,
+    timers: config.member,
     measured: requestTimes,
     disk: diskOf(config.dataDir),
     peerExposure: watchPeerExposure(config, logger),

@@ -18,6 +18,7 @@ import type { Safeguards } from "../gen/quorate.js";
 import type { ErrorMapper } from "../http2/rpc.js";
 import type { Member, Requests } from "../member/contract.js";
 import type { MemberPorts } from "../member/ports.js";
+import type { Timers } from "../member/settings.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
 import type { Endpoint } from "../net/api/http/health.js";
 import type { RoutingPolicy } from "../net/api/routing/policy.js";
@@ -53,6 +54,8 @@ export function opener({ configure, metrics = {} }: Extension, values: FlagValue
 /** What the server gives to an extension. */
 export interface ExtensionContext {
   readonly clock: Clock;
+  /** Waits for other members derive from them (`stretched`). */
+  readonly timers: Timers;
   /** Gives other numbers at each start. Not for secrets. */
   readonly random: Random;
   readonly logger: Logger;

@@ -31,7 +31,7 @@ import type { Dice } from "./dice.js";
 import type { LeaseClientDeps } from "./lease-clients.js";
 import type { MemberProcess } from "./member-process.js";
 import type { Network } from "./network.js";
-import type { Running } from "./process.js";
+import { electionTicks, heartbeatMs, type Running } from "./process.js";
 import type { Sabotage } from "./sabotage.js";
 import { Violation } from "./violation.js";
 
@@ -83,7 +83,7 @@ export class MemberRouters {
     const { member, health } = running;
     const connect = async (id: string) => this.connect(process, BigInt(id));
     const forwarder = new Forwarder(
-      { byCertificate: false, patienceMs: 0 },
+      { byCertificate: false, patienceMs: 0, timers: { heartbeatMs, electionTicks } },
       { clock, log: silentLogger, connect, introduction: () => ({}) },
     );
     const policy = new DegradedPolicy(

@@ -19,6 +19,7 @@ export function testContext(): ExtensionContext {
     logger: silentLogger,
     registry,
     measured: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
+    timers: { heartbeatMs: 100, electionTicks: 10 },
     peerExposure: async () => undefined,
     safeguards: () => undefined,
     disk: async () => ({ sizeBytes: 0, freeBytes: 0 }),

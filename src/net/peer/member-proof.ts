@@ -14,10 +14,15 @@ import { limits } from "../../base/limits.js";
 import { CallerKeyResponse, PeersDefinition } from "../../gen/peer.js";
 import { pathOf } from "../../http2/generated-codec.js";
 import type { UnaryMethod } from "../../http2/rpc.js";
+import { stretched, type Timers } from "../../member/settings.js";
 import { connectToAny } from "./ask.js";
 import type { ConnectPeer } from "./lane.js";
 
+/** For the connection, and again for the answer, ms, before it is `stretched`. */
+const keyAnswerMs = 1_000;
+
 export interface MemberProofDeps {
+  readonly timers: Timers;
   /** From the membership, never from the caller. */
   readonly urlsOf: (id: MemberId) => readonly string[];
   readonly connect: ConnectPeer;
@@ -51,7 +56,7 @@ export class MemberProof {
 
   /** Rejects if the server is not verified, or runs a release without the RPC. */
   private async callerKeyAt(url: string): Promise<Uint8Array> {
-    const timeoutMs = limits.forwardConnectMs;
+    const timeoutMs = stretched(keyAnswerMs, this.deps.timers);
     const channel = await this.deps.connect(url, timeoutMs);
     try {
       if (this.deps.certificateAt(url) === undefined) throw new Error(`the server at ${url} is not verified`);

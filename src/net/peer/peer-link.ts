@@ -10,6 +10,7 @@ import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js
 import type { LinkProblem, Peer, PeerState } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
+import { stretched } from "../../member/settings.js";
 import { clusterMismatchText } from "./admission.js";
 import { GrpcLink } from "./grpc-link.js";
 import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
@@ -169,7 +170,7 @@ export class PeerLink<Other extends Link> {
     const { clock } = this.deps;
     const startedMs = clock.monotonicMs();
     try {
-      const theirMs = await this.ask("clock", undefined, limits.peerProbeMs);
+      const theirMs = await this.askClock();
       const roundTripMs = clock.monotonicMs() - startedMs;
       this.roundTrips.observe(roundTripMs / 1_000);
       this.peerClock.compare(theirMs, roundTripMs);
@@ -192,6 +193,10 @@ export class PeerLink<Other extends Link> {
 
   private get link(): Link {
     return this.other ?? this.grpc;
+  }
+
+  private askClock(): Promise<number> {
+    return this.ask("clock", undefined, stretched(limits.peerProbeMs, this.deps.relaying.timers));
   }
 
   private measure(answer: Promise<unknown>): void {
@@ -247,7 +252,7 @@ export class PeerLink<Other extends Link> {
       this.life = "up";
       this.problem = undefined;
       this.reasons.forget();
-      if (this.roundTripMs === undefined) void this.ask("clock", undefined, limits.peerProbeMs);
+      if (this.roundTripMs === undefined) void this.askClock();
       logger.info(caller, "peer became active", fields);
       // The start script of Bitnami's image waits for this line.
       logger.info(caller, "established TCP streaming connection with remote peer", this.endsInLog);

@@ -24,6 +24,7 @@ import {
 } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
+import { stretched } from "../../member/settings.js";
 import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
@@ -194,7 +195,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   async isKnown(id: MemberId): Promise<boolean> {
     const asked = this.toMembers.map((link) =>
       // No answer counts as "no": the caller tries again later.
-      link.ask("knows", id, knowsTimeoutMs).catch(() => false),
+      link.ask("knows", id, stretched(knowsTimeoutMs, this.timers)).catch(() => false),
     );
     const answers = await Promise.all(asked);
     return answers.includes(true);

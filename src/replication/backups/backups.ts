@@ -19,6 +19,7 @@ import { askOthers, type Heard } from "../../member/ask-others.js";
 import type { Cluster, Upkeep } from "../../member/contract.js";
 import type { SavedMember } from "../../member/ports.js";
 import { type RepeatedTask, repeat } from "../../member/repeat.js";
+import { stretched, type Timers } from "../../member/settings.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
 import {
   type BackupFiles,
@@ -58,6 +59,7 @@ interface BackupsDeps {
   readonly disk: BackupDisk;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
   readonly logger: Logger;
+  readonly timers: Timers;
 }
 
 const caller = "server/backups";
@@ -196,7 +198,7 @@ export class Backups implements MemberBackups {
     const { cluster, log, clock } = this.deps;
     const before = this.answers;
     const own = { memberId: log.memberId, members: cluster.members(), peers: this.deps.peers };
-    this.answers = await askOthers("describe", undefined, answerMsMax, own);
+    this.answers = await askOthers("describe", undefined, stretched(answerMsMax, this.deps.timers), own);
     const others = this.others().map(({ id, report }) => ({ id, ...report }));
     const saver = chooseSaver([{ id: log.memberId, ...this.report() }, ...others], cluster.leader);
     const isNew = saver === log.memberId && !this.saves;
@@ -334,7 +336,7 @@ async function checkSpace(directory: string, sizeBytes: number, disk: BackupDisk
 export function openBackups(
   options: BackupOptions,
   member: SavedMember,
-  { clock, logger, disk }: Pick<BackupsDeps, "clock" | "logger" | "disk">,
+  { clock, logger, disk, timers }: Pick<BackupsDeps, "clock" | "logger" | "disk" | "timers">,
 ): MemberBackups {
   const { cluster, peers } = member;
   const role = (): Site => member.core.state.standby;
@@ -347,7 +349,7 @@ export function openBackups(
     stalledAtMs = isStalled ? (stalledAtMs ?? clock.monotonicMs()) : undefined;
   });
   const stalledMs = (): number => (stalledAtMs === undefined ? 0 : clock.monotonicMs() - stalledAtMs);
-  return new Backups(options, { clock, logger, upkeep, cluster, peers, role, stalledMs, disk, log });
+  return new Backups(options, { clock, logger, upkeep, cluster, peers, role, stalledMs, disk, log, timers });
 }
 
 /** The log of a running member, for the archive. */

@@ -14,7 +14,7 @@ const keepalive = { keepaliveIntervalMs: 6_000, keepaliveTimeoutMs: 3_000, pings
 
 export function forwardingOf(
   { connect: { tls }, forwards, checksClients }: StandbySettings,
-  { clock, logger }: Pick<ExtensionContext, "clock" | "logger">,
+  { clock, logger, timers }: Pick<ExtensionContext, "clock" | "logger" | "timers">,
 ): Forwarding {
   let secure: TlsSettings | undefined;
   const connect = async (text: string): Promise<GrpcChannel> => {
@@ -32,7 +32,7 @@ export function forwardingOf(
       holdsProcess: false,
     });
   };
-  const options = { byCertificate: checksClients, patienceMs: standbyLimits.forwardPatienceMs };
+  const options = { byCertificate: checksClients, patienceMs: standbyLimits.forwardPatienceMs, timers };
   return {
     target: new Forwarder(options, { clock, log: logger, connect, introduction: () => ({}) }),
     isOn: forwards,

@@ -56,6 +56,7 @@ function start(id: MemberId, options: { readonly of: readonly MemberId[]; readon
       stalledMs: () => log.nowMs - (stalls.get(id)?.sinceMs ?? log.nowMs),
       role: () => log.state.standby,
       disk: localDisk,
+      timers: { heartbeatMs: 100, electionTicks: 10 },
       cluster: { leader: options.of.at(-1)!, members: () => members },
       log: {
         clusterId: log.clusterId,

@@ -64,6 +64,7 @@ export class MemberServer {
       },
       // A standby asks for none of these.
       measured: undefined as never,
+      timers: { heartbeatMs: 100, electionTicks: 10 },
       peerExposure: async () => undefined,
       safeguards: () => undefined,
       disk: () => Promise.reject(new Error("the size of this disk is unknown")),

@@ -11,8 +11,6 @@ import { isUnvouched } from "./forwarded.js";
 import { decide, isLongLived, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
 import { isUnavailable, type RelayedCall } from "./relay.js";
 
-/** Between two attempts at a target that refuses, ms. In a switchover it is the primary a few of them later. */
-const refusedPauseMs = 20;
 /** A call is admitted and then refused at most so often: by a fence, and by a switchover. */
 const lateRefusalsMax = 2;
 
@@ -156,7 +154,8 @@ export class CallRouter {
     if (isUnvouched(error)) this.objection = error.message.replace("etcdserver: ", "");
     else if (!forwarder.lacksToken(error, this.routed.call)) {
       if (!this.maySendAgain(error, handlers)) throw error;
-      if (!plan.canServe && forwarder.isWorthWaiting()) return pause(this.deps.clock, refusedPauseMs);
+      const pauseMs = plan.canServe ? undefined : forwarder.retryPauseMs();
+      if (pauseMs !== undefined) return pause(this.deps.clock, pauseMs);
     }
     this.mayForward = false;
   }

@@ -1,16 +1,22 @@
 /** The members to which this one forwards calls. It connects when the first call needs that. */
 import { emptyBytes } from "../../../base/bytes.js";
 import { failures } from "../../../base/etcd/errors.js";
-import { limits } from "../../../base/limits.js";
 import type { CallMetadata, GrpcChannel } from "../../../http2/client.js";
 import { type CallContext, type ResponseSink, RpcStatus } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
+import { stretched, type Timers } from "../../../member/settings.js";
 import { refused } from "./clients.js";
 import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
 import { forwardedMetadata, forwardedPath, greetingPath } from "./forwarded.js";
 import { isUnavailable, RelayedCall } from "./relay.js";
 
+/** A call waits so long for a connection to its target, ms, before it is `stretched`. After a failure, the next attempt waits as long. */
+const connectMs = 1_000;
+/** The same for the first answer on that connection. Either member may be short of CPU time, and the target may verify this one's key. */
+const greetingMs = 3 * connectMs;
+
 export interface ForwarderOptions {
+  readonly timers: Timers;
   /** --client-cert-auth */
   readonly byCertificate: boolean;
   /** How long calls wait while the targets refuse them, ms. */
@@ -49,7 +55,7 @@ export class Forwarder {
       this.link?.drain();
       this.link = undefined;
     } else if (this.link === undefined) {
-      const options = { first: 0, reconnectPauseMs: limits.forwardConnectMs };
+      const options = { first: 0, reconnectPauseMs: stretched(connectMs, this.options.timers) };
       const connect = (endpoint: string) => this.connect(endpoint);
       this.link = new ClusterLink(endpoints, options, { ...this.deps, connect });
     } else this.link.setEndpoints(endpoints);
@@ -62,7 +68,8 @@ export class Forwarder {
 
   /** Rejects with RefusedStatus if no target is reached in time. */
   async connected(): Promise<GrpcChannel> {
-    const channel = this.link?.channel ?? (await this.link?.reached(limits.forwardConnectMs));
+    const channel =
+      this.link?.channel ?? (await this.link?.reached(stretched(connectMs, this.options.timers)));
     if (channel === undefined) throw refused("etcdserver: no member takes forwarded calls");
     return channel;
   }
@@ -99,14 +106,15 @@ export class Forwarder {
     return isRejected && this.deps.useToken?.(call) === true;
   }
 
-  /** Notes that a call was refused. Returns true if it is worth another attempt. */
-  isWorthWaiting(): boolean {
-    const { patienceMs } = this.options;
+  /** Notes that a call was refused. Returns the pause before another attempt; undefined if it is not worth one. */
+  retryPauseMs(): number | undefined {
+    const { patienceMs, timers } = this.options;
     const nowMs = this.deps.clock.monotonicMs();
     if (this.refusals === undefined || nowMs - this.refusals.lastMs > patienceMs)
       this.refusals = { firstMs: nowMs, lastMs: nowMs };
     this.refusals.lastMs = nowMs;
-    return nowMs - this.refusals.firstMs < patienceMs;
+    // In a switchover, the target is the primary within a few heartbeat intervals.
+    return nowMs - this.refusals.firstMs < patienceMs ? timers.heartbeatMs / 5 : undefined;
   }
 
   close(): void {
@@ -117,7 +125,8 @@ export class Forwarder {
   private async connect(endpoint: string): Promise<GrpcChannel> {
     const channel = await this.deps.connect(endpoint);
     try {
-      const asking = { timeoutMs: limits.forwardGreetingMs, metadata: this.deps.introduction(endpoint) };
+      const timeoutMs = stretched(greetingMs, this.options.timers);
+      const asking = { timeoutMs, metadata: this.deps.introduction(endpoint) };
       await channel.unary(forwardedPath(greetingPath), emptyBytes, asking);
     } catch (error) {
       channel.close();
