@@ -14,7 +14,9 @@
  * Caveat: proposals that the old route has lost are not sent again, because they would count twice if they were only late.
  */
 import type { MemberId } from "../../base/brand.js";
+import { equalBytes } from "../../base/bytes.js";
 import { type Message, noMember } from "../raft/message.js";
+import type { Entry } from "../raft/types.js";
 
 /** The id of a relay, or `direct`. */
 export type Route = MemberId;
@@ -42,10 +44,11 @@ export interface PeerRouteDeps {
 }
 
 /** What can be overdue. Heartbeats and entries have connections of their own, so the answer to one says nothing of the other. */
-type Awaited = "short" | "long" | "rpc" | "connection";
+type Awaited = "short" | "long" | "proposal" | "rpc" | "connection";
 const noWaits: Readonly<Record<Awaited, number>> = {
   short: never,
   long: never,
+  proposal: never,
   rpc: never,
   connection: never,
 };
@@ -56,6 +59,8 @@ export class PeerRoute {
   private tickedMs = -never;
   /** The tick in which each unanswered wait began. */
   private readonly since = { ...noWaits };
+  /** The data of the proposal that is awaited, and of the newest one. Only its own entry shows that a proposal has arrived. */
+  private proposals: { awaited: Uint8Array; newest: Uint8Array } | undefined;
   private readonly probed = new Set<Route>();
   /** Of the last two probes of the current route. One pause of a process must not count. */
   private roundTripTicks: readonly [number, number] = [0, 0];
@@ -77,7 +82,8 @@ export class PeerRoute {
 
   sent(message: Message): void {
     const { type } = message;
-    if (type === "MsgApp" ? message.isNotice !== true : type === "MsgProp") this.expect("long");
+    if (type === "MsgApp" && message.isNotice !== true) this.expect("long");
+    else if (type === "MsgProp") this.proposed(message.entries.at(-1)?.data);
     else if (
       type === "MsgHeartbeat" ||
       type === "MsgReadIndex" ||
@@ -87,8 +93,9 @@ export class PeerRoute {
       this.expect("short");
   }
 
-  received({ type }: Message): void {
-    this.since[type === "MsgAppResp" || type === "MsgApp" ? "long" : "short"] = never;
+  received(message: Message): void {
+    if (message.type === "MsgApp") this.appended(message.entries);
+    else this.since[message.type === "MsgAppResp" ? "long" : "short"] = never;
   }
 
   asked(): void {
@@ -143,8 +150,8 @@ export class PeerRoute {
   }
 
   private get overdueTicks(): number {
-    const { short, long, rpc, connection } = this.since;
-    return this.now - Math.min(short, long, rpc, connection);
+    const { short, long, proposal, rpc, connection } = this.since;
+    return this.now - Math.min(short, long, proposal, rpc, connection);
   }
 
   /** Two such waits and the change of route must fit into an election timeout. */
@@ -159,7 +166,26 @@ export class PeerRoute {
     if (this.since[awaited] === never) this.since[awaited] = this.now;
   }
 
+  private proposed(data: Uint8Array | undefined): void {
+    if (data === undefined) return;
+    this.expect("proposal");
+    this.proposals ??= { awaited: data, newest: data };
+    this.proposals.newest = data;
+  }
+
+  private appended(entries: readonly Entry[]): void {
+    const { proposals } = this;
+    this.since.long = never;
+    if (proposals === undefined || !entries.some(({ data }) => equalBytes(data, proposals.awaited))) return;
+    this.since.proposal = never;
+    this.proposals = undefined;
+    if (proposals.newest === proposals.awaited) return;
+    this.proposed(proposals.newest);
+    this.appended(entries);
+  }
+
   private forgetWaits(): void {
+    this.proposals = undefined;
     Object.assign(this.since, noWaits);
     this.nextSearchAt = 0;
   }

@@ -114,10 +114,12 @@ export class HealthMonitor {
   }
 
   private act(): void {
-    const { core, driver, health, cluster, logger, fail } = this.deps;
+    const { core, driver, health, cluster, peers, logger, fail } = this.deps;
     const { degradation, healthyPeers, successors } = this.detector;
     if (driver.isStopped) return;
-    health.update(degradation, healthyPeers);
+    // A relay passes on no calls of clients.
+    const isDirect = (id: MemberId): boolean => peers.about(id).relay === undefined;
+    health.update(degradation, healthyPeers.filter(isDirect));
     if (!this.options.degradedMitigation || successors.length === 0) return;
     if (this.now < this.until.transferPaused || core.raft.state.leadership.transferee !== noMember) return;
     this.until.transferPaused = this.now + this.stepsIn(transferPauseMs);

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { direct, PeerRoute, type Route } from "../../../src/core/health/peer-route.js";
+import { EntryType } from "../../../src/core/raft/types.js";
 
 const relay = 2n;
 const addressed = { from: 1n, to: 3n, term: 1, context: new Uint8Array(0) };
@@ -62,6 +63,34 @@ test("a link that drops large packets is not used again", () => {
   leader.route.broke();
   expect([leader.run(100), leader.run(100), leader.route.current]).toEqual([1, 100, relay]);
 });
+
+test.each([true, false])(
+  "a follower's proposal has arrived only if its own entry comes back: %s",
+  (arrives) => {
+    const follower = new Leader();
+    const { route } = follower;
+    const entryOf = (id: number) => ({ term: 1, index: id, type: EntryType.Normal, data: Uint8Array.of(id) });
+    const append = (id: number) =>
+      route.received({
+        type: "MsgApp",
+        ...addressed,
+        index: 0,
+        logTerm: 1,
+        commit: 0,
+        entries: [entryOf(id)],
+      });
+    // The probe queues behind the proposal that is stuck.
+    follower.carries = (each) => arrives || each === relay;
+    for (const id of [1, 2]) route.sent({ type: "MsgProp", ...addressed, entries: [entryOf(id)] });
+    append(1);
+    for (let tick = 0; tick < 3; tick++) {
+      append(arrives ? 2 : 9);
+      route.received({ type: "MsgHeartbeatResp", ...addressed });
+      follower.run(2);
+    }
+    expect([route.current, follower.probeCount > 0]).toEqual(arrives ? [direct, false] : [relay, true]);
+  },
+);
 
 test("a closed port counts as an exit only when no relay reaches the peer", () => {
   const leader = new Leader();
