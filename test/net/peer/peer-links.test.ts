@@ -233,6 +233,8 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       const [from, first] = await pair({ open, connect });
       await first.close();
       await expect.poll(() => from.links.about(2n).isActive).toBe(false);
+      // In etcd's protocol, the peer's own streams may end a moment later.
+      await expect.poll(() => from.links.otherLink(2n)?.isCalled).not.toBe(true);
       expect(await from.unreachable.take()).toBe(2n);
       const before = calls;
       for (let count = 0; count < 10_000; count++) from.links.send([heartbeat(1n, 2n, count)]);
