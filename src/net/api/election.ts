@@ -6,6 +6,7 @@ import { oneKey } from "../../base/key-interval.js";
 import { clampedNumber } from "../../base/protowire.js";
 import type { Caller } from "../../core/auth/caller.js";
 import {
+  CampaignResponse,
   ElectionDefinition,
   type LeaderKey,
   LeaderRequest,
@@ -35,6 +36,7 @@ import {
   type SharedRow,
   waitForTurn,
 } from "./lease-keys.js";
+import { waitOrForward } from "./routing/queued-calls.js";
 import { type ServerStreamService, type ServiceMethod, unary } from "./service.js";
 
 export function electionMethods(member: Member, options: LeaseOptions): readonly ServiceMethod[] {
@@ -84,13 +86,14 @@ function campaignMethod(member: Member, options: LeaseOptions): ServiceMethod {
       try {
         if (!entered.isNew && !equalBytes(entered.value, value))
           await proclaim(member, { key, createRevision, lease, value }, caller);
-        await waitForTurn(member, candidates(name), { key, createRevision }, call, notLeader);
+        const leader = { name, key, rev: BigInt(createRevision), lease };
+        const turn = waitForTurn(member, candidates(name), { key, createRevision }, call, notLeader);
+        const elected = turn.then(() => ({ header: generatedHeader(member, entered.revision), leader }));
+        return await waitOrForward({ call, lease: given }, CampaignResponse, elected);
       } catch (error) {
         await leaveQueue(member, key, createRevision);
         throw error;
       }
-      const leader = { name, key, rev: BigInt(createRevision), lease };
-      return { header: generatedHeader(member, entered.revision), leader };
     },
   });
 }

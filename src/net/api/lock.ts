@@ -5,7 +5,7 @@ import { storeError } from "../../base/etcd/errors.js";
 import { oneKey } from "../../base/key-interval.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { DeleteRangeRequest } from "../../gen/etcdserver.js";
-import { LockDefinition } from "../../gen/lock.js";
+import { LockDefinition, LockResponse } from "../../gen/lock.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { changing } from "./call-row.js";
@@ -20,6 +20,7 @@ import {
   leaveQueue,
   waitForTurn,
 } from "./lease-keys.js";
+import { waitOrForward } from "./routing/queued-calls.js";
 import { type ServiceMethod, unary } from "./service.js";
 
 export function lockMethods(member: Member, options: LeaseOptions): readonly ServiceMethod[] {
@@ -37,20 +38,22 @@ function lockMethod(member: Member, options: LeaseOptions): ServiceMethod {
       const entered = await enter(member, { key, value: emptyBytes, lease }, caller);
       const own = { key, createRevision: entered.createRevision };
       const wait = () => waitForTurn(member, candidates(name), own, call, sessionExpired);
-      let waited: boolean;
-      try {
-        waited = await wait();
+      const turn = async (): Promise<LockResponse> => {
+        const waited = await wait();
         if (waited) {
           // The client's lease may have ended in the meantime: check its key again in the newest state.
           await member.requests.linearize(caller);
           await wait();
         }
+        return { header: generatedHeader(member, waited ? undefined : entered.revision), key };
+      };
+      try {
+        return await waitOrForward({ call, lease: given }, LockResponse, turn());
       } catch (error) {
         // The client does not get the lock, so its key must leave the queue, whatever its permissions are now.
         await leaveQueue(member, key, own.createRevision);
         throw error;
       }
-      return { header: generatedHeader(member, waited ? undefined : entered.revision), key };
     },
   });
 }

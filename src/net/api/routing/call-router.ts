@@ -7,9 +7,9 @@ import { RefusedStatus, type ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { pause } from "../../../member/pause.js";
 import { refused, withdrawn } from "./clients.js";
-import { isUnvouched } from "./forwarded.js";
+import { isUnvouched, rejectsToken } from "./forwarded.js";
 import { decide, isLongLived, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
-import { isUnavailable, type RelayedCall } from "./relay.js";
+import { isUnavailable, onlyResponse, type RelayedCall } from "./relay.js";
 
 /** A call is admitted and then refused at most so often: by a fence, and by a switchover. */
 const lateRefusalsMax = 2;
@@ -105,6 +105,34 @@ export class CallRouter {
     return relayed;
   }
 
+  /** Forwards a call with a single request. Errors: those of `open`, and the status of the target. */
+  async send(plan: Plan, sink: ResponseSink<Uint8Array>): Promise<void> {
+    return (await this.open(plan, sink)).only(this.routed.request);
+  }
+
+  /** As in queued-calls.ts. Once the target may have begun the call, only its answer counts: it removes the key if the call fails. */
+  async waitOrForward<Response>(
+    wait: Promise<Response>,
+    decode: (bytes: Uint8Array) => Response,
+  ): Promise<Response> {
+    let review = (): void => {};
+    const stalled = new Promise<Plan>((resolve) => {
+      review = () => {
+        const plan = this.plan();
+        if (plan?.route === "forward" && plan.canServe) resolve(plan);
+      };
+    });
+    review();
+    const plan = await this.reviewing(review, Promise.race([wait.then(() => undefined), stalled]));
+    if (plan === undefined) return wait;
+    try {
+      return decode(await onlyResponse((sink) => this.send(plan, sink)));
+    } catch (error) {
+      if (!wasNotAdmitted(error)) throw error;
+      return wait;
+    }
+  }
+
   /** Returns `work`, the handler of the call at this member. A policy may end a long-lived call meanwhile, after `beforeEnd`. */
   interruptible<Result>(
     work: Result | PromiseLike<Result>,
@@ -168,4 +196,8 @@ export class CallRouter {
   private count({ policy, route }: Plan): void {
     this.deps.registry.counter("quorate_routed_calls_total", policy.reason, route).add();
   }
+}
+
+function wasNotAdmitted(error: unknown): boolean {
+  return error instanceof RefusedStatus || isUnvouched(error) || rejectsToken(error);
 }

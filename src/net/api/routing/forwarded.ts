@@ -8,6 +8,7 @@
  */
 
 import { equalBytes, utf8Bytes } from "../../../base/bytes.js";
+import { failures } from "../../../base/etcd/errors.js";
 import { clientMemory, type MemoryAccount, unlimitedAccount } from "../../../base/memory-budget.js";
 import { ProtoWriter } from "../../../base/protowire.js";
 import type { CallMetadata } from "../../../http2/client.js";
@@ -70,6 +71,11 @@ export function isUnvouched(error: unknown): error is RpcStatus {
   if (!(error instanceof RpcStatus) || error.code !== StatusCode.PermissionDenied) return false;
   const { details, message } = error;
   return details === undefined ? saysUnvouched(message) : equalBytes(details, unvouchedDetails(message));
+}
+
+/** True if the receiver does not know the client's token. The call has had no effect. */
+export function rejectsToken(error: unknown): boolean {
+  return error instanceof RpcStatus && error.message === failures.InvalidAuthToken[1];
 }
 
 /** For all calls that other members forward. Their connections are not charged, and must stay open. */

@@ -1,13 +1,12 @@
 /** The members to which this one forwards calls. It connects when the first call needs that. */
 import { emptyBytes } from "../../../base/bytes.js";
-import { failures } from "../../../base/etcd/errors.js";
 import type { CallMetadata, GrpcChannel } from "../../../http2/client.js";
-import { type CallContext, type ResponseSink, RpcStatus } from "../../../http2/rpc.js";
+import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { stretched, type Timers } from "../../../member/settings.js";
 import { refused } from "./clients.js";
 import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
-import { forwardedMetadata, forwardedPath, greetingPath } from "./forwarded.js";
+import { forwardedMetadata, forwardedPath, greetingPath, rejectsToken } from "./forwarded.js";
 import { isUnavailable, RelayedCall } from "./relay.js";
 
 /** A call waits so long for a connection to its target, ms, before it is `stretched`. After a failure, the next attempt waits as long. */
@@ -102,8 +101,7 @@ export class Forwarder {
 
   /** True if the target has rejected a token that is valid here. Each member expires a simple token by its own last use of it. */
   lacksToken(error: unknown, call: CallContext): boolean {
-    const isRejected = error instanceof RpcStatus && error.message === failures.InvalidAuthToken[1];
-    return isRejected && this.deps.useToken?.(call) === true;
+    return rejectsToken(error) && this.deps.useToken?.(call) === true;
   }
 
   /** Notes that a call was refused. Returns the pause before another attempt; undefined if it is not worth one. */

@@ -17,10 +17,11 @@ import type {
   UnaryMethod,
 } from "../../../http2/rpc.js";
 import type { ServiceMethod } from "../service.js";
-import { CallRouter, type CallRouterDeps, type Plan } from "./call-router.js";
+import { CallRouter, type CallRouterDeps } from "./call-router.js";
 import { greetingPath, originalPath } from "./forwarded.js";
 import { isRepeatable, isRouted, needOf } from "./needs.js";
 import { isLongLived, type RoutingPolicy } from "./policy.js";
+import { allowQueueing } from "./queued-calls.js";
 import { onlyResponse } from "./relay.js";
 import { accepted, routeStream } from "./streams.js";
 
@@ -142,9 +143,10 @@ export class Router {
     const run = (): Promise<unknown> =>
       router.run<unknown>({
         serve: () => router.interruptible(method.handle(request, call)),
-        forward: async (plan) => new Relayed(await onlyResponse((sink) => forwardOne(router, plan, sink))),
+        forward: async (plan) => new Relayed(await onlyResponse((sink) => router.send(plan, sink))),
         isRepeatable: isRepeatable(row, request),
       });
+    if (isLongLived(row)) allowQueueing(router);
     if (isLongLived(row) || router.plan() !== undefined) return run();
     return orElse(
       () => method.handle(request, call),
@@ -163,7 +165,7 @@ export class Router {
     const router = this.routerOf(entry, call, bytes, request);
     return router.run({
       serve: () => router.interruptible(method.handle(request, call, sink)),
-      forward: (plan) => forwardOne(router, plan, relayingTo(sink)),
+      forward: (plan) => router.send(plan, relayingTo(sink)),
       // The client may have a part of the answer.
       isRepeatable: false,
     });
@@ -199,10 +201,6 @@ export class Router {
       this.deps,
     );
   }
-}
-
-async function forwardOne(router: CallRouter, plan: Plan, sink: ResponseSink<Uint8Array>): Promise<void> {
-  return (await router.open(plan, sink)).only(router.routed.request);
 }
 
 function relayingTo(sink: Sink): ResponseSink<Uint8Array> {

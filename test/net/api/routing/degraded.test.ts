@@ -159,6 +159,42 @@ describe("a member that reaches a healthy one", () => {
     for (const session of [old, fresh]) expect((await session.take()).header?.memberId).toBe(ids.sick);
   });
 
+  test.each(["lock/lock", "election/campaign"])(
+    "forwards a call of %s that waits for its turn, which keeps its position",
+    async (path) => {
+      const { leader, sick, other, ids, lag } = await start();
+      const { kv, leases } = leader.client();
+      const enter = async ({ endpoint }: TestMember, position: number) => {
+        const lease = (await leases.grant(600)).ID;
+        const answer = postJson(`${endpoint}/v3/${path}`, { name: "YQ==", lease: String(lease) });
+        await expect.poll(async () => (await kv.get("a/", { prefix: true })).count).toBe(BigInt(position));
+        return { lease, answer };
+      };
+      const holder = await enter(leader, 1);
+      const [first, second] = [await enter(sick, 2), await enter(other, 3)];
+      lag();
+      await leases.revoke(holder.lease);
+      expect((await first.answer).body).toMatchObject({ header: { member_id: String(ids.leader) } });
+      expect((await kv.get("a/", { prefix: true })).count).toBe(2n);
+      await leases.revoke(first.lease);
+      expect((await second.answer).status).toBe(200);
+    },
+  );
+
+  test("keeps a waiting lock if the other member is gone", async () => {
+    const { leader, sick, other, ids, setHealth } = await start();
+    const { kv, leases } = leader.client();
+    const lease = String((await leases.grant(600)).ID);
+    await kv.put("a/holder", "");
+    const answer = postJson(`${sick.endpoint}/v3/lock/lock`, { name: "YQ==", lease });
+    await expect.poll(async () => (await kv.get("a/", { prefix: true })).count).toBe(2n);
+    const gone = serverOf(other);
+    await other.kill();
+    setHealth("lagging", [gone]);
+    await kv.delete("a/holder");
+    expect((await answer).body).toMatchObject({ header: { member_id: String(ids.sick) } });
+  });
+
   test("forwards a JSON read that was waiting", async () => {
     const { cluster, leader, sick, other, lag } = await start();
     const begun = countRequests(sick);
