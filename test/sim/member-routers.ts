@@ -49,9 +49,9 @@ export interface Work {
   readonly serve: (running: Running, caller: Caller) => PromiseLike<unknown>;
 }
 
-/** The answer to a forwarded call was lost. */
+/** The answer to a forwarded write was lost. A read would then wait at the degraded member, which takes a second fault to excuse. */
 export const brokenConnection = new RpcStatus(StatusCode.Unavailable, "the connection broke");
-const breakChance = 0.05;
+const breakChance = 0.25;
 const times = new RequestTimes(() => new Histogram([]));
 const ofGo: CallMetadata = { "client-api-version": "3.7" };
 
@@ -151,7 +151,7 @@ export class MemberRouters {
           const failure = await invoke(method, request, metadata);
           here.delete(text);
           scheduler.after(network.conditions.delayUs, from, () =>
-            answer(dice.chance(breakChance) ? brokenConnection : failure),
+            answer(path.endsWith("/Put") && dice.chance(breakChance) ? brokenConnection : failure),
           );
         });
         return true;

@@ -61,8 +61,9 @@ export class PeerLinks implements Links {
   about(id: MemberId): PeerState {
     if (id === this.process.machine.id) return thisMember;
     const known = { ...thisMember, roundTripMs: (2 * this.network.conditions.distanceUs) / 1_000 };
-    return this.network.reaches(this.process.machine.id, id, this.route(id).current)
-      ? known
+    const route = this.route(id).current;
+    return this.network.reaches(this.process.machine.id, id, route)
+      ? { ...known, relay: route === direct ? undefined : route }
       : { ...known, ...withoutLink };
   }
 

@@ -1,7 +1,9 @@
 /** Planted bugs about degraded members, used like those of planted-bugs.ts. */
 
 import type { Caller } from "../../src/core/auth/caller.js";
+import { direct, type PeerRoute } from "../../src/core/health/peer-route.js";
 import type { ReadTable } from "../../src/core/member/reads.js";
+import type { Message } from "../../src/core/raft/message.js";
 import type { Sabotage } from "./sabotage.js";
 
 export const plantedAvailabilityBugs = [
@@ -9,6 +11,7 @@ export const plantedAvailabilityBugs = [
   "degradation-ignored",
   "dead-leader-awaited",
   "silent-drop-not-relayed",
+  "proposal-repeated-through-relay",
   "writes-resume-during-campaign",
   "overdue-read-answer-discarded",
   "round-trip-ignored",
@@ -81,6 +84,22 @@ export const availabilitySabotages: Readonly<
     },
   },
 
+  /** A member that changes to a relay sends its last proposal again, because the broken link may have lost it. */
+  "proposal-repeated-through-relay": {
+    parts: ({ peers }) => {
+      const links = peers as typeof peers & { route(peer: bigint): PeerRoute };
+      const send = links.send.bind(links);
+      let last: Message | undefined;
+      links.send = (messages) => {
+        if (last !== undefined && links.route(last.to).current !== direct) send([last]);
+        last = messages.findLast(({ type }) => type === "MsgProp") ?? last;
+        if (last !== undefined)
+          last = links.route(last.to).current === direct ? structuredClone(last) : undefined;
+        send(messages);
+      };
+    },
+  },
+
   /** The store writes what is applied without waiting for the log. */
   "store-ahead-of-log": {
     openedStore: (store) => {
@@ -111,8 +130,15 @@ export const availabilitySabotages: Readonly<
     },
   },
 
-  /** A forwarded call is forwarded again. */
+  /** A forwarded call is forwarded again. A member rarely chooses one that has just begun to lag, so here it never learns of that. */
   "forwarding-loop": {
+    parts: ({ peers }) => {
+      const ask = peers.ask.bind(peers);
+      peers.ask = async (peer, rpc, ...rest) => {
+        const answer = await ask(peer, rpc, ...rest);
+        return rpc === "vitals" ? Object.assign(answer!, { degradation: undefined }) : answer;
+      };
+    },
     routing: ({ policy }) => {
       const routes = policy.routes.bind(policy);
       policy.routes = (routed) => routes(Object.assign(routed, { isForwarded: false }));

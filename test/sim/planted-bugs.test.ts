@@ -208,6 +208,12 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "apply-waits-for-own-disk": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "stalledDisk") },
   "degradation-ignored": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "cutOff") },
   "silent-drop-not-relayed": { seeds: 3, foundBy: ["availability"], overrides: degraded(3, "cutFromLeader") },
+  "proposal-repeated-through-relay": {
+    seeds: 10,
+    first: 2,
+    foundBy: ["applied once"],
+    overrides: degraded(3, "cutFromLeader"),
+  },
   "dead-leader-awaited": { seeds: 5, foundBy: ["availability"], overrides: degraded(3, "killed") },
   "writes-resume-during-campaign": { seeds: 5, foundBy: ["availability"], overrides: distance },
   "overdue-read-answer-discarded": { seeds: 10, first: 3, foundBy: ["availability"], overrides: distance },
@@ -215,7 +221,12 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "store-ahead-of-log": { seeds: 3, foundBy: ["store behind log"], overrides: degraded(3, "stalledLog") },
   "proposed-write-redirected": { seeds: 5, foundBy: ["at most once"], overrides: degraded(3, "deaf") },
   "forwarded-write-repeated": { seeds: 20, foundBy: ["at most once"], overrides: degraded(3, "stalledLog") },
-  "forwarding-loop": { seeds: 100, foundBy: ["one hop"], overrides: degraded(5, "stalledLog") },
+  "forwarding-loop": {
+    seeds: 10,
+    foundBy: ["one hop"],
+    // With more writes, two members lag at the same time.
+    overrides: { ...degraded(5, "stalledLog"), clients: 3, thinkMs: 10, durationMs: 16_000 },
+  },
   "lease-kept-by-followers": { seeds: 5, foundBy: ["leases", "state machine safety"] },
 };
 

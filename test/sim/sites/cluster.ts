@@ -18,6 +18,7 @@ import type { MemberProcess } from "../member-process.js";
 import { Nemesis } from "../nemesis.js";
 import { Network } from "../network.js";
 import type { SimOptions } from "../options.js";
+import { electionTicks, heartbeatMs } from "../process.js";
 import { RaftChecks } from "../raft-checks.js";
 import type { Scheduler } from "../scheduler.js";
 import type { Trace } from "../trace.js";
@@ -201,6 +202,7 @@ export class SimulatedCluster {
       clock,
       logger: { ...silentLogger, info: say, error: say },
       disk: simulatedBackupDisk(this.backupFiles, sleep),
+      timers: { heartbeatMs, electionTicks },
     });
   }
 

@@ -24,6 +24,7 @@ import type { StandbyPorts } from "../../../src/replication/standby/ports.js";
 import type { MemberExtensionContext } from "../../../src/server/extension.js";
 import { Dice } from "../dice.js";
 import type { MemberProcess } from "../member-process.js";
+import { electionTicks, heartbeatMs } from "../process.js";
 import type { AnyStream } from "../services.js";
 import type { Trace } from "../trace.js";
 
@@ -64,7 +65,7 @@ export class MemberServer {
       },
       // A standby asks for none of these.
       measured: undefined as never,
-      timers: { heartbeatMs: 100, electionTicks: 10 },
+      timers: { heartbeatMs, electionTicks },
       peerExposure: async () => undefined,
       safeguards: () => undefined,
       disk: () => Promise.reject(new Error("the size of this disk is unknown")),
