@@ -1,6 +1,7 @@
 /** The flags of a standby. */
 import { join } from "node:path";
 import { type PemFile, readCertificates, readKeyPair } from "../../base/pem.js";
+import { trustedCas } from "../../base/trusted-cas.js";
 import type { AuthOptions, TlsOptions } from "../../client/options.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { dataDirOf } from "../../server/flags/data-dir-flag.js";
@@ -81,6 +82,8 @@ export function readStandbySettings(values: FlagValues): StandbySettings {
     key: values.text("standby-key-file"),
   };
   const hasFiles = Object.values(files).some((path) => path !== "");
+  // Reading the CAs of the system blocks, and later their disk may hang.
+  if (files.ca === "" && (hasFiles || urls.some((url) => url.startsWith("https:")))) trustedCas();
   return {
     urls,
     dataDir,

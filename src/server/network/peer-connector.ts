@@ -7,6 +7,7 @@ import { dial, whenConnected } from "../../base/dial.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { closedAfterHandshake, type TlsSocketError, tlsErrorText } from "../../base/tls-error.js";
+import { trustedCas } from "../../base/trusted-cas.js";
 import { connectGrpc, type GrpcChannel } from "../../http2/client.js";
 import { secureSocket } from "../../http2/client-tls.js";
 import { fairTimeout } from "../../http2/fair-timer.js";
@@ -45,6 +46,9 @@ export function peerDialers(
     addresses: deps.addresses,
     connectMsMax: connectMs + config.electionMs,
   };
+  const { trustedCaFile, autoTls } = config.peerTls;
+  // Reading the CAs of the system blocks, and later their disk may hang.
+  if (trustedCaFile === "" && !autoTls && config.advertisePeerUrls.some(usesTls)) trustedCas();
   const certificates = new Map<string, X509Certificate>();
   return {
     connect: peerConnector(route, host, certificates),
