@@ -82,8 +82,11 @@ test("a write shows its way also at a follower, and where it was when it failed"
   const { leader, members } = cluster;
   const followers = members.filter((member) => member !== leader);
   await followers[0]!.client().kv.put("a", "at a follower");
+  // The deadline must not pass while the client connects.
+  const { kv } = leader!.client();
+  await kv.get("a");
   cluster.partition([leader!], followers);
-  const cutOff = leader!.client().kv.put("a", "without a quorum", { timeoutMs: 300 });
+  const cutOff = kv.put("a", "without a quorum", { timeoutMs: 600 });
   await expect(cutOff).rejects.toThrow();
   await cluster.stop();
   const puts = collector.spans.filter(({ name }) => name === "etcdserverpb.KV/Put");
