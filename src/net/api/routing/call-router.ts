@@ -115,15 +115,7 @@ export class CallRouter {
     wait: Promise<Response>,
     decode: (bytes: Uint8Array) => Response,
   ): Promise<Response> {
-    let review = (): void => {};
-    const stalled = new Promise<Plan>((resolve) => {
-      review = () => {
-        const plan = this.plan();
-        if (plan?.route === "forward" && plan.canServe) resolve(plan);
-      };
-    });
-    review();
-    const plan = await this.reviewing(review, Promise.race([wait.then(() => undefined), stalled]));
+    const plan = await this.planIfStalled(wait);
     if (plan === undefined) return wait;
     try {
       return decode(await onlyResponse((sink) => this.send(plan, sink)));
@@ -148,6 +140,29 @@ export class CallRouter {
         return routed.call.abort(error);
       }
     }, work);
+  }
+
+  /** Resolves with a plan to forward once there has been one for `stalledMs`, or with undefined when `wait` has resolved. */
+  private async planIfStalled(wait: Promise<unknown>): Promise<Plan | undefined> {
+    let cancel: (() => void) | undefined;
+    let review = (): void => {};
+    const stalled = new Promise<Plan>((resolve) => {
+      review = () => {
+        const plan = this.plan();
+        if (plan?.route === "forward" && plan.canServe) {
+          cancel ??= this.deps.clock.after(plan.policy.forwarder!.stalledMs, () => resolve(plan));
+        } else {
+          cancel?.();
+          cancel = undefined;
+        }
+      };
+    });
+    review();
+    try {
+      return await this.reviewing(review, Promise.race([wait.then(() => undefined), stalled]));
+    } finally {
+      cancel?.();
+    }
   }
 
   /** Calls `review` after each change of a policy, until `work` has ended. */

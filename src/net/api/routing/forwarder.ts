@@ -48,6 +48,12 @@ export class Forwarder {
     private readonly deps: ForwarderDeps,
   ) {}
 
+  /** A call that already waits here is forwarded only after so long, because it then depends on two members. A short fault is over sooner. */
+  get stalledMs(): number {
+    const { heartbeatMs, electionTicks } = this.options.timers;
+    return 2 * heartbeatMs * electionTicks;
+  }
+
   /** The best first. Calls that are under way stay where they are. */
   setEndpoints(endpoints: readonly string[]): void {
     if (endpoints.length === 0) {

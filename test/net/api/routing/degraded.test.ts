@@ -1,6 +1,7 @@
 /** The calls of a degraded member. If this fails, its clients wait or fail although a majority is healthy, or lose events of their watches. */
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { utf8Bytes } from "../../../../src/base/bytes.js";
+import { storeError } from "../../../../src/base/etcd/errors.js";
 import { newMessage } from "../../../../src/base/new-message.js";
 import { type ServerFlags, startCluster, type TestMember } from "../../../../src/embedded/testing.js";
 import * as pb from "../../../../src/gen/etcdserver.js";
@@ -97,6 +98,23 @@ describe("a member that reaches a healthy one", () => {
     expect(pb.PutResponse.decode(await call(putPath, putOf("a"))).header?.memberId).toBe(ids.sick);
   });
 
+  test("repeats a read whose outcome at the other member is unknown, but no write", async () => {
+    const { leader, ids, lag, call } = await start();
+    const { requests } = serverOf(leader).member;
+    const propose = requests.propose.bind(requests);
+    const timeOut = () => {
+      throw storeError("Timeout");
+    };
+    vi.spyOn(requests, "propose").mockImplementationOnce(
+      (...args) => Promise.resolve(propose(...args)).then(timeOut) as never,
+    );
+    vi.spyOn(requests, "linearize").mockImplementationOnce(timeOut);
+    lag();
+    await expect(call(putPath, putOf("a"))).rejects.toThrow("request timed out");
+    const { header, kvs } = pb.RangeResponse.decode(await call(rangePath, getOf("a")));
+    expect([header?.memberId, kvs[0]?.version]).toEqual([ids.sick, 1n]);
+  });
+
   test("keeps the caller's user", async () => {
     const { leader, sick, lag, call } = await start({ bcryptCost: 4 });
     const { auth } = leader.client();
@@ -162,7 +180,7 @@ describe("a member that reaches a healthy one", () => {
   test.each(["lock/lock", "election/campaign"])(
     "forwards a call of %s that waits for its turn, which keeps its position",
     async (path) => {
-      const { leader, sick, other, ids, lag } = await start();
+      const { cluster, leader, sick, other, ids, lag } = await start();
       const { kv, leases } = leader.client();
       const enter = async ({ endpoint }: TestMember, position: number) => {
         const lease = (await leases.grant(600)).ID;
@@ -173,6 +191,7 @@ describe("a member that reaches a healthy one", () => {
       const holder = await enter(leader, 1);
       const [first, second] = [await enter(sick, 2), await enter(other, 3)];
       lag();
+      await cluster.advance({ seconds: 3 });
       await leases.revoke(holder.lease);
       expect((await first.answer).body).toMatchObject({ header: { member_id: String(ids.leader) } });
       expect((await kv.get("a/", { prefix: true })).count).toBe(2n);
@@ -181,19 +200,25 @@ describe("a member that reaches a healthy one", () => {
     },
   );
 
-  test("keeps a waiting lock if the other member is gone", async () => {
-    const { leader, sick, other, ids, setHealth } = await start();
-    const { kv, leases } = leader.client();
-    const lease = String((await leases.grant(600)).ID);
-    await kv.put("a/holder", "");
-    const answer = postJson(`${sick.endpoint}/v3/lock/lock`, { name: "YQ==", lease });
-    await expect.poll(async () => (await kv.get("a/", { prefix: true })).count).toBe(2n);
-    const gone = serverOf(other);
-    await other.kill();
-    setHealth("lagging", [gone]);
-    await kv.delete("a/holder");
-    expect((await answer).body).toMatchObject({ header: { member_id: String(ids.sick) } });
-  });
+  test.each(["the lag is short", "the other member is gone"])(
+    "keeps a waiting lock if %s",
+    async (reason) => {
+      const { cluster, leader, sick, other, ids, setHealth } = await start();
+      const { kv, leases } = leader.client();
+      const lease = String((await leases.grant(600)).ID);
+      await kv.put("a/holder", "");
+      const answer = postJson(`${sick.endpoint}/v3/lock/lock`, { name: "YQ==", lease });
+      await expect.poll(async () => (await kv.get("a/", { prefix: true })).count).toBe(2n);
+      const target = serverOf(other);
+      if (reason === "the other member is gone") await other.kill();
+      setHealth("lagging", [target]);
+      await cluster.advance({ seconds: 1 });
+      if (reason === "the lag is short") setHealth(undefined);
+      await cluster.advance({ seconds: 2 });
+      await kv.delete("a/holder");
+      expect((await answer).body).toMatchObject({ header: { member_id: String(ids.sick) } });
+    },
+  );
 
   test("forwards a JSON read that was waiting", async () => {
     const { cluster, leader, sick, other, lag } = await start();
