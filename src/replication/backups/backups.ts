@@ -336,7 +336,12 @@ async function checkSpace(directory: string, sizeBytes: number, disk: BackupDisk
 export function openBackups(
   options: BackupOptions,
   member: SavedMember,
-  { clock, logger, disk, timers }: Pick<BackupsDeps, "clock" | "logger" | "disk" | "timers">,
+  {
+    clock,
+    logger,
+    disk,
+    timers,
+  }: Pick<BackupsDeps, "clock" | "logger" | "disk"> & { readonly timers: Timers },
 ): MemberBackups {
   const { cluster, peers } = member;
   const role = (): Site => member.core.state.standby;

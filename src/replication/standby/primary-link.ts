@@ -14,7 +14,7 @@ const keepalive = { keepaliveIntervalMs: 6_000, keepaliveTimeoutMs: 3_000, pings
 
 export function forwardingOf(
   { connect: { tls }, forwards, checksClients }: StandbySettings,
-  { clock, logger, timers }: Pick<ExtensionContext, "clock" | "logger" | "timers">,
+  { clock, logger, timers }: ExtensionContext,
 ): Forwarding {
   let secure: TlsSettings | undefined;
   const connect = async (text: string): Promise<GrpcChannel> => {

@@ -10,7 +10,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
 import { isGoClient, noConnection, wantsRedirects } from "../../net/api/routing/clients.js";
 import type { RoutedCall } from "../../net/api/routing/policy.js";
-import { comesBackMsMax, Retries } from "../../net/api/routing/retries.js";
+import { Retries } from "../../net/api/routing/retries.js";
 import { standbyLimits } from "./limits.js";
 
 /** A call gets the text once it has spent this part of the time that it has left. So a loop of equal calls under a long deadline does not. */
@@ -50,7 +50,7 @@ export class Refusals {
   /** True if a login of clientv3 keeps coming back. Otherwise it is better off at the primary, which knows no token of a standby. */
   insistsOnLogin(routed: RoutedCall): boolean {
     const attempts = this.retries.note(routed);
-    const insists = attempts.ageMs >= comesBackMsMax;
+    const insists = attempts.keepsComingBack;
     if (insists) attempts.restart();
     return insists;
   }

@@ -19,7 +19,7 @@ import {
 } from "./clients.js";
 import type { Forwarder } from "./forwarder.js";
 import { isLongLived, type RoutedCall, type Routes, type RoutingPolicy } from "./policy.js";
-import { comesBackMsMax, Retries } from "./retries.js";
+import { Retries } from "./retries.js";
 import { Waits } from "./waits.js";
 
 export interface DegradedDeps {
@@ -66,7 +66,7 @@ export class DegradedPolicy implements RoutingPolicy {
   async redirect(routed: RoutedCall): Promise<"serve" | "again"> {
     if (wantsRedirects(routed.call)) throw noConnection;
     const attempts = this.retries.note(routed);
-    if (attempts.ageMs < comesBackMsMax) throw noConnection;
+    if (!attempts.keepsComingBack) throw noConnection;
     // It has asked not to wait.
     if (wantsLeader(routed.call)) return "serve";
     const { requestTimeoutMs } = this.options;

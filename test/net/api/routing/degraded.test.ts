@@ -2,6 +2,7 @@
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { utf8Bytes } from "../../../../src/base/bytes.js";
 import { storeError } from "../../../../src/base/etcd/errors.js";
+import { Later } from "../../../../src/base/later.js";
 import { newMessage } from "../../../../src/base/new-message.js";
 import { type ServerFlags, startCluster, type TestMember } from "../../../../src/embedded/testing.js";
 import * as pb from "../../../../src/gen/etcdserver.js";
@@ -102,13 +103,14 @@ describe("a member that reaches a healthy one", () => {
     const { leader, ids, lag, call } = await start();
     const { requests } = serverOf(leader).member;
     const propose = requests.propose.bind(requests);
-    const timeOut = () => {
+    vi.spyOn(requests, "propose").mockImplementationOnce((...args) => {
+      const lost = new Later<never>();
+      void propose(...args).then(() => lost.reject(storeError("Timeout")));
+      return lost;
+    });
+    vi.spyOn(requests, "linearize").mockImplementationOnce(() => {
       throw storeError("Timeout");
-    };
-    vi.spyOn(requests, "propose").mockImplementationOnce(
-      (...args) => Promise.resolve(propose(...args)).then(timeOut) as never,
-    );
-    vi.spyOn(requests, "linearize").mockImplementationOnce(timeOut);
+    });
     lag();
     await expect(call(putPath, putOf("a"))).rejects.toThrow("request timed out");
     const { header, kvs } = pb.RangeResponse.decode(await call(rangePath, getOf("a")));
