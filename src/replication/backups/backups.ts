@@ -336,13 +336,9 @@ async function checkSpace(directory: string, sizeBytes: number, disk: BackupDisk
 export function openBackups(
   options: BackupOptions,
   member: SavedMember,
-  {
-    clock,
-    logger,
-    disk,
-    timers,
-  }: Pick<BackupsDeps, "clock" | "logger" | "disk"> & { readonly timers: Timers },
+  context: Pick<BackupsDeps, "clock" | "logger" | "disk"> & { readonly timers: Timers },
 ): MemberBackups {
+  const { clock, logger, disk, timers } = context;
   const { cluster, peers } = member;
   const role = (): Site => member.core.state.standby;
   const log = archivedLog(member);
