@@ -61,6 +61,8 @@ describe("the log of a restarted member says", () => {
     await second!.stop();
     const restarted = start(1);
     await logs(restarted, established);
+    // It dials its peers before its own peer port is open.
+    await logs(restarted, "ready to serve client requests");
     const headers = { "X-Etcd-Cluster-ID": "bad", "X-Server-From": "1", "X-Server-Version": "3.7.1" };
     const answer = await fetch(`${advertisedPeerUrl(restarted.plan)}/raft/stream/message/1`, { headers });
     expect(await answer.text()).toContain("cluster ID mismatch");
