@@ -117,7 +117,7 @@ export class Backups implements MemberBackups {
     return this.looks.now();
   }
 
-  /** A snapshot that is being written is given up. */
+  /** A snapshot that is being written is abandoned. */
   async stop(): Promise<void> {
     this.stopped = true;
     this.looks.stop();

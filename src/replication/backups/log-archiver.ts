@@ -238,18 +238,18 @@ export class LogArchiver {
     const bytes: Uint8Array[] = [];
     let newest: Entry | undefined;
     let after = from.index;
-    let room: number = archiveLimits.chunkBytes;
+    let freeBytes: number = archiveLimits.chunkBytes;
     let timePointCount = 0;
     for (const { index, revision, timeMs, isQuiet } of this.timePoints) {
-      if (room <= 0 || index > lastIndex) break;
-      const entries = index > after ? this.entriesAfter(after, index, room) : [];
+      if (freeBytes <= 0 || index > lastIndex) break;
+      const entries = index > after ? this.entriesAfter(after, index, freeBytes) : [];
       newest = entries.at(-1) ?? newest;
       after = newest?.index ?? after;
       const isComplete = after >= index;
       if (entries.length > 0 || (isQuiet && after === index)) {
         const batch = encodeBatch({ timeMs, revision: isComplete ? revision : undefined, entries });
         bytes.push(batch);
-        room -= batch.length;
+        freeBytes -= batch.length;
       }
       if (!isComplete) break;
       timePointCount++;

@@ -173,7 +173,7 @@ describe("one member", () => {
     expect(backups.status()).toEqual({ ageSeconds: 61, problem: undefined });
   });
 
-  test("goes on with the log when its disk is back, without another snapshot", async () => {
+  test("continues with the log when its disk is back, without another snapshot", async () => {
     const backups = start(1n, { of: [1n] });
     await backups.look();
     put();
@@ -245,7 +245,7 @@ describe("of three members", () => {
     for (let round = 0; round < 2; round++) for (const backups of running.values()) await backups.look();
   }
 
-  test("the leader saves, and after it another goes on in the same directory, without a gap or a new snapshot", async () => {
+  test("the leader saves, and after it another continues in the same directory, without a gap or a new snapshot", async () => {
     for (const id of of) start(id, { of });
     await lookTwice();
     put();
@@ -313,7 +313,7 @@ describe("of three members", () => {
   });
 });
 
-test("the member that saves goes on unless it fails or is gone", () => {
+test("the member that saves continues unless it fails or is gone", () => {
   const idle = { saves: false, isAble: true };
   const saving = { saves: true, isAble: true };
   const failed = { saves: true, isAble: false };

@@ -36,7 +36,7 @@ function put(to: ArchivedMember, count: number): void {
   for (let at = 0; at < count; at++) to.apply("Put", body);
 }
 
-/** Goes on as a restarted member does, in a new file. */
+/** Continues as a restarted member does, in a new file. */
 async function goOn(of: ArchivedMember): Promise<void> {
   await of.restart();
   const end = await endOfLog(await listBackups(directory.path, member.nowMs), localDisk);
@@ -75,7 +75,7 @@ test("a revision before the oldest backup or after the newest is refused with th
   await expect(restored(empty, { kind: "newest" })).rejects.toThrow("ENOENT");
 });
 
-test("a crash in the middle of a write does no harm, and the next process goes on behind it", async () => {
+test("a crash in the middle of a write does no harm, and the next process continues after it", async () => {
   await member.snapshot();
   put(member, 3);
   await member.restart();
@@ -102,7 +102,7 @@ test("the newest state can be restored before the next process has written somet
   expect(mvcc.revision).toBe(4);
 });
 
-test("a missing or damaged piece is named, with the next state that can be restored", async () => {
+test("a missing or damaged segment is named, with the next state that can be restored", async () => {
   await member.snapshot();
   put(member, 2);
   await goOn(member);

@@ -166,9 +166,9 @@ test("a restore brings back the keys, leases and users of any revision and time"
     fc.array(step, { minLength: 1, maxLength: 60 }),
     fc.nat(),
     async (steps, choice) => {
-      const place = await makeTempDir("archive-run");
+      const directory = await makeTempDir("archive-run");
       try {
-        const member = await ArchivedMember.start(place.path);
+        const member = await ArchivedMember.start(directory.path);
         const model = new Model();
         const byRevision = new Map<number, Content>();
         const byTime: (readonly [timeMs: number, content: Content])[] = [];
@@ -189,13 +189,13 @@ test("a restore brings back the keys, leases and users of any revision and time"
         await member.archiver.stop();
         expect(member.failures).toEqual([]);
         const [revision, atRevision] = [...byRevision][choice % byRevision.size]!;
-        expect(contentOf(await restored(place.path, { kind: "revision", revision }))).toEqual(atRevision);
+        expect(contentOf(await restored(directory.path, { kind: "revision", revision }))).toEqual(atRevision);
         const [timeMs] = byTime[choice % byTime.length]!;
         const atTime = byTime.findLast(([ms]) => ms <= timeMs)![1];
-        expect(contentOf(await restored(place.path, { kind: "time", timeMs }))).toEqual(atTime);
-        expect(contentOf(await restored(place.path, { kind: "newest" }))).toEqual(model.content());
+        expect(contentOf(await restored(directory.path, { kind: "time", timeMs }))).toEqual(atTime);
+        expect(contentOf(await restored(directory.path, { kind: "newest" }))).toEqual(model.content());
       } finally {
-        await place.remove();
+        await directory.remove();
       }
     },
   );

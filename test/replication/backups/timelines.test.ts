@@ -28,14 +28,14 @@ const put = (): void =>
   member.apply("Put", PutRequest.encode(newMessage(PutRequest, { key: utf8Bytes("k") })).finish());
 const step = (step: StandbyEntry["step"]): void =>
   member.apply("Standby", StandbyEntry.encode({ step }).finish());
-const place = (step: PlaceEntry["step"]): Uint8Array => PlaceEntry.encode({ step }).finish();
+const roleStep = (step: PlaceEntry["step"]): Uint8Array => PlaceEntry.encode({ step }).finish();
 
 /** A switchover and `standby resume`: from revision 3 to 1,000. */
 function resume(): void {
   step({ $case: "handOver", value: newMessage(HandOver, { successors: ["http://b"], isFinal: true }) });
   member.apply(
     "Place",
-    place({ $case: "promotion", value: { history: "b", firstRevision: 1_000n, isPractice: false } }),
+    roleStep({ $case: "promotion", value: { history: "b", firstRevision: 1_000n, isPractice: false } }),
   );
 }
 
@@ -64,9 +64,9 @@ test("a snapshot before the first write of a timeline has its revision", async (
 test("the replay fails at a full resync, and says what it can restore", async () => {
   member.apply(
     "Place",
-    place({ $case: "followBegun", value: { endpoints: ["http://b"], atMs: 1n, isNew: false } }),
+    roleStep({ $case: "followBegun", value: { endpoints: ["http://b"], atMs: 1n, isNew: false } }),
   );
-  const body = place({ $case: "storeSwitched", value: { id: "next", head: newMessage(StandbyTakeHead) } });
+  const body = roleStep({ $case: "storeSwitched", value: { id: "next", head: newMessage(StandbyTakeHead) } });
   member.log(encodeRaftRequest({ id: 0n, identity: anonymous, field: RequestField.Place, body }));
   await expect(revisionAt({ kind: "newest" })).rejects.toThrow(/full resync.*--to-revision 3 /);
   expect(await revisionAt({ kind: "revision", revision: 3 })).toBe(3);

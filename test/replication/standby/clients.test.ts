@@ -52,7 +52,7 @@ test("a client whose sites change back and forth loses nothing", async () => {
   await work.end();
 });
 
-test("a client goes on when the primary is gone and its standby was promoted", async () => {
+test("a client continues when the primary is gone and its standby was promoted", async () => {
   const { first, standby } = await startSites();
   const client = clientOf([first.endpoint, standby.endpoint]);
   const copy = await client.live("app/");

@@ -86,7 +86,7 @@ class CopiedBackups {
     return replaceFiles(files, this.original, this.copy);
   }
 
-  /** `shown`: the part of the file that has arrived. The others leave room for the rest. */
+  /** `shown`: the part of the file that has arrived. The others leave space for the rest. */
   async writeInPlace(file: string, shown: number, hasFullSize: boolean): Promise<void> {
     const bytes = await readFile(join(this.original, file));
     const end = Math.floor(bytes.length * shown);
@@ -229,7 +229,7 @@ test("if a part of the log never arrives, the standby takes the snapshot after i
   expect(await backups.follow(next.site, () => 15)).toEqual(numbers(11, 15));
 });
 
-test("a standby that was killed after the first entry of the day goes on behind it", async () => {
+test("a standby that was killed after the first entry of the day continues after it", async () => {
   const backups = await CopiedBackups.open();
   await backups.put(5);
   await backups.member.snapshot();

@@ -27,7 +27,7 @@ function put(call: CallContext, request = "k"): RoutedCall {
   return { method, call, need: "primary", request: utf8Bytes(request), isForwarded: false };
 }
 
-test("etcdctl with one endpoint reads where the primary is in the end, also on a busy machine", () => {
+test("etcdctl with one endpoint reads where the primary is in the end, also on a busy host", () => {
   const refusals = newRefusals();
   const deadlineMs = nowMs + 5_000;
   let answer: Error = noConnection;

@@ -26,12 +26,12 @@ test("without any data to compare, only the URLs of the flag are tried", () => {
   expect(namesOf("http://10.0.0.1:2379", ["http://10.0.0.2:2379"], "")).toEqual(["http://10.0.0.1:2379"]);
 });
 
-test("a standby that connects with TLS does not go on without it", () => {
+test("a standby that connects with TLS does not continue without it", () => {
   const [flag, plain, secure] = ["https://10.0.0.1:2379", "http://10.0.0.2:2379", "https://10.0.0.3:2379"];
   expect(namesOf(flag, [plain, secure])).toEqual([flag, secure]);
 });
 
-test("a member that never begins to send its store is given up", async () => {
+test("a member that never begins to send its store is abandoned", async () => {
   const settings = {
     urls: ["http://10.0.0.1:2379"],
     connect: { auth: undefined, tls: undefined },
