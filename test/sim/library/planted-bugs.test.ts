@@ -20,6 +20,8 @@ const expected: Readonly<Record<PlantedLibraryBug, Expectation>> = {
   "kept-lock": { subject: "locks", foundBy: "given up" },
   "adopted-key": { subject: "locks", faults: ["change", "failover", "cut"], foundBy: "one holder" },
   "unchecked-unlock": { subject: "locks", faults: ["change", "failover"], foundBy: "given up" },
+  "forgotten-unlock": { subject: "locks", faults: ["change", "failover", "cut"], foundBy: "given up" },
+  "foreign-key-deleted": { subject: "locks", faults: [], foundBy: "lease" },
   "repeated-clean-up": { subject: "locks", foundBy: "small cost" },
   "endless-clean-up": { subject: "locks", foundBy: "nothing left" },
   "unproved-timeline": { subject: "copies", foundBy: "small cost" },

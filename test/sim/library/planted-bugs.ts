@@ -5,10 +5,12 @@ import { clientLimits } from "../../../src/client/limits.js";
 import { ChangeLoops } from "../../../src/client/live/change-loop.js";
 import { KeyStore } from "../../../src/client/live/key-store.js";
 import { TimelineGuard } from "../../../src/client/live/timeline-guard.js";
+import { KeyNames } from "../../../src/client/recipes/key-names.js";
 import type { Waiter } from "../../../src/client/recipes/queue-key.js";
 import type { Session } from "../../../src/client/recipes/session.js";
 import { StrayKeys } from "../../../src/client/recipes/stray-keys.js";
 import { Waiters } from "../../../src/client/recipes/waiters.js";
+import { type Methods, replaceMethod, replaceValue } from "../replace-method.js";
 
 export const plantedLibraryBugs = [
   /** Changes that come at once count as changes that wait for a slow loop. */
@@ -21,6 +23,10 @@ export const plantedLibraryBugs = [
   "adopted-key",
   /** An unlock deletes nothing if its key has the last revision before a failover, and does not look at the result. */
   "unchecked-unlock",
+  /** A session does not recognize the keys that it has released, so one that a failover brings back stays. */
+  "forgotten-unlock",
+  /** A session takes the program's own key on its lease for a lock key that it has forgotten. */
+  "foreign-key-deleted",
   /** Each lock request that was given up starts a clean-up of its own. */
   "repeated-clean-up",
   /** A session looks for the keys of requests that it gave up for as long as it lives. */
@@ -35,22 +41,6 @@ export const plantedLibraryBugs = [
   "exact-clocks",
 ] as const;
 export type PlantedLibraryBug = (typeof plantedLibraryBugs)[number];
-
-type Methods = Record<string, (...call: never[]) => unknown>;
-
-/** Replaces one method until the returned function is called. */
-function replaceMethod(
-  owner: object,
-  name: string,
-  make: (usual: Methods[string]) => Methods[string],
-): () => void {
-  const methods = owner as Methods;
-  const usual = methods[name]!;
-  methods[name] = make(usual);
-  return () => {
-    methods[name] = usual;
-  };
-}
 
 /** As release 0.2.0, whose members take `create < revision + 1` for false if that operand is in a gap. */
 function uncheckedLeave(usual: Methods[string]): Methods[string] {
@@ -95,6 +85,17 @@ export function plant(bug: PlantedLibraryBug | undefined): () => void {
       return replaceMethod(Waiters.prototype, "isOwn", () => () => true);
     case "unchecked-unlock":
       return replaceMethod(Waiters.prototype, "leave", uncheckedLeave);
+    case "forgotten-unlock":
+      return replaceMethod(KeyNames.prototype, "release", () => () => {});
+    case "foreign-key-deleted":
+      return replaceMethod(
+        KeyNames.prototype,
+        "trim",
+        (usual) =>
+          function (this: never, upTo: never) {
+            return usual.call(this, upTo, [] as never);
+          },
+      );
     case "repeated-clean-up":
       return replaceMethod(
         StrayKeys.prototype,
@@ -129,10 +130,7 @@ export function plant(bug: PlantedLibraryBug | undefined): () => void {
             });
           },
       );
-    case "exact-clocks": {
-      const { clientLeaseDriftShare } = clientLimits;
-      Object.assign(clientLimits, { clientLeaseDriftShare: 0 });
-      return () => void Object.assign(clientLimits, { clientLeaseDriftShare });
-    }
+    case "exact-clocks":
+      return replaceValue(clientLimits, "clientLeaseDriftShare", 0);
   }
 }

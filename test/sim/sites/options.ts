@@ -31,8 +31,8 @@ export const siteFaults = [
 export type SiteFault = (typeof siteFaults)[number];
 export type Chapter = (typeof chapters)[number];
 export type Disaster = (typeof disasters)[number];
-/** Only `--faults` chooses these. */
-const undrawn: readonly SiteFault[] = ["oneWay", ...disasters];
+/** Drawn less often, because a disaster takes most of a run. */
+const rare: readonly SiteFault[] = ["oneWay", ...disasters];
 
 export interface SitesOptions {
   readonly seed: number;
@@ -62,7 +62,9 @@ export type SitesOverrides = { readonly [Name in keyof SitesOptions]?: SitesOpti
 
 export function sitesOptionsOf(seed: number, overrides: SitesOverrides = {}): SitesOptions {
   const dice = Dice.of(seed, "places");
-  const faults = siteFaults.filter((fault) => !undrawn.includes(fault) && dice.chance(0.5));
+  const faults = siteFaults.filter((fault) => !rare.includes(fault) && dice.chance(0.5));
+  const rareDice = Dice.of(seed, "rare faults");
+  faults.push(...rare.filter(() => rareDice.chance(0.2)));
   // Without any of them, there is one site that never changes.
   if (!chapters.some((chapter) => faults.includes(chapter))) faults.push(dice.pick(["planned", "loss"]));
   const options: SitesOptions = {

@@ -25,6 +25,13 @@ const searches: Readonly<Record<PlantedSiteBug, Search>> = {
   "retention-counts-gaps": { promises: ["retention"], faults: ["loss", "retention"] },
   "no-fence": { promises: ["fenced"], faults: ["majority"], members: 3 },
   "winner-stays-low": { promises: ["rising"], faults: ["mistake"] },
+  "no-wait": { promises: ["fenced"], faults: ["force", "freeze"] },
+  "endless-wait": { promises: ["service"], faults: ["silence"] },
+  "unnoticed-freeze": { promises: ["fenced"], faults: ["freeze"] },
+  "never-told": { promises: ["stopped"], faults: ["isolation", "restore"] },
+  "only-parent-stops": { promises: ["stopped"], faults: ["force"] },
+  "only-primary-tells": { promises: ["stopped"], faults: ["third"] },
+  "silent-risk": { promises: ["at risk"], faults: ["silence"] },
 };
 const seeds = 20;
 

@@ -6,8 +6,9 @@ import { revisionKey } from "../../../src/core/member/replicated-state.js";
 import { PlaceEntry } from "../../../src/gen/quorate.js";
 import { writeStep } from "../../../src/replication/standby/steps.js";
 import type { MemberProcess } from "../member-process.js";
+import { fenceBugs } from "./planted-fence-bugs.js";
 
-export const plantedSiteBugs = [
+const memberBugs = [
   /** A promotion after a loss goes on with the next revision, which the lost cluster has given to a lost write. */
   "no-gap",
   /** Writes that only one cluster has are dropped without a file. */
@@ -27,9 +28,12 @@ export const plantedSiteBugs = [
   /** The primary that the operator keeps after a split brain stays below the revisions of the other one. */
   "winner-stays-low",
 ] as const;
-export type PlantedSiteBug = (typeof plantedSiteBugs)[number];
+type MemberBug = (typeof memberBugs)[number];
+type FenceBug = keyof typeof fenceBugs;
+export type PlantedSiteBug = MemberBug | FenceBug;
+export const plantedSiteBugs: readonly PlantedSiteBug[] = [...memberBugs, ...(Object.keys(fenceBugs) as FenceBug[])];
 
-const plants: Readonly<Record<PlantedSiteBug, (process: MemberProcess) => void>> = {
+const plants: Readonly<Record<MemberBug, (process: MemberProcess) => void>> = {
   "no-gap": leaveNoGap,
   "no-file": saveNoWrites,
   "empty-early": emptyEarly,
@@ -43,7 +47,12 @@ const plants: Readonly<Record<PlantedSiteBug, (process: MemberProcess) => void>>
 
 /** Call this when the member works, and before any client comes. */
 export function plant(bug: PlantedSiteBug | undefined, process: MemberProcess): void {
-  if (bug !== undefined) plants[bug](process);
+  if (bug !== undefined && bug in plants) plants[bug as MemberBug](process);
+}
+
+/** Call this before a run, and the result after it. */
+export function plantShared(bug: PlantedSiteBug | undefined): () => void {
+  return bug !== undefined && bug in fenceBugs ? fenceBugs[bug as FenceBug]() : () => {};
 }
 
 function leaveNoGap({ running }: MemberProcess): void {

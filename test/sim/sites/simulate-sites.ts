@@ -12,6 +12,7 @@ import { LinkFaults } from "./link-faults.js";
 import { Observer } from "./observer.js";
 import { Operator } from "./operator.js";
 import { clusterOptionsOf, type SitesOptions } from "./options.js";
+import { plantShared } from "./planted-bugs.js";
 import { Restores } from "./restores.js";
 import { UserAdministrator } from "./users.js";
 import { CopyKeeper } from "./watchers.js";
@@ -35,7 +36,14 @@ const endingUsMax = 180_000_000;
 const disasterUsMax = 300_000_000;
 
 export function simulateSites(options: SitesOptions): Promise<SitesResult> {
-  return outsidePromises(() => runSites(options));
+  return outsidePromises(() => {
+    const takeBack = plantShared(options.bug);
+    try {
+      return runSites(options);
+    } finally {
+      takeBack();
+    }
+  });
 }
 
 function runSites(options: SitesOptions): SitesResult {
