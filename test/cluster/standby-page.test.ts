@@ -114,8 +114,7 @@ test("the page starts a standby, runs a drill, and brings both sites through a f
   expect(await valueAt(first, "a")).toBe("2");
   await first.kv.put("a", "3");
 
-  // Now the second site is the demoted one. It becomes the standby again, and is promoted by mistake.
-  await second.standby.begin([clientEndpoint(plan.members[0]!)]);
+  // The second site is the standby again, and is promoted by mistake.
   await expect.poll(() => valueAt(second, "a")).toBe("3");
   await second.standby.promote();
   await expect.poll(async () => (await first.standby.status()).role).toBe("handed over");
