@@ -32,7 +32,7 @@ export async function promoteWithGap(
 }
 
 /**
- * The other side of a split brain gives up its diverged writes, up to `revision`. Its clients come here, and must not see revisions fall.
+ * The other side of a split brain discards its diverged writes, up to `revision`. Its clients come here, and must not see revisions fall.
  * So this primary continues above them, unless it is there already. Errors: InvalidArgument, and those of `Requests.propose`.
  */
 export async function continueAbove(deps: TimelineDeps, revision: Revision, caller: Caller): Promise<void> {

@@ -100,7 +100,7 @@ test("a drill has the same gaps as after a restart, because it stores no timelin
   expect([state.standby.timelines, state.store.gaps.isEmpty]).toEqual([[], true]);
 });
 
-test("a member that was promoted and has just started asks for patience, until it knows that nobody has taken its place", () => {
+test("a member that was promoted and has just started asks for patience, until it knows that nobody has replaced it", () => {
   const state = freshStandby();
   const refusal = (): unknown => {
     try {
@@ -138,7 +138,7 @@ const pair = (key: string, main: number, lease = 0n) => ({
   }),
 });
 
-test("parts of an attempt that was given up never mix with those of the next", () => {
+test("parts of an abandoned attempt never mix with those of the next", () => {
   const state = new State();
   const first = headOf({ revision: 5n });
   apply(state, { $case: "takeBegun", value: first });
@@ -154,7 +154,7 @@ test("parts of an attempt that was given up never mix with those of the next", (
   expect([state.standby.isPartial, state.store.revision, state.count()]).toEqual([false, 5, 1]);
 });
 
-test("a first image that goes on after a crash is neither read nor promoted before it is whole", () => {
+test("a first snapshot that resumes after a crash is neither read nor promoted before it is whole", () => {
   const state = new State();
   apply(state, { $case: "takeBegun", value: headOf({ revision: 9n }) });
   apply(state, { $case: "revisions", value: { part: 100n, revisions: [pair("a", 3)], revision: 3n } });

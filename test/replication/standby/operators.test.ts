@@ -1,4 +1,4 @@
-/** What people type at two sites. If this fails, two clusters take writes and nobody knows, or writes vanish without a trace. */
+/** What people type at two sites. If this fails, two clusters accept writes and nobody knows, or writes vanish without a trace. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { GrpcCode } from "../../../src/base/grpc-code.js";
@@ -19,7 +19,7 @@ async function valueAt(client: QuorateClient, key: string): Promise<string | und
   return kvs[0] && Buffer.from(kvs[0].value).toString();
 }
 
-test("the primary that a split brain has stopped says how to go on, and saves the writes that only it has", async () => {
+test("the primary that a split brain has stopped says how to continue, and saves the writes that only it has", async () => {
   const { a, b } = await splitBrain();
   for (const value of ["1", "2"]) await a.local.kv.put("lost", value);
   await b.local.kv.put("kept", "1");
@@ -74,7 +74,7 @@ test("whoever must not lose a write waits until the standby has it", async () =>
   expect(await typed(first, "standby", "wait", "--command-timeout=300ms")).toContain("Error");
 });
 
-test("two sites that were both started as a standby of the other say how to go on", async () => {
+test("two sites that were both started as a standby of the other say how to continue", async () => {
   const first = await server({ standbyOf: ["http://127.0.0.1:1"] });
   const second = await server({ standbyOf: [first.endpoint] });
   await expect

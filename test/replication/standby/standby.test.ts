@@ -124,7 +124,7 @@ test("a standby that finds neither the log nor its revision any more does a full
   expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(["changed", "kept"]);
 });
 
-test("a standby that was away goes on where it was, also when the log there is gone, and its watches miss nothing", async () => {
+test("a standby that was away continues where it was, also when the log there is gone, and its watches miss nothing", async () => {
   const dataDir = await temporaryDirectory();
   const first = await server({ snapshotCount: 10, snapshotCatchupEntries: 5 });
   const a = first.client();
@@ -275,7 +275,7 @@ test("a standby finds the primary after all its members were replaced, also afte
   await stranger.client().kv.put("of a stranger", "still writes");
 });
 
-test("a standby goes on where the members advertise URLs that only work at their own site", async () => {
+test("a standby continues where the members advertise URLs that only work at their own site", async () => {
   const dataDir = await temporaryDirectory();
   const unreachable = "http://127.0.0.1:1";
   const first = await server({ advertiseClientUrls: unreachable });
@@ -294,7 +294,7 @@ test("a standby goes on where the members advertise URLs that only work at their
   await expect(a.kv.put("late", "1")).rejects.toThrow("handed over");
 });
 
-test("three members follow the backups of a cluster, and go on when their leader is killed", async () => {
+test("three members follow the backups of a cluster, and continue when their leader is killed", async () => {
   const backupDir = await temporaryDirectory();
   const first = await server({ backupDir });
   const a = first.client();
