@@ -17,7 +17,11 @@ export function replaceMethod(
 }
 
 /** Replaces one limit until the returned function is called. */
-export function replaceValue<Name extends string>(owner: Record<Name, number>, name: Name, value: number): () => void {
+export function replaceValue<Name extends string>(
+  owner: Record<Name, number>,
+  name: Name,
+  value: number,
+): () => void {
   const usual = owner[name];
   owner[name] = value;
   return () => {

@@ -31,7 +31,10 @@ const memberBugs = [
 type MemberBug = (typeof memberBugs)[number];
 type FenceBug = keyof typeof fenceBugs;
 export type PlantedSiteBug = MemberBug | FenceBug;
-export const plantedSiteBugs: readonly PlantedSiteBug[] = [...memberBugs, ...(Object.keys(fenceBugs) as FenceBug[])];
+export const plantedSiteBugs: readonly PlantedSiteBug[] = [
+  ...memberBugs,
+  ...(Object.keys(fenceBugs) as FenceBug[]),
+];
 
 const plants: Readonly<Record<MemberBug, (process: MemberProcess) => void>> = {
   "no-gap": leaveNoGap,

@@ -19,7 +19,9 @@ export const fenceBugs = {
   "never-told": () => replaceMethod(Probe.prototype, "tell", () => async () => {}),
   /** A site that has started a timeline since the failover counts as unrelated to its successor. */
   "only-parent-stops": () =>
-    learnOnly((other, own) => other.status.histories.some(({ id }) => id === own.status.histories.at(-1)?.id)),
+    learnOnly((other, own) =>
+      other.status.histories.some(({ id }) => id === own.status.histories.at(-1)?.id),
+    ),
   /** The standby of a third site does not stop the primary that both have replaced. */
   "only-primary-tells": () => learnOnly((other) => other.status.role === "active"),
   /** A primary that cannot ask its standby says nothing. */
