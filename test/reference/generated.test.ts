@@ -39,6 +39,6 @@ test.each([
   await expectCurrent(file, read(file).replace(release, version));
 });
 
-test("the changelog begins with the release of package.json", () => {
-  expect(/^## (.*)$/m.exec(read("CHANGELOG.md"))?.[1]).toBe(version);
+test("the newest release in the changelog is that of package.json", () => {
+  expect(/^## (?!Unreleased$)(.*)$/m.exec(read("CHANGELOG.md"))?.[1]).toBe(version);
 });
