@@ -211,18 +211,16 @@ const forgetCommand: Subcommand = {
   use: "forget <client URLs>",
   summary: "Forgets a site that is gone for good",
   description: `A cluster remembers its standbys and its former primary. It asks them after a start whether they were promoted, and
-'quorate why' reports one that it cannot reach. This ends both for the site with one of these URLs, and fails if there is none.`,
+'quorate why' reports one that it cannot reach. This ends both for the site with one of these URLs.`,
   async run(context) {
     const endpoints = urlsIn(context.positional, "forget");
     const session = await context.session();
-    if (!(await session.client().standby.forget(endpoints)))
-      throw new CliFailure(
-        ExitCode.Error,
-        `this cluster knows no site at ${endpoints.join(",")}: it is forgotten already, or 'quorate why' names it by another URL`,
-      );
+    const wasKnown = await session.client().standby.forget(endpoints);
+    const urls = endpoints.join(",");
+    const unknown = `This cluster knows no site at ${urls}: it is forgotten already, or 'quorate why' names it by another URL`;
     session.printer.print({
       kind: "done",
-      text: `Forgot ${endpoints.join(",")}`,
+      text: wasKnown ? `Forgot ${urls}` : unknown,
       response: { header: undefined },
     });
   },

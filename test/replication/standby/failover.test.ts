@@ -94,8 +94,8 @@ test("a standby that is down delays the start of its primary, which reports it u
     .toContain(`cannot reach the other site at ${standby.endpoint}`);
   expect(await typed(primary, "standby", "forget", standby.endpoint)).toContain("Forgot");
   await expect.poll(() => typed(primary, "why")).toContain("Nothing is wrong");
-  expect(await typed(primary, "standby", "forget", "http://127.0.0.1:1")).toMatch(
-    /^Error: .*knows no site at/,
+  expect(await typed(primary, "standby", "forget", standby.endpoint)).toMatch(
+    /^This cluster knows no site at/,
   );
 });
 
