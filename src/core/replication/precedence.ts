@@ -1,6 +1,6 @@
 /**
- * Which of two related histories has replaced the other. The order is total, so of any number of primaries that meet, exactly one
- * continues, and it depends on the timelines alone, so both sides come to the same result.
+ * Which of two related histories has replaced the other. The order is total, so of any number of primaries that meet, one
+ * always continues. It depends on the timelines alone, so both sides come to the same result.
  *
  * 1. The latest promotion wins: an operator has chosen that site. A restore and --force-new-cluster are repairs, and choose nothing.
  * 2. Otherwise the history wins that left their common timeline first. So a repair of the other one changes no result.
@@ -25,7 +25,7 @@ export function lastPromotionMs(timelines: readonly Timeline[]): EpochMs {
 
 /** Positive if `one` has replaced `other`, negative for the reverse. 0 if both are on the same timeline, or unrelated. */
 export function compareTimelines(one: readonly Timeline[], other: readonly Timeline[]): number {
-  const common = one.findLastIndex(({ id }, at) => id === other[at]?.id);
+  const common = lastCommon(one, other);
   const [next, otherNext] = [one[common + 1], other[common + 1]];
   if (common === -1) return 0;
   if (next === undefined || otherNext === undefined) return one.length - other.length;
@@ -35,6 +35,18 @@ export function compareTimelines(one: readonly Timeline[], other: readonly Timel
     Number(next.firstRevision - otherNext.firstRevision) ||
     (next.id > otherNext.id ? 1 : -1)
   );
+}
+
+/** True if `one` has left their common timeline before `other`, and has only been repaired since. A copy for a test looks like that. */
+export function isOlderCopy(one: readonly Timeline[], other: readonly Timeline[]): boolean {
+  const common = lastCommon(one, other);
+  if (common === -1 || endOf(one[common]!) >= endOf(other[common]!)) return false;
+  return one.every((_, at) => at <= common || promotionMs(one, at) === 0);
+}
+
+/** -1 for unrelated histories. */
+function lastCommon(one: readonly Timeline[], other: readonly Timeline[]): number {
+  return one.findLastIndex(({ id }, at) => id === other[at]?.id);
 }
 
 /** True if a restore or --force-new-cluster has started the current timeline. */

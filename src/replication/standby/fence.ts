@@ -5,7 +5,12 @@
 import type { EpochMs } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
 import { ownServer } from "../../core/auth/caller.js";
-import { compareTimelines, lastPromotionMs, promotionId } from "../../core/replication/precedence.js";
+import {
+  compareTimelines,
+  isOlderCopy,
+  lastPromotionMs,
+  promotionId,
+} from "../../core/replication/precedence.js";
 import { isNamed, positionOf, type Timeline } from "../../core/replication/timelines.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
 import { randomId } from "../../member/timelines.js";
@@ -16,21 +21,29 @@ import { writeStep } from "./steps.js";
 export interface SiteState {
   readonly status: StandbyStatusResponse;
   readonly urls: readonly string[];
+  /** True if it was heard when this whole cluster returned from a stop, a freeze or a lost quorum. */
+  readonly isAfterOutage?: boolean;
 }
 
 /** True if `other` proves that `site` must not accept writes. Two primaries never prove it to each other. */
-export function replaces({ status: other }: SiteState, { status: own, urls }: SiteState): boolean {
+export function replaces(
+  { status: other, isAfterOutage }: SiteState,
+  { status: own, urls }: SiteState,
+): boolean {
   const order = compareTimelines(other.histories, own.histories);
   // The cluster may have reached itself, at a member that does not know the name of its restored timeline yet.
   const isItself = other.header?.clusterId === own.header?.clusterId && !isNamed(other.histories);
   if (own.role === "standby" || order === 0 || (isItself && !own.yields)) return false;
+  const isSuccessor = other.histories.some(({ id }) => id === own.histories.at(-1)?.id);
+  // A copy is the recovery of this site only if this site was away. Beside one that serves, it is a split brain for an operator.
+  const mayBeLost = own.yields || (isAfterOutage === true && isSuccessor);
+  if (!mayBeLost && isOlderCopy(other.histories, own.histories)) return false;
   if (other.role === "active") {
     const yielding = Number(own.yields) - Number(other.yields);
     return (compareTimelines(claimed(other), claimed(own)) || yielding || order) > 0;
   }
   // A site that accepts no writes testifies for a third one. What it has of this site before a restore is no evidence.
   if (compareTimelines(claimed(other), own.histories) <= 0) return false;
-  const isSuccessor = other.histories.some(({ id }) => id === own.histories.at(-1)?.id);
   if (other.role === "standby") return other.timeMs > 0n && (isSuccessor || other.firstRevision > 0n);
   return (isSuccessor || other.others.length > 0) && !other.others.some((url) => urls.includes(url));
 }

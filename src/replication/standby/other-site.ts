@@ -61,6 +61,11 @@ export async function askStatus(
   }
 }
 
+/** All URLs of the site that has `url`. */
+export function siteOf(url: string, sites: readonly (readonly string[])[]): readonly string[] {
+  return sites.findLast((site) => site.includes(url)) ?? [url];
+}
+
 /** A site whose members have changed is remembered with each list of URLs. This keeps the newest one. */
 export function currentSites(sites: readonly (readonly string[])[]): readonly (readonly string[])[] {
   return sites.filter(

@@ -8,6 +8,7 @@
 import { StoreError } from "../../base/etcd/errors.js";
 import type { QuorateClient } from "../../client/client.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { isRepaired } from "../../core/replication/precedence.js";
 import { StandbyDefinition, type StandbyStatusResponse } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { administration } from "../../net/api/call-row.js";
@@ -15,7 +16,7 @@ import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Conditions } from "./conditions.js";
 import { type Fence, replaces, type SiteState } from "./fence.js";
 import { standbyLimits } from "./limits.js";
-import { type Answer, askStatus, currentSites } from "./other-site.js";
+import { type Answer, askStatus, currentSites, siteOf } from "./other-site.js";
 import type { Access, StandbyPorts } from "./ports.js";
 import type { Risks } from "./risks.js";
 import type { RoleMachine } from "./role-machine.js";
@@ -50,7 +51,9 @@ export class Probe {
       limited: false,
       handle: async ({ status, endpoints: urls, round }) => {
         const known = this.deps.roles.sites.flat().filter((url) => urls.includes(url));
-        if (status !== undefined) await this.hear({ status, urls }, known, round);
+        // `standby forget` ends the fencing. But a restore forgets the sites too, and nobody has asked for that.
+        const counts = known.length > 0 || isRepaired(this.deps.member.access.standby.timelines);
+        if (status !== undefined && counts) await this.hear({ status, urls }, known, round);
         return {};
       },
     });
@@ -93,7 +96,7 @@ export class Probe {
 
   private async keepLink(url: string, signal: AbortSignal): Promise<void> {
     const { member, conditions, roles, risks } = this.deps;
-    const urls = roles.sites.findLast((site) => site.includes(url)) ?? [url];
+    const urls = siteOf(url, roles.sites);
     const link: Link = { url, urls, signal, clients: new Map(), answeredRound: 0n };
     while (!signal.aborted) {
       const { round } = this;

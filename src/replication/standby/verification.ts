@@ -11,7 +11,7 @@ import { commonPosition } from "../../core/replication/timelines.js";
 import type { Conditions } from "./conditions.js";
 import type { Fence } from "./fence.js";
 import type { TimelineDeps } from "./new-timeline.js";
-import { withRemedy } from "./other-site.js";
+import { siteOf, withRemedy } from "./other-site.js";
 import { nameTimeline } from "./primary.js";
 import type { Probe } from "./probe.js";
 import type { RoleMachine } from "./role-machine.js";
@@ -26,7 +26,7 @@ export interface VerificationDeps extends TimelineDeps {
   readonly roles: Pick<RoleMachine, "dispatch" | "yields" | "sites">;
   readonly source: Pick<Source, "timelines" | "leave" | "hasUrls">;
   readonly probe: Pick<Probe, "ask" | "keepLinks">;
-  readonly fence: Pick<Fence, "demoteIfReplaced">;
+  readonly fence: Pick<Fence, "learn" | "demoteIfReplaced">;
   /** Those of --standby-of. */
   readonly urls: readonly string[];
 }
@@ -54,7 +54,9 @@ export class Verification {
     // The flag may name a site that has moved, or one that was forgotten. So it is asked, and not waited for.
     const flagged = source.hasUrls ? urls.filter((url) => !roles.sites.flat().includes(url)) : [];
     const verified = this.verify(signal, async () => {
-      if (!(await member.cluster.isSettled())) await probe.ask(signal);
+      const answers = (await member.cluster.isSettled()) ? [] : await probe.ask(signal);
+      for (const { url, status } of answers)
+        await fence.learn({ status, urls: siteOf(url, roles.sites), isAfterOutage: true });
       await fence.demoteIfReplaced();
       return member.access.standby.role.kind !== "demoted";
     });

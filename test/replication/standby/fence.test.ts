@@ -76,6 +76,31 @@ test("of two sites that are restored from one snapshot, the one with the flag fo
   await caughtUp(primary, standby);
 });
 
+test("a backup that is restored at the standby's address stops the primary only when that one restarts", async () => {
+  const [a, b] = [await siteBehindLink(), await lastingSite()];
+  const standby = await server({ ...b, standbyOf: [a.url] });
+  await a.local.kv.put("a", "saved");
+  await replicated(a.local, b.listenClientUrls);
+  await standby.stop();
+  const [file, dataDir] = [join(b.dataDir!, "backup.db"), join(b.dataDir!, "restored")];
+  await run(["snapshot", "save", file, `--endpoints=${a.endpoint}`]);
+  await run(["snapshot", "restore", file, "--data-dir", dataDir], { program: "etcdutl" });
+  await server({ ...b, dataDir });
+  await expect.poll(async () => (await a.local.standby.status()).rivals).toEqual([b.listenClientUrls]);
+  await a.local.kv.put("a", "served");
+
+  await a.site.stop();
+  await server(a.flags);
+  await expect.poll(() => roleOf(a.local)).toBe("handed over");
+});
+
+test("a site that was forgotten cannot stop the primary", async () => {
+  const { a, b } = await splitBrain();
+  await a.local.standby.forget([b.url]);
+  await a.local.standby.fence({ status: await b.local.standby.status(), endpoints: [b.url], round: 0n });
+  expect(await roleOf(a.local)).toBe("active");
+});
+
 test("a site that was forgotten is not missed, although the flag still names it", async () => {
   const { a, b } = await splitBrain();
   expect(await typed(b, "standby", "forget", a.url)).toContain("Forgot");
@@ -112,13 +137,16 @@ test("only root can tell a primary that it was replaced, and only with a related
   const { auth, kv, timelines, standby } = primary.client();
   await kv.put("a", "1");
   await timelines.check();
+  const known = await server({ standbyOf: [primary.endpoint] });
+  await replicated(primary.client(), known.endpoint);
+  await known.stop();
   for (const user of ["root", "other"]) await auth.userAdd(user, { password: "pw" });
   await auth.userGrantRole("root", "root");
   await auth.enable();
   const as = (user: string) => primary.client({ auth: { user, password: "pw" } });
   const own = await standby.status();
   const histories = branch({ timelines: own.histories, revision: 2 }, newTimeline("next"), 1);
-  const request = { status: { ...own, histories }, endpoints: ["http://127.0.0.1:1"], round: 0n };
+  const request = { status: { ...own, histories }, endpoints: [known.endpoint], round: 0n };
 
   await expect(standby.fence(request)).rejects.toThrow("user name is empty");
   await expect(as("other").standby.fence(request)).rejects.toMatchObject({ code: GrpcCode.PermissionDenied });

@@ -1,7 +1,7 @@
 /** Which of two sites stops. If this fails, both do, neither does, or a standby costs its primary the service. */
 import { expect, test } from "vitest";
 import { newMessage } from "../../../src/base/new-message.js";
-import { compareTimelines, promotionId } from "../../../src/core/replication/precedence.js";
+import { compareTimelines, isOlderCopy, promotionId } from "../../../src/core/replication/precedence.js";
 import { branch, newTimeline, type Timeline } from "../../../src/core/replication/timelines.js";
 import { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import { replaces, type SiteState } from "../../../src/replication/standby/fence.js";
@@ -57,7 +57,7 @@ test("a promotion counts as later than those that the site knows, although its c
   expect(compareTimelines(resumed, failedOver)).toBeGreaterThan(0);
 });
 
-test("of two primaries exactly one stops, whichever of them yields", () => {
+test("of two primaries exactly one stops, whichever of them yields, unless one may be a copy for a test", () => {
   const states = ascending.flatMap((timelines) => {
     const canYield = /^(forced|restored|bumped)/.test(timelines.at(-1)!.id);
     return (canYield ? [false, true] : [false]).map((yields) => ({ timelines, yields }));
@@ -69,8 +69,19 @@ test("of two primaries exactly one stops, whichever of them yields", () => {
         site(other.timelines, { yields: other.yields }),
       ];
       const stopping = Number(replaces(theirs, own)) + Number(replaces(own, theirs));
-      expect(stopping).toBe(one.timelines === other.timelines ? 0 : 1);
+      if (isOlderCopy(one.timelines, other.timelines) || isOlderCopy(other.timelines, one.timelines))
+        expect(stopping).toBeLessThan(2);
+      else expect(stopping).toBe(one.timelines === other.timelines ? 0 : 1);
     }
+});
+
+test("a restored copy stops only the primary that it comes from, and only if that one was away", () => {
+  const afterOutage = (other: SiteState): SiteState => ({ ...other, isAfterOutage: true });
+  expect(replaces(site(restored), here(first))).toBe(false);
+  expect(replaces(site(repaired(failedOver, "copy")), here(failedOver))).toBe(false);
+  expect(replaces(afterOutage(site(restored)), here(forced))).toBe(false);
+  expect(replaces(afterOutage(site(restored)), here(first))).toBe(true);
+  expect(replaces(site(promoted(restored, 1)), here(first))).toBe(true);
 });
 
 test("a restored site with the flag yields to its primary, but not to one that it had replaced", () => {
@@ -88,6 +99,7 @@ test.for([
   ["the same after the loss of that site", site(failedOver, cutOff), here(first), true],
   ["a site that has handed over to a third one", site(failedOver, demotedFor("third")), here(forced), true],
   ["its own standby, after a restore of an older backup", site(failedOver, cutOff), here(restored), false],
+  ["a standby that has found a restored copy", site(restored, following), here(first), false],
   ["its own standby, while it yields", site(first, following), here(forced, true), false],
   ["the loser that begins to follow it", site(failedOver, { role: "standby" }), here(first), false],
   ["a site that has handed over to it", site(failedOver, demotedFor("here")), here(first), false],
