@@ -35,10 +35,10 @@ export const standbyLimits = {
    */
   keepAwayMs: 700,
   /**
-   * A call of clientv3 is redirected for so long before it may get the real error, ms. It may have no connection to the other site yet, or
+   * A call of clientv3 may come here so often in a row, 25 ms apart, before it gets the real error. It may have no connection to the other site yet, or
    * both sites refuse in a switchover.
    */
-  redirectedMsMax: 1_000,
+  attemptsHereMax: 40,
   /** npm's etcd3 avoids an endpoint for 5 s after three refusals. After a switchover, that endpoint is the primary, so its calls wait. */
   breakerMs: 5_300,
   /** A call waits so long at a fenced primary, ms: the usual request timeout. */

@@ -1,20 +1,20 @@
 /**
- * How a cluster that accepts no writes sends each kind of client to its next endpoint: always with a status, never with a reset, which a
- * proxy takes for a broken server. The text names the primary, for people and for quorate/client.
+ * How a cluster that accepts no writes sends each kind of client to its next endpoint. The text names the primary, for people and for
+ * quorate/client.
  *
  * Go's clientv3 repeats a write only after `noConnection`, which names nothing. So a call that has no other endpoint, such as one of
  * etcdctl, gets the text in the end.
+ *
+ * A proxy takes a reset for a broken server, so only two calls of clientv3 get one, which gRPC repeats once at its next endpoint. One has a
+ * stream of responses, which clientv3 never repeats. The other keeps coming back: if it does so at once, it is no loop of equal calls.
  */
 import type { StoreError } from "../../base/etcd/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
-import { isGoClient, noConnection, wantsRedirects } from "../../net/api/routing/clients.js";
+import { isGoClient, noConnection, refused, wantsRedirects } from "../../net/api/routing/clients.js";
 import type { RoutedCall } from "../../net/api/routing/policy.js";
 import { Retries } from "../../net/api/routing/retries.js";
 import { standbyLimits } from "./limits.js";
-
-/** A call gets the text once it has spent this part of the time that it has left. So a loop of equal calls under a long deadline does not. */
-const spentPartMin = 0.1;
 
 export class Refusals {
   private readonly retries: Retries;
@@ -27,15 +27,17 @@ export class Refusals {
   ofNewCall(refusal: StoreError, routed: RoutedCall): Error {
     const { method, call } = routed;
     if (!isGoClient(call) || method.kind === "bidi") return this.ofOpenCall(refusal, routed);
-    // clientv3 never repeats a call with a stream of responses.
-    if (method.kind === "serverStream") return unavailable(refusal);
     const attempts = this.retries.note(routed);
-    if (attempts.isImmediate) attempts.restart();
-    const { timeoutMs = Number.POSITIVE_INFINITY } = call;
-    if (attempts.ageMs < Math.max(standbyLimits.redirectedMsMax, spentPartMin * timeoutMs))
-      return noConnection;
+    const isStream = method.kind === "serverStream";
+    const { wasReset } = attempts;
+    attempts.wasReset = false;
+    if (wasReset && (isStream ? attempts.repeatsStream : attempts.isImmediate)) return refusal;
+    const isLong = attempts.keepsComingBack && attempts.inRow > standbyLimits.attemptsHereMax;
+    const isSuspect = isLong && call.timeoutMs !== undefined;
+    if (!isStream && (wasReset || !isSuspect)) return noConnection;
+    attempts.wasReset = true;
     attempts.restart();
-    return refusal;
+    return refused(refusal.shown[1]);
   }
 
   /** The error that ends a stream, or a call that waits for a lock. */

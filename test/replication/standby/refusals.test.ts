@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { StoreError } from "../../../src/base/etcd/errors.js";
-import { type CallContext, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
+import { type CallContext, RefusedStatus, RpcStatus, StatusCode } from "../../../src/http2/rpc.js";
 import { noConnection } from "../../../src/net/api/routing/clients.js";
 import type { RoutedCall } from "../../../src/net/api/routing/policy.js";
 import { Refusals } from "../../../src/replication/standby/refusals.js";
@@ -27,15 +27,15 @@ function put(call: CallContext, request = "k"): RoutedCall {
   return { method, call, need: "primary", request: utf8Bytes(request), isForwarded: false };
 }
 
-test("etcdctl with one endpoint reads where the primary is in the end, also on a busy host", () => {
+test.each([5_000, 60_000])("etcdctl with one endpoint and %d ms reads where the primary is", (timeoutMs) => {
   const refusals = newRefusals();
-  const deadlineMs = nowMs + 5_000;
+  const deadlineMs = nowMs + timeoutMs;
   let answer: Error = noConnection;
   let attempts = 0;
   while (answer !== refusal && attempts < 100) {
-    expect(answer).toBe(noConnection);
-    nowMs += 25;
-    attempts++;
+    const isRepeatedByGrpc = answer instanceof RefusedStatus;
+    nowMs += isRepeatedByGrpc ? 1 : 25;
+    if (!isRepeatedByGrpc) attempts++;
     const lateMs = attempts > 6 && attempts % 3 === 0 ? 60 : 0;
     answer = refusals.ofNewCall(refusal, put(fromGo(deadlineMs - nowMs + lateMs)));
   }
@@ -58,23 +58,38 @@ test.each([1, 20, 25, 100])(
   (pauseMs) => {
     for (const requestOf of [(call: number) => `k${call}`, () => "k"]) {
       const refusals = newRefusals();
-      const deadlineMs = nowMs + 600_000;
+      const deadlineMs = nowMs + 301 * pauseMs;
+      let wasRefused = false;
       for (let call = 0; call < 300; call++) {
         nowMs += pauseMs;
         const answer = refusals.ofNewCall(refusal, put(fromGo(deadlineMs - nowMs), requestOf(call)));
-        expect(answer).toBe(noConnection);
+        // gRPC repeats a refused call, but only once.
+        if (wasRefused || !(answer instanceof RefusedStatus)) expect(answer).toBe(noConnection);
+        wasRefused = answer instanceof RefusedStatus;
       }
     }
   },
 );
 
-test("a RangeStream gets the text at once, and no reset", () => {
+test("a RangeStream is refused, so that gRPC repeats it, and gets the text if it comes back", () => {
   const refusals = newRefusals();
   const list = {
     ...put(fromGo()),
     method: { kind: "serverStream", path: "/etcdserverpb.KV/RangeStream" },
   } as const;
-  expect(refusals.ofNewCall(refusal, list)).toStrictEqual(unavailable);
+  expect(refusals.ofNewCall(refusal, list)).toBeInstanceOf(RefusedStatus);
+  expect(refusals.ofNewCall(refusal, list)).toBe(refusal);
+});
+
+test("the next RangeStream is refused too, but a repetition from far away gets the text", () => {
+  const refusals = newRefusals();
+  const method = { kind: "serverStream", path: "/etcdserverpb.KV/RangeStream" } as const;
+  const answers = [5_000, 5_000, 5_000, 4_960].map((timeoutMs) => {
+    nowMs += 40;
+    return refusals.ofNewCall(refusal, { ...put(fromGo(timeoutMs)), method });
+  });
+  expect(answers.map((answer) => answer instanceof RefusedStatus)).toEqual([true, true, true, false]);
+  expect(answers[3]).toBe(refusal);
 });
 
 test("other clients read at once where the primary is, with the code after which they try another endpoint", () => {

@@ -18,6 +18,10 @@ export class Attempts {
   ageMs = 0;
   /** True if the newest one came without a backoff: it is a new call, or one of several concurrent ones. */
   isImmediate = false;
+  /** Those since the last immediate one. */
+  inRow = 0;
+  /** True if the one before the newest was reset, which gRPC repeats once. Whoever resets it sets this. */
+  wasReset = false;
   private held = 0;
   /** True if the last one waited here, and no other came meanwhile. */
   private wasHeldAlone = false;
@@ -32,12 +36,18 @@ export class Attempts {
     return this.ageMs >= comesBackMsMax;
   }
 
+  /** True if the newest one is gRPC's repetition of a stream that was reset, also from far away. Call `restart` with the reset. */
+  get repeatsStream(): boolean {
+    return this.isImmediate || this.ageMs >= backoffMs.min / 2;
+  }
+
   isOver(nowMs: number): boolean {
     return this.held === 0 && nowMs - this.answeredMs > backoffMs.max;
   }
 
   add(nowMs: number, timeoutMs: number | undefined): void {
     this.isImmediate = nowMs - this.answeredMs < backoffMs.min;
+    this.inRow = this.isImmediate ? 1 : this.inRow + 1;
     this.answeredMs = nowMs;
     // There are no concurrent calls, so another member has served the last one.
     if (this.isImmediate && this.wasHeldAlone && this.held === 0) this.restart();
