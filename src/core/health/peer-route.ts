@@ -9,11 +9,12 @@
  *   tick 3   The probe has no answer. A probes all other routes, and takes the first that answers: through B. C follows.
  *   then     A probes the direct link with large messages, and returns to it after an election timeout of prompt answers.
  *
- * A probe of the current route is small. It queues behind a large message that is stuck, and cannot get stuck by itself.
+ * A probe of the current route is small. It queues behind a large message that is stuck, and cannot get stuck by itself. It also queues
+ * on a link that is only busy, where a relay would double the traffic. So entries first get the time that a narrow link needs for them.
  *
  * Caveat: proposals that the old route has lost are not sent again, because they would count twice if they were only late.
  */
-import type { MemberId } from "../../base/brand.js";
+import type { Index, MemberId } from "../../base/brand.js";
 import { equalBytes } from "../../base/bytes.js";
 import { type Message, noMember } from "../raft/message.js";
 import type { Entry } from "../raft/types.js";
@@ -24,6 +25,8 @@ export const direct: Route = noMember;
 
 /** A link that fails again soon must work twice as long before it is used, up to this many election timeouts. */
 const trialElectionsMax = 32;
+/** A link that carries less than this is taken for broken: 0.8 Mbit/s. */
+const linkBytesPerMsMin = 100;
 const never = Number.POSITIVE_INFINITY;
 
 export interface RouteTimers {
@@ -57,10 +60,14 @@ export class PeerRoute {
   current: Route = direct;
   private now = 0;
   private tickedMs = -never;
-  /** The tick in which each unanswered wait began. */
+  /** The tick from which each unanswered wait counts. */
   private readonly since = { ...noWaits };
   /** The data of the proposal that is awaited, and of the newest one. Only its own entry shows that a proposal has arrived. */
-  private proposals: { awaited: Uint8Array; newest: Uint8Array } | undefined;
+  private proposals: { readonly awaited: Uint8Array; readonly newest: Uint8Array } | undefined;
+  /** Of the proposals after the awaited one. */
+  private proposedBytes = 0;
+  /** The next acknowledgement may take so many ticks longer, until that of `index` has come. */
+  private largeAppends: { readonly ticks: number; readonly index: Index } | undefined;
   private readonly probed = new Set<Route>();
   /** Of the last two probes of the current route. One pause of a process must not count. */
   private roundTripTicks: readonly [number, number] = [0, 0];
@@ -82,9 +89,11 @@ export class PeerRoute {
 
   sent(message: Message): void {
     const { type } = message;
-    if (type === "MsgApp" && message.isNotice !== true) this.expect("long");
-    else if (type === "MsgProp") this.proposed(message.entries.at(-1)?.data);
-    else if (
+    if (type === "MsgApp" && message.isNotice !== true) this.appending(message.entries);
+    else if (type === "MsgProp") {
+      this.proposedBytes += bytesOf(message.entries);
+      this.proposed(message.entries.at(-1)?.data);
+    } else if (
       type === "MsgHeartbeat" ||
       type === "MsgReadIndex" ||
       type === "MsgPreVote" ||
@@ -95,7 +104,11 @@ export class PeerRoute {
 
   received(message: Message): void {
     if (message.type === "MsgApp") this.appended(message.entries);
-    else this.since[message.type === "MsgAppResp" ? "long" : "short"] = never;
+    else if (message.type !== "MsgAppResp") this.since.short = never;
+    else {
+      this.since.long = never;
+      if (message.index >= (this.largeAppends?.index ?? never)) this.largeAppends = undefined;
+    }
   }
 
   asked(): void {
@@ -162,15 +175,28 @@ export class PeerRoute {
     );
   }
 
-  private expect(awaited: Awaited): void {
-    if (this.since[awaited] === never) this.since[awaited] = this.now;
+  private expect(awaited: Awaited, transferTicks = 0): void {
+    if (this.since[awaited] === never) this.since[awaited] = this.now + transferTicks;
+  }
+
+  private transferTicks(bytes: number): number {
+    return Math.floor(bytes / linkBytesPerMsMin / this.timers.heartbeatMs);
+  }
+
+  private appending(entries: readonly Entry[]): void {
+    const ticks = this.transferTicks(bytesOf(entries));
+    const before = this.largeAppends?.ticks ?? 0;
+    if (ticks > 0) this.largeAppends = { ticks: Math.max(ticks, before), index: entries.at(-1)!.index };
+    this.expect("long", Math.max(ticks, before));
   }
 
   private proposed(data: Uint8Array | undefined): void {
     if (data === undefined) return;
-    this.expect("proposal");
-    this.proposals ??= { awaited: data, newest: data };
-    this.proposals.newest = data;
+    if (this.proposals === undefined) {
+      this.expect("proposal", this.transferTicks(this.proposedBytes));
+      this.proposedBytes = 0;
+    }
+    this.proposals = { awaited: this.proposals?.awaited ?? data, newest: data };
   }
 
   private appended(entries: readonly Entry[]): void {
@@ -246,4 +272,8 @@ export class PeerRoute {
     this.isPortClosed = false;
     this.deps.gone();
   }
+}
+
+function bytesOf(entries: readonly Pick<Entry, "data">[]): number {
+  return entries.reduce((sum, { data }) => sum + data.length, 0);
 }

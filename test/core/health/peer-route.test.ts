@@ -8,6 +8,7 @@ const addressed = { from: 1n, to: 3n, term: 1, context: new Uint8Array(0) };
 /** A leader's route to a follower. Probes are answered within their tick, or time out with the next. */
 class Leader {
   carries: (route: Route, size: "small" | "large") => boolean = () => true;
+  isQueued = false;
   probeCount = 0;
   goneCount = 0;
   private nowMs = 0;
@@ -19,7 +20,7 @@ class Leader {
       isConnected: () => true,
       probe: (route, size, done) => {
         this.probeCount++;
-        this.answers.push(() => done(this.carries(route, size)));
+        this.answers.push(() => done(this.carries(route, size) && !(this.isQueued && route === direct)));
       },
       changed: () => {},
       gone: () => this.goneCount++,
@@ -91,6 +92,58 @@ test.each([true, false])(
     expect([route.current, follower.probeCount > 0]).toEqual(arrives ? [direct, false] : [relay, true]);
   },
 );
+
+const entry = (index: number, bytes: number) => ({
+  term: 1,
+  index,
+  type: EntryType.Normal,
+  data: new Uint8Array(bytes).fill(index),
+});
+const appendOf = (index: number, bytes: number) =>
+  ({
+    type: "MsgApp",
+    ...addressed,
+    index: 0,
+    logTerm: 1,
+    commit: 0,
+    entries: [entry(index, bytes)],
+  }) as const;
+const acknowledgementOf = (index: number) =>
+  ({ type: "MsgAppResp", ...addressed, index, reject: false, rejectHint: 0, logTerm: 0 }) as const;
+
+/** Heartbeats pass, but probes of the direct link queue behind entries. */
+function behindEntries(): Leader {
+  const leader = new Leader();
+  leader.isQueued = true;
+  return leader;
+}
+
+test("large entries get the time of a narrow link, also while small ones queue behind them", () => {
+  const leader = behindEntries();
+  const { route } = leader;
+  for (const index of [1, 2]) route.sent(appendOf(index, 300_000));
+  expect(leader.run(25)).toBe(25);
+  route.received(acknowledgementOf(1));
+  route.sent(appendOf(3, 10));
+  expect(leader.run(25)).toBe(25);
+  for (const index of [2, 3]) route.received(acknowledgementOf(index));
+  route.sent(appendOf(4, 10));
+  expect(leader.run(100)).toBe(2);
+});
+
+test("a large entry that is stuck gets a relay after that time, whatever follows it", () => {
+  const leader = behindEntries();
+  for (const index of [1, 2, 3]) leader.route.sent(appendOf(index, 300_000));
+  expect([leader.run(100), leader.route.current]).toEqual([32, relay]);
+});
+
+test("a proposal gets the time for those that queue before it", () => {
+  const follower = behindEntries();
+  const { route } = follower;
+  for (let id = 1; id <= 61; id++) route.sent({ type: "MsgProp", ...addressed, entries: [entry(id, 5_000)] });
+  route.received(appendOf(1, 5_000));
+  expect(follower.run(100)).toBe(32);
+});
 
 test("a closed port counts as an exit only when no relay reaches the peer", () => {
   const leader = new Leader();
