@@ -72,6 +72,7 @@ export class PeerRoute {
   /** Of the last two probes of the current route. One pause of a process must not count. */
   private roundTripTicks: readonly [number, number] = [0, 0];
   private nextSearchAt = 0;
+  private takenAt = -never;
   /** The direct link is used again after `needed` prompt answers in a row. */
   private readonly trial = { passed: 0, needed: 0, endedAt: -never };
   /** The peer's port refuses connections, and that is not reported yet. */
@@ -121,8 +122,10 @@ export class PeerRoute {
 
   /** A connection of the current route has broken. A new one would prove nothing: it may break at the next large message again. */
   broke(): void {
+    // A route that breaks as soon as it is taken must not spin. The ticks search again.
+    const isSpinning = this.current !== direct && this.takenAt === this.now;
     if (this.current !== direct) this.take(direct);
-    this.search(() => this.current === direct);
+    if (!isSpinning) this.search(() => this.current === direct);
   }
 
   /** The peer has begun to send through `relay`. It may be the only one to see the fault. */
@@ -259,6 +262,7 @@ export class PeerRoute {
       trial.passed = 0;
     }
     this.current = route;
+    this.takenAt = this.now;
     this.forgetWaits();
     this.deps.changed(route);
   }

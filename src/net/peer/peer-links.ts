@@ -107,8 +107,14 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     this.links.get(peer.id)?.detach(lane, call);
   }
 
-  attachRelayed(peer: MemberId, relay: MemberId, call: PeerCall): (() => void) | undefined {
-    return this.links.get(peer)?.routed.attach(relay, call);
+  attachRelayed(peer: Peer, relay: MemberId, call: PeerCall): (() => void) | undefined {
+    const link = this.links.get(peer.id) ?? this.receive(peer);
+    if (link === undefined) return undefined;
+    const detach = link.routed.attach(relay, call);
+    return () => {
+      detach();
+      this.dropIfLeft(peer.id, link);
+    };
   }
 
   received(peer: MemberId, message: Message): void {
@@ -252,6 +258,12 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     return this.open(peer);
   }
 
+  /** A visitor leaves with its last call. */
+  private dropIfLeft(id: MemberId, link: PeerLink<Other>): void {
+    const isCalled = link.isCalled || link.routed.isCalled;
+    if (!isCalled && this.links.get(id) === link && !this.listed.has(id)) this.drop(id);
+  }
+
   private drop(id: MemberId): void {
     this.links.get(id)?.close();
     this.links.delete(id);
@@ -263,7 +275,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     const { clusterId, memberId: from, urls } = this.options;
     const introduction = { clusterId, from, to: peer.id, urls, lineage: this.lineage };
     const { events } = this.deps;
-    const link = new PeerLink(peer, {
+    const link: PeerLink<Other> = new PeerLink(peer, {
       ...this.deps,
       introduction,
       relaying: this,
@@ -273,10 +285,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
       },
       events: { ...events, unreachable: () => events.unreachable(peer.id) },
       gone: () => events.gone(peer.id),
-      // A visitor leaves with its last call.
-      left: () => {
-        if (this.links.get(peer.id) === link && !this.listed.has(peer.id)) this.drop(peer.id);
-      },
+      left: () => this.dropIfLeft(peer.id, link),
     });
     this.links.set(peer.id, link);
     return link;

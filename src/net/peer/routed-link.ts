@@ -58,6 +58,11 @@ export class RoutedLink implements Carrier {
     });
   }
 
+  /** True while the peer has a call through a relay. */
+  get isCalled(): boolean {
+    return this.calls.size > 0;
+  }
+
   /** Completes the state of the direct link. */
   state(own: PeerState): PeerState {
     const { relayed, route } = this;

@@ -48,8 +48,8 @@ export interface CalledLinks extends RelayChannels {
   /** A member has made its call for messages. False: it gets no link. */
   attach(peer: Peer, lane: LaneName, call: PeerCall): boolean;
   detach(peer: Peer, lane: LaneName, call: PeerCall): void;
-  /** As `attach`, for a call through a relay. Returns the function that detaches it, or undefined if the peer has no link. */
-  attachRelayed(peer: MemberId, relay: MemberId, call: PeerCall): (() => void) | undefined;
+  /** As `attach`, for a call through a relay. Returns the function that detaches it, or undefined if the peer gets no link. */
+  attachRelayed(peer: Peer, relay: MemberId, call: PeerCall): (() => void) | undefined;
   received(peer: MemberId, message: Message): void;
 }
 
@@ -138,7 +138,7 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
 /** Returns the function that detaches the call; undefined if the peer gets no link. */
 function attach(peer: Peer, call: CallContext, own: PeerCall, links: CalledLinks): (() => void) | undefined {
   const [lane, relay] = [readLane(call), readRelay(call)];
-  if (relay !== undefined) return links.attachRelayed(peer.id, relay, own);
+  if (relay !== undefined) return links.attachRelayed(peer, relay, own);
   return links.attach(peer, lane, own) ? () => links.detach(peer, lane, own) : undefined;
 }
 

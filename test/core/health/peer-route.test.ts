@@ -145,6 +145,14 @@ test("a proposal gets the time for those that queue before it", () => {
   expect(follower.run(100)).toBe(32);
 });
 
+test("a relay whose calls end at once is tried again only after some ticks", () => {
+  const leader = new Leader();
+  leader.carries = (route) => route === relay;
+  leader.run(100);
+  leader.route.broke();
+  expect(leader.run(100)).toBe(3);
+});
+
 test("a closed port counts as an exit only when no relay reaches the peer", () => {
   const leader = new Leader();
   leader.carries = (route) => route === relay;

@@ -1,6 +1,7 @@
 /** Member 1 cannot call member 3, and both reach member 2. Over real sockets on loopback. */
 import { afterEach, expect, test } from "vitest";
 import type { MemberId } from "../../../src/base/brand.js";
+import { withoutLink } from "../../../src/core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../../src/core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../../src/core/raft/message.js";
 import { emptyConfState } from "../../../src/core/raft/types.js";
@@ -81,6 +82,23 @@ test("messages, RPCs and snapshots go through the relay, and the broken link is 
   expect(one.registry.gauge("quorate_peer_relayed", "3").value).toBe(1);
   await two.close();
   await expect.poll(() => one.links.about(3n).isActive, patiently).toBe(false);
+});
+
+test("a member answers a relayed peer that its log does not name yet, until that leaves", async () => {
+  const [one, two, three] = await trio();
+  three.links.setPeers([{ id: 2n, urls: [two.url] }]);
+  let nowMs = 0;
+  const relayAfterTick = (): MemberId | undefined => {
+    nowMs += timers.heartbeatMs;
+    one.links.tick(nowMs);
+    return three.links.about(1n).relay;
+  };
+  await expect.poll(relayAfterTick, patiently).toBe(2n);
+  const message: Message = { type: "MsgTimeoutNow", from: 3n, to: 1n, term: 2 };
+  three.links.send([message]);
+  expect(await one.messages.take()).toEqual(message);
+  await one.links.close();
+  await expect.poll(() => three.links.about(1n), patiently).toBe(withoutLink);
 });
 
 test("a relay gives no rights", async () => {
