@@ -68,6 +68,8 @@ export class PeerRoute {
   private proposedBytes = 0;
   /** The next acknowledgement may take so many ticks longer, until that of `index` has come. */
   private largeAppends: { readonly ticks: number; readonly index: Index } | undefined;
+  /** A connection has broken, and no entry has crossed since. A link that is only busy does not do that. */
+  private hasBroken = false;
   private readonly probed = new Set<Route>();
   /** Of the last two probes of the current route. One pause of a process must not count. */
   private roundTripTicks: readonly [number, number] = [0, 0];
@@ -108,6 +110,7 @@ export class PeerRoute {
     else if (message.type !== "MsgAppResp") this.since.short = never;
     else {
       this.since.long = never;
+      this.hasBroken = false;
       if (message.index >= (this.largeAppends?.index ?? never)) this.largeAppends = undefined;
     }
   }
@@ -125,6 +128,8 @@ export class PeerRoute {
     // A route that breaks as soon as it is taken must not spin. The ticks search again.
     const isSpinning = this.current !== direct && this.takenAt === this.now;
     if (this.current !== direct) this.take(direct);
+    this.hasBroken = true;
+    this.largeAppends = undefined;
     if (!isSpinning) this.search(() => this.current === direct);
   }
 
@@ -183,7 +188,7 @@ export class PeerRoute {
   }
 
   private transferTicks(bytes: number): number {
-    return Math.floor(bytes / linkBytesPerMsMin / this.timers.heartbeatMs);
+    return this.hasBroken ? 0 : Math.floor(bytes / linkBytesPerMsMin / this.timers.heartbeatMs);
   }
 
   private appending(entries: readonly Entry[]): void {
@@ -207,6 +212,7 @@ export class PeerRoute {
     this.since.long = never;
     if (proposals === undefined || !entries.some(({ data }) => equalBytes(data, proposals.awaited))) return;
     this.since.proposal = never;
+    this.hasBroken = false;
     this.proposals = undefined;
     if (proposals.newest === proposals.awaited) return;
     this.proposed(proposals.newest);
@@ -263,6 +269,7 @@ export class PeerRoute {
     }
     this.current = route;
     this.takenAt = this.now;
+    this.hasBroken = false;
     this.forgetWaits();
     this.deps.changed(route);
   }

@@ -137,6 +137,22 @@ test("a large entry that is stuck gets a relay after that time, whatever follows
   expect([leader.run(100), leader.route.current]).toEqual([32, relay]);
 });
 
+test("after a broken connection, a large entry gets no such time until one has arrived", () => {
+  const leader = behindEntries();
+  const { route } = leader;
+  leader.carries = (each) => each === direct;
+  route.sent(appendOf(1, 300_000));
+  route.received(acknowledgementOf(0));
+  route.broke();
+  route.sent(appendOf(1, 300_000));
+  leader.run(5);
+  expect(route.isStalled).toBe(true);
+  route.received(acknowledgementOf(1));
+  route.sent(appendOf(2, 300_000));
+  leader.run(5);
+  expect(route.isStalled).toBe(false);
+});
+
 test("a proposal gets the time for those that queue before it", () => {
   const follower = behindEntries();
   const { route } = follower;
