@@ -7,6 +7,7 @@
 import { StoreError } from "../base/etcd/errors.js";
 import type { Random } from "../base/prng.js";
 import { ownServer } from "../core/auth/caller.js";
+import { unpromotedId } from "../core/replication/precedence.js";
 import { namingRequest } from "../core/replication/store-entries.js";
 import { type History, isNamed } from "../core/replication/timelines.js";
 import type { PartContext } from "./context.js";
@@ -47,7 +48,7 @@ export class MemberTimelines implements Timelines {
   }
 
   private async propose(): Promise<void> {
-    const { field, body } = namingRequest(randomId(this.deps.random));
+    const { field, body } = namingRequest(unpromotedId(randomId(this.deps.random)));
     try {
       await this.deps.requests.propose(field, body, ownServer);
     } catch (error) {

@@ -18,6 +18,11 @@ export function promotionId(random: string, nowMs: EpochMs, afterMs: EpochMs): s
   return `${random}-${Math.max(Math.round(nowMs), afterMs + 1)}`;
 }
 
+/** The id of a timeline that no promotion starts. */
+export function unpromotedId(random: string): string {
+  return `${random}-0`;
+}
+
 /** The time of the latest promotion in a history; 0 if there was none. */
 export function lastPromotionMs(timelines: readonly Timeline[]): EpochMs {
   return timelines.reduce((latest, _, at) => Math.max(latest, promotionMs(timelines, at)), 0);
@@ -44,6 +49,17 @@ export function isOlderCopy(one: readonly Timeline[], other: readonly Timeline[]
   return one.every((_, at) => at <= common || promotionMs(one, at) === 0);
 }
 
+/**
+ * True if the order is unknown, because `one` may have been resumed after `other` left it. Release 0.2 stored a `standby resume` like a
+ * repair. A promotion by a later release counts as later than that.
+ */
+export function mayHaveResumed(one: readonly Timeline[], other: readonly Timeline[]): boolean {
+  const common = lastCommon(one, other);
+  const isUndated = ({ id, isProvisional }: Timeline, at: number): boolean =>
+    at > common && !isProvisional && /^[0-9a-f]{16}$/.test(id) && promotionMs(one, at) === 0;
+  return one.some(isUndated) && !other.some(({ id }, at) => at > common && timeIn(id));
+}
+
 /** -1 for unrelated histories. */
 function lastCommon(one: readonly Timeline[], other: readonly Timeline[]): number {
   return one.findLastIndex(({ id }, at) => id === other[at]?.id);
@@ -62,5 +78,11 @@ export function isFreshlyRepaired({ timelines, revision }: History): boolean {
 
 /** 0 if no promotion has started the timeline. Of a promotion by 0.2 or earlier, only the time of the standby's data is known. */
 function promotionMs(timelines: readonly Timeline[], at: number): EpochMs {
-  return Number(/^[0-9a-f]{16}-(\d{1,15})$/.exec(timelines[at]!.id)?.[1] ?? timelines[at - 1]?.endedMs ?? 0n);
+  return timeIn(timelines[at]!.id) ?? Number(timelines[at - 1]?.endedMs ?? 0n);
+}
+
+/** Undefined for an id of 0.2 or earlier. */
+function timeIn(id: string): EpochMs | undefined {
+  const digits = /^[0-9a-f]{16}-(\d{1,15})$/.exec(id)?.[1];
+  return digits === undefined ? undefined : Number(digits);
 }

@@ -2,6 +2,7 @@ import type { ReplicatedState } from "../../core/member/replicated-state.js";
 import type { DurableLog, RecoveredLog, SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { MemoryLog } from "../../core/raft/log-store.js";
+import { unpromotedId } from "../../core/replication/precedence.js";
 import type { MemberPorts, OpenedLog } from "../ports.js";
 import type { AssembleOptions } from "../settings.js";
 import { randomId } from "../timelines.js";
@@ -44,7 +45,8 @@ export async function load(
     else if (ports.headroom.logIsLarge) await compactLog(opened.log, { ...store.durableApplied, confState });
     if (forceNewCluster && memoryLog.lastIndex() > 0) {
       const applied = store.durableApplied.index;
-      const timeline = { hasId: state.replication.timelines.length > 0, nextId: randomId(ports.random) };
+      const nextId = unpromotedId(randomId(ports.random));
+      const timeline = { hasId: state.replication.timelines.length > 0, nextId };
       const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline });
       await opened.log.append([lone], { mustSync: true });
       memoryLog.append(lone.entries);

@@ -9,6 +9,7 @@ import {
   compareTimelines,
   isOlderCopy,
   lastPromotionMs,
+  mayHaveResumed,
   promotionId,
 } from "../../core/replication/precedence.js";
 import { isNamed, positionOf, type Timeline } from "../../core/replication/timelines.js";
@@ -38,6 +39,7 @@ export function replaces(
   // A copy is the recovery of this site only if this site was away. Beside one that serves, it is a split brain for an operator.
   const mayBeLost = own.yields || (isAfterOutage === true && isSuccessor);
   if (!mayBeLost && isOlderCopy(other.histories, own.histories)) return false;
+  if (!own.yields && mayHaveResumed(own.histories, other.histories)) return false;
   if (other.role === "active") {
     const yielding = Number(own.yields) - Number(other.yields);
     return (compareTimelines(claimed(other), claimed(own)) || yielding || order) > 0;

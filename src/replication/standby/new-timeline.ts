@@ -6,6 +6,7 @@ import type { Random } from "../../base/prng.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { firstUnusedRevision, type LastKnown } from "../../core/replication/first-revision.js";
+import { unpromotedId } from "../../core/replication/precedence.js";
 import type { TimelineStarted } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
@@ -42,7 +43,8 @@ export async function continueAbove(deps: TimelineDeps, revision: Revision, call
   await member.requests.linearize(caller);
   if (member.access.standby.isReadOnly || member.header().revision > revision) return;
   const firstRevision = BigInt(firstUnusedRevision({ revision, ageMs: 0 }, clock.nowMs()));
-  const value = { history: randomId(random), firstRevision, divergedRevision: BigInt(revision) };
+  const history = unpromotedId(randomId(random));
+  const value = { history, firstRevision, divergedRevision: BigInt(revision) };
   try {
     await writeSite(member, { $case: "timelineStarted", value }, caller);
   } catch (error) {

@@ -2,6 +2,7 @@
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import { writesElsewhere } from "../../core/replication/errors.js";
+import { unpromotedId } from "../../core/replication/precedence.js";
 import { commonPosition } from "../../core/replication/timelines.js";
 import {
   StandbyDefinition,
@@ -248,7 +249,8 @@ export async function nameTimeline(
   const { standby } = member.access;
   if (standby.follows) throw writesElsewhere(standby);
   // Also if it has a name already: the entry is refused while the cluster has etcd members, with which entries have other effects.
-  await writeStep(member, { $case: "came", value: { history: randomId(random), endpoints } }, ownServer);
+  const history = unpromotedId(randomId(random));
+  await writeStep(member, { $case: "came", value: { history, endpoints } }, ownServer);
 }
 
 function standbyTrouble(endpoints: readonly string[], state: string): TroubleKind {

@@ -1,7 +1,12 @@
 /** Which of two sites stops. If this fails, both do, neither does, or a standby costs its primary the service. */
 import { expect, test } from "vitest";
 import { newMessage } from "../../../src/base/new-message.js";
-import { compareTimelines, isOlderCopy, promotionId } from "../../../src/core/replication/precedence.js";
+import {
+  compareTimelines,
+  isOlderCopy,
+  promotionId,
+  unpromotedId,
+} from "../../../src/core/replication/precedence.js";
 import { branch, newTimeline, type Timeline } from "../../../src/core/replication/timelines.js";
 import { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import { replaces, type SiteState } from "../../../src/replication/standby/fence.js";
@@ -82,6 +87,15 @@ test("a restored copy stops only the primary that it comes from, and only if tha
   expect(replaces(afterOutage(site(restored)), here(forced))).toBe(false);
   expect(replaces(afterOutage(site(restored)), here(first))).toBe(true);
   expect(replaces(site(promoted(restored, 1)), here(first))).toBe(true);
+});
+
+test("a primary that release 0.2 has resumed or repaired stops only for a promotion by a later release", () => {
+  const id = "1".repeat(16);
+  const lost = branch({ timelines: first, revision: 7 }, newTimeline("2".repeat(16)), 100);
+  const resumed = repaired(first, id, 7, 1_000);
+  expect(replaces(site(lost), here(resumed))).toBe(false);
+  expect(replaces(site(failedOver), here(resumed))).toBe(true);
+  expect(replaces(site(lost), here(repaired(first, unpromotedId(id))))).toBe(true);
 });
 
 test("a restored site with the flag yields to its primary, but not to one that it had replaced", () => {
