@@ -122,7 +122,7 @@ describe("the checkers of mixed runs", () => {
     const breaches = checkStandbyReads([...right, read(8), read(10, { verdict: { wrong: "missing: a" } })]);
     expect(breaches.map(({ what }) => what)).toEqual([
       "the revision of the standby went back from 9 to 8",
-      "bank/ at revision 10 is not as in the first cluster: missing: a",
+      "bank/ at revision 10 is not as in the primary: missing: a",
     ]);
   });
 

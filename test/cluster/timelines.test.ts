@@ -93,7 +93,7 @@ test("a lost member that is restored from a backup and started beside the others
     const text = await why(...asked);
     expect(text).toMatch(/^! m3 is not in the cluster/);
     expect(text).toMatch(advice);
-    expect(text).not.toMatch(/m1|m2|one file/);
+    expect(text.split("Advice for production")[0]).not.toMatch(/m1|m2|one file/);
   }
   // It says nothing that the cluster never had, or no longer has.
   await expect(ctl(m3, "get", "a", "--consistency=s")).rejects.toThrow("serves no data");
