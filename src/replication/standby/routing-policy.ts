@@ -45,6 +45,8 @@ export class StandbyPolicy implements RoutingPolicy {
   private listener: (() => void) | undefined;
   /** All that the decisions depend on. The role machine also reports each sign of life of the primary. */
   private seen = "";
+  /** How often that has changed. */
+  private changes = 0;
   /** Since when this cluster has accepted no writes; undefined while it does. */
   private closedMs: number | undefined;
   /** The last primary other than this cluster. */
@@ -121,8 +123,10 @@ export class StandbyPolicy implements RoutingPolicy {
     const error = this.errorFor(routed, "ofNewCall", objection);
     const holdMs = this.holdMs(routed);
     if (holdMs > 0) {
+      const { changes } = this;
       await this.waits.atMost(holdMs);
-      if (this.refusal === undefined) return "again";
+      // The fence may have ended and begun again, or have ended in a demotion, which has another error.
+      if (this.refusal === undefined || this.changes !== changes) return "again";
     }
     throw error;
   }
@@ -160,6 +164,7 @@ export class StandbyPolicy implements RoutingPolicy {
     if (seen === this.seen) return;
     const wasFenced = this.seen.startsWith("fenced");
     this.seen = seen;
+    this.changes++;
     this.closedMs = isReadOnly ? (this.closedMs ?? this.clock.monotonicMs()) : undefined;
     this.forwarding?.target.setEndpoints(primary);
     this.listener?.();
