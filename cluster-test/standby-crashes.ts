@@ -97,9 +97,6 @@ class CrashRun {
     }
     for (const [at, save] of saves.entries()) {
       await this.promote(standby, active, { write: 1 + (at % 2), afterLastWrite: false });
-      // The promotion was a mistake: the old cluster still accepts writes, and drops them when it follows the new one.
-      for (let more = 0; more < 5; more++) await this.put(active);
-      await active.running!.process.kill();
       await this.dieAt(save, active, standby);
       await this.followAgain(active, standby);
       log(`promoted, and the old cluster came back, killed at write ${save}`);
@@ -164,6 +161,13 @@ class CrashRun {
     await compare(site, followed);
   }
 
+  /** The old primary returns while the promoted site is down. It accepts writes, which it drops when it follows that site. */
+  private async diverge(site: Site): Promise<void> {
+    await this.start(site);
+    for (let more = 0; more < 5; more++) await accepted(() => this.put(site));
+    await site.running!.process.kill();
+  }
+
   /** Promotes a standby that is killed at a write to its log after the command, and once more after its promotion. */
   private async promote(
     site: Site,
@@ -173,14 +177,21 @@ class CrashRun {
     const { client, failpoints } = site;
     const last = await this.put(followed);
     await caughtUp(client);
+    if (!afterLastWrite) await followed.running!.process.kill();
     await failpoints.crashAt(write % 2 === 0 ? "raftBeforeSave" : "raftAfterSave", write);
     await client.standby.promote({ afterLastWrite }).catch(() => undefined);
     await within(patienceMs(0), "the death in a promotion", site.running!.process.exited);
     this.died.inPromotion++;
     await this.start(site, followed);
     const { role } = await client.standby.status();
-    if (role === "standby") await client.standby.promote({ afterLastWrite });
+    if (role === "standby")
+      await client.standby.promote({ afterLastWrite }).catch((error: Error) => {
+        // It died after the primary's demotion. The runbook completes that with a failover.
+        if (!error.message.endsWith("has handed over already")) throw error;
+        return client.standby.promote();
+      });
     await site.running!.process.kill();
+    if (!afterLastWrite) await this.diverge(followed);
     await this.start(site, followed);
     // In its first seconds, it asks whether another cluster has taken its place meanwhile.
     const { kvs } = await accepted(() => client.kv.get(last));
