@@ -15,6 +15,10 @@ import { type Restore, restoreCluster, saveSnapshot } from "./restored-cluster.j
 const catchUpMs = 20_000;
 /** For one direction. */
 const farUs = [100_000, 250_000, 600_000];
+/** A survivor notices in this time that it has no leader, and has then been without one for 2 s. */
+const leaderlessUs = 6_000_000;
+/** Well below the 3 s for which a primary waits for the other site. */
+const lateLinkUs = 1_000_000;
 const failover = { afterLastWrite: false };
 const switchover = { afterLastWrite: true };
 
@@ -58,6 +62,25 @@ export class Disasters {
     const canAskAtOnce = this.drawLink(old, next);
     await thawed;
     if (isPromoted) await this.checks.expectStopped(old, next, { canAskAtOnce });
+  }
+
+  /**
+   * The standby is promoted while the primary has no quorum and the link is cut, so no survivor hears of it. The link returns after the
+   * quorum, but within the time for which a primary waits.
+   */
+  private async quorum(old: SiteName, next: SiteName): Promise<void> {
+    const { world } = this.deps;
+    const cluster = world.clusters[old];
+    world.link.cut();
+    cluster.lose(Math.floor(cluster.urls.length / 2));
+    await world.pause(leaderlessUs);
+    if (!(await this.promote(next))) return;
+    cluster.comeBack();
+    const healed = this.checks
+      .within(catchUpMs, async () => cluster.leader !== undefined)
+      .then(() => world.pause(lateLinkUs))
+      .then(() => world.link.heal());
+    await Promise.all([healed, this.checks.expectStopped(old, next, { canAskAtOnce: true })]);
   }
 
   /** The primary loses its majority for good, and one member that may lag survives (docs/recover/lost-quorum.md). */

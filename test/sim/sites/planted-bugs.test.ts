@@ -23,7 +23,7 @@ const searches: Readonly<Record<PlantedSiteBug, Search>> = {
   "snapshot-without-gap": { promises: ["snapshot"], faults: ["loss", "snapshots"] },
   "wait-ignores-gaps": { promises: ["lost wait"], faults: losses },
   "retention-counts-gaps": { promises: ["retention"], faults: ["loss", "retention"] },
-  "no-fence": { promises: ["fenced"], faults: ["majority"], members: 3 },
+  "no-fence": { promises: ["fenced"], faults: ["quorum"], members: 3 },
   "winner-stays-low": { promises: ["rising"], faults: ["mistake"] },
   "no-wait": { promises: ["fenced"], faults: ["force", "freeze"] },
   "endless-wait": { promises: ["service"], faults: ["silence"] },

@@ -45,7 +45,7 @@ const plants: Readonly<Record<MemberBug, (process: MemberProcess) => void>> = {
   "wait-ignores-gaps": hideGaps,
   "retention-counts-gaps": countGaps,
   "no-fence": hideLeaderLoss,
-  "winner-stays-low": startNoTimeline,
+  "winner-stays-low": stayLow,
 };
 
 /** Call this when the member works, and before any client comes. */
@@ -58,11 +58,11 @@ export function plantShared(bug: PlantedSiteBug | undefined): () => void {
   return bug !== undefined && bug in fenceBugs ? fenceBugs[bug as FenceBug]() : () => {};
 }
 
-function leaveNoGap({ running }: MemberProcess): void {
+function leaveNoGap({ running }: MemberProcess, applies = () => true): void {
   const { requests } = running!.member;
   const propose = requests.propose.bind(requests) as (...call: unknown[]) => never;
   requests.propose = (field: RequestField, body: Uint8Array, ...more: unknown[]) => {
-    if (field !== RequestField.Place) return propose(field, body, ...more);
+    if (field !== RequestField.Place || !applies()) return propose(field, body, ...more);
     const { step } = PlaceEntry.decode(body);
     if (step?.$case === "promotion") step.value.firstRevision = 0n;
     return propose(field, PlaceEntry.encode({ step }).finish(), ...more);
@@ -147,6 +147,13 @@ function hideLeaderLoss({ running }: MemberProcess): void {
     on(step, (effects) => {
       if (cluster.leader !== 0n) listener(effects);
     });
+}
+
+/** The fence has demoted the winner, so it resumes with a gap. That and the report of the diverged writes each suffice to raise it. */
+function stayLow(process: MemberProcess): void {
+  const { access } = process.running!.member;
+  leaveNoGap(process, () => access.standby.role.kind === "demoted");
+  startNoTimeline(process);
 }
 
 function startNoTimeline({ running }: MemberProcess): void {
