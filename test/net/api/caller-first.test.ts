@@ -122,7 +122,8 @@ function withLongUrl(type: DescMessage, above: readonly DescMessage[] = []): (re
     const { localName, message } = field;
     if (isUrls(field)) return [[localName, { [localName]: [`http://${"a".repeat(20_000)}:1`] }]];
     if (message === undefined || above.includes(message)) return [];
-    return withLongUrl(message, [...above, type]).map(([name, inner]) => [name, { [localName]: inner }]);
+    const holding = (inner: object) => ({ [localName]: field.fieldKind === "list" ? [inner] : inner });
+    return withLongUrl(message, [...above, type]).map(([name, inner]) => [name, holding(inner)]);
   });
 }
 
