@@ -42,10 +42,10 @@ export function compareTimelines(one: readonly Timeline[], other: readonly Timel
   );
 }
 
-/** True if `one` has left their common timeline before `other`, and has only been repaired since. A copy for a test looks like that. */
+/** True if `one` has left their common timeline no later than `other`, and has only been repaired since, like a copy for a test. */
 export function isOlderCopy(one: readonly Timeline[], other: readonly Timeline[]): boolean {
   const common = lastCommon(one, other);
-  if (common === -1 || endOf(one[common]!) >= endOf(other[common]!)) return false;
+  if (common === -1 || endOf(one[common]!) > endOf(other[common]!)) return false;
   return one.every((_, at) => at <= common || promotionMs(one, at) === 0);
 }
 

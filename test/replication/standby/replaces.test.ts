@@ -84,6 +84,7 @@ test("a restored copy stops only the primary that it comes from, and only if tha
   const afterOutage = (other: SiteState): SiteState => ({ ...other, isAfterOutage: true });
   expect(replaces(site(restored), here(first))).toBe(false);
   expect(replaces(site(repaired(failedOver, "copy")), here(failedOver))).toBe(false);
+  expect(replaces(site(repaired(first, "same backup", 7, 1_000)), here(restored))).toBe(false);
   expect(replaces(afterOutage(site(restored)), here(forced))).toBe(false);
   expect(replaces(afterOutage(site(restored)), here(first))).toBe(true);
   expect(replaces(site(promoted(restored, 1)), here(first))).toBe(true);
