@@ -3,11 +3,9 @@
 import { patienceMs, within } from "../within.js";
 import type { Client, StreamRequest } from "./client.js";
 import { retried } from "./cluster.js";
+import { ttlSeconds } from "./disturbances.js";
 import type { Outcome, Subject } from "./judge.js";
 import { StreamRecord } from "./stream-record.js";
-
-/** Of leases and locks. Short faults stay well below it, and long ones exceed it. */
-export const ttlSeconds = 10;
 
 const loginError = /invalid auth token|user name is empty|permission denied|unauthenticated/i;
 

@@ -72,6 +72,7 @@ export async function* compare(
         onRepeat: (suspects) =>
           log(`${describeDisturbance(disturbance)} again, for ${describeSuspects(suspects)}`),
         isDistant: linkDelayMs > 0,
+        disturbance,
       });
       yield { ...verdict, disturbance };
     }

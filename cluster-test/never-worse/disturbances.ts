@@ -11,6 +11,8 @@ export interface Fault {
   readonly name: string;
   readonly needsStrace?: true;
   readonly kills?: "leader" | "follower";
+  /** The leader runs and has its clients, but no quorum. */
+  readonly isolatesLeader?: boolean;
   begin(cluster: RelayedCluster): Promise<Heal> | Heal;
 }
 
@@ -20,6 +22,9 @@ export interface Disturbance {
   /** The store is compacted before the fault, and during it. Without that, a watch can resume from too early a revision. */
   readonly compacts: boolean;
 }
+
+/** Of leases and locks. Short faults stay well below it, and long ones exceed it. */
+export const ttlSeconds = 10;
 
 const shortestMs = 300;
 const longestMs = 30_000;
@@ -33,7 +38,11 @@ function faultsOf(role: "leader" | "follower"): readonly Fault[] {
     begin: ({ victims }) => delaySyncs(victims, at, delayMs),
   });
   return [
-    { name: `cut-off-${role}`, begin: ({ victims, links }) => links.cut(routesOf(victims, at)) },
+    {
+      name: `cut-off-${role}`,
+      isolatesLeader: role === "leader",
+      begin: ({ victims, links }) => links.cut(routesOf(victims, at)),
+    },
     { name: `one-way-from-${role}`, begin: ({ links }) => links.cut([[at, leader + follower - at]]) },
     { name: `frozen-${role}`, begin: ({ victims }) => freeze(victims, at) },
     {
@@ -54,6 +63,7 @@ const faults: readonly Fault[] = [
   },
   {
     name: "lost-quorum",
+    isolatesLeader: true,
     begin: ({ victims, links }) => links.cut([leader, follower].flatMap((at) => routesOf(victims, at))),
   },
   ...faultsOf("follower"),

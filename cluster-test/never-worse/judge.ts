@@ -1,4 +1,5 @@
 /** Decides where quorate's clients did worse than those of a control. */
+import { type Disturbance, ttlSeconds } from "./disturbances.js";
 
 export type Subject =
   | "busy watch"
@@ -93,6 +94,17 @@ interface JudgeOptions {
   readonly onRepeat: (suspects: readonly Difference[]) => void;
   /** Between distant members, about every other election has a split vote, which costs all clients seconds. */
   readonly isDistant: boolean;
+  readonly disturbance: Disturbance;
+}
+
+/**
+ * The one difference that does not count. A leader of etcd that has lost its quorum acknowledges keep-alives until it steps down, also
+ * for a lease that its successor has revoked. Ours never does, so a client that waits there gives up its lease one interval earlier.
+ */
+function isIntended({ client, subject, control }: Difference, { fault, lastsMs }: Disturbance): boolean {
+  const needsLateRenewal = fault.isolatesLeader === true && lastsMs > (1_000 * ttlSeconds) / 2;
+  const isLease = subject === "lease" || subject === "lock";
+  return needsLateRenewal && isLease && control === "etcd" && client.endsWith("@leader");
 }
 
 /**
@@ -101,10 +113,10 @@ interface JudgeOptions {
  */
 export async function judge(
   measure: (contender: Contender) => Promise<Outcomes>,
-  { onRepeat, isDistant }: JudgeOptions,
+  { onRepeat, isDistant, disturbance }: JudgeOptions,
 ): Promise<Verdict> {
   const runs: Run[] = [];
-  let isSuspect = (_: Difference): boolean => true;
+  let isSuspect = (difference: Difference): boolean => !isIntended(difference, disturbance);
   for (;;) {
     const ours = await measure("quorate");
     const theirs = new Map<Control, Outcomes>();

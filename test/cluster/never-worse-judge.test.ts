@@ -1,6 +1,7 @@
 /** The rules by which `never-worse` compares quorate with its controls. */
 import { describe, expect, test } from "vitest";
 import type { Report } from "../../cluster-test/never-worse/client.js";
+import { faultsNamed } from "../../cluster-test/never-worse/disturbances.js";
 import { type Contender, judge, type Outcome, type Subject } from "../../cluster-test/never-worse/judge.js";
 import { StreamRecord } from "../../cluster-test/never-worse/stream-record.js";
 
@@ -16,14 +17,18 @@ function runOf(ours: Outcome, off: Outcome, etcd = off): Run {
 }
 
 /** The verdict if the clusters behave as in `runs`. */
-async function judged(runs: readonly Run[], isDistant = false) {
+async function judged(
+  runs: readonly Run[],
+  { isDistant = false, client = "go@follower", fault = "cut-link", lastsMs = 8_000 } = {},
+) {
+  const disturbance = { fault: faultsNamed([fault])[0]!, lastsMs, compacts: false };
   const measured: Contender[] = [];
   let at = 0;
   const measure = async (name: Contender) => {
     measured.push(name);
-    return new Map([["go", runs[at]![name]]]);
+    return new Map([[client, runs[at]![name]]]);
   };
-  return { ...(await judge(measure, { onRepeat: () => at++, isDistant })), measured };
+  return { ...(await judge(measure, { onRepeat: () => at++, isDistant, disturbance })), measured };
 }
 
 /** The differences that count if each run is like this one. */
@@ -50,6 +55,17 @@ describe("one run", () => {
   test("a loss is a difference from each control that does not have it", async () => {
     expect(await found(runOf(lostLease, lostLease, fine))).toEqual(["lease, etcd"]);
     expect(await found(runOf(fine, lostLease))).toEqual([]);
+  });
+
+  test.each([
+    ["go@leader", "cut-off-leader", 8_000, ["no mitigation"]],
+    ["go@leader", "lost-quorum", 8_000, ["no mitigation"]],
+    ["go@leader", "cut-off-leader", 4_000, ["no mitigation", "etcd"]],
+    ["go@leader", "cut-off-follower", 8_000, ["no mitigation", "etcd"]],
+    ["go@all", "cut-off-leader", 8_000, ["no mitigation", "etcd"]],
+  ])("a lease that %s loses in %s for %i ms counts against %j", async (client, fault, lastsMs, counted) => {
+    const { differences } = await judged(Array(3).fill(runOf(lostLease, fine)), { client, fault, lastsMs });
+    expect(differences.map(({ control }) => control)).toEqual(counted);
   });
 
   test("neither fewer failed calls nor another loss in the control make up for a loss", async () => {
@@ -79,8 +95,8 @@ describe("repetition", () => {
   });
 
   test("between distant members, every difference needs seven runs", async () => {
-    expect((await judged([...Array(6).fill(worse), equal], true)).differences).toEqual([]);
-    expect((await judged(Array(7).fill(worse), true)).differences).toHaveLength(1);
+    expect((await judged([...Array(6).fill(worse), equal], { isDistant: true })).differences).toEqual([]);
+    expect((await judged(Array(7).fill(worse), { isDistant: true })).differences).toHaveLength(1);
   });
 
   test("a control runs only while its result can matter", async () => {
