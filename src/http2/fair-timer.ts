@@ -2,6 +2,9 @@
  * Timers for the time limits of a peer. The event loop runs timers before it reads sockets. So after a pause of this
  * process (a busy or suspended machine, a long task), a plain timer would report a peer as late although its bytes
  * are already in the kernel. These timers fire only after the sockets were read once more.
+ *
+ * They never call `clearImmediate`. The tests of an embedding program may install fake timers for a while, and if Node.js is asked to
+ * clear a fake immediate, it loses count of the real ones: the next one never runs, and the event loop spins.
  */
 
 import type { Socket } from "node:net";
@@ -11,14 +14,12 @@ import { http2Limits } from "./limits.js";
 
 /** Calls `late` after `delayMs`. The returned function cancels the timer. */
 export function fairTimeout(delayMs: number, late: () => void, holdsProcess = true): () => void {
-  let immediate: NodeJS.Immediate | undefined;
-  const timer = setTimeout(() => {
-    immediate = setImmediate(late);
-  }, delayMs);
+  let isCancelled = false;
+  const timer = setTimeout(() => setImmediate(() => isCancelled || late()), delayMs);
   if (!holdsProcess) timer.unref();
   return () => {
     clearTimeout(timer);
-    clearImmediate(immediate);
+    isCancelled = true;
   };
 }
 
@@ -27,14 +28,14 @@ export function fairTimeout(delayMs: number, late: () => void, holdsProcess = tr
  * before the sockets were read. The timer does not keep the process alive.
  */
 export function fairInterval(intervalMs: number, sweep: (nowMs: number) => void): () => void {
-  let immediate: NodeJS.Immediate | undefined;
+  let isStopped = false;
   const stop = sharedInterval(intervalMs, () => {
-    clearImmediate(immediate);
-    immediate = setImmediate(sweep, performance.now());
+    const nowMs = performance.now();
+    setImmediate(() => isStopped || sweep(nowMs));
   });
   return () => {
     stop();
-    clearImmediate(immediate);
+    isStopped = true;
   };
 }
 
