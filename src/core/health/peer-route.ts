@@ -60,6 +60,8 @@ export class PeerRoute {
   current: Route = direct;
   private now = 0;
   private tickedMs = -never;
+  /** The tick after which the last message of the peer came. */
+  private heardAt = -never;
   /** The tick from which each unanswered wait counts. */
   private readonly since = { ...noWaits };
   /** The data of the proposal that is awaited, and of the newest one. Only its own entry shows that a proposal has arrived. */
@@ -106,6 +108,7 @@ export class PeerRoute {
   }
 
   received(message: Message): void {
+    this.heardAt = this.now;
     if (message.type === "MsgApp") this.appended(message.entries);
     else if (message.type !== "MsgAppResp") this.since.short = never;
     else {
@@ -183,8 +186,10 @@ export class PeerRoute {
     );
   }
 
+  /** On a busy link, some message is always in flight when a tick comes. Its wait begins with that tick. */
   private expect(awaited: Awaited, transferTicks = 0): void {
-    if (this.since[awaited] === never) this.since[awaited] = this.now + transferTicks;
+    if (this.since[awaited] !== never) return;
+    this.since[awaited] = this.now + Math.max(transferTicks, this.heardAt === this.now ? 1 : 0);
   }
 
   private transferTicks(bytes: number): number {

@@ -48,6 +48,18 @@ test("a healthy link is never probed", () => {
   expect([leader.run(100), leader.probeCount]).toEqual([100, 0]);
 });
 
+test("a busy link is not probed for a message that is in flight at each tick, but is left when it breaks", () => {
+  const leader = new Leader();
+  const { route } = leader;
+  for (let tick = 0; tick < 10; tick++) {
+    leader.run(2);
+    route.sent({ type: "MsgHeartbeat", ...addressed, commit: 0 });
+  }
+  expect(leader.probeCount).toBe(0);
+  leader.carries = (each) => each === relay;
+  expect(leader.run(100)).toBe(3);
+});
+
 test("a relay takes over in three ticks, and a flapping link must work for longer each time", () => {
   const leader = new Leader();
   for (const trialTicks of [10, 20, 40]) {
@@ -128,7 +140,7 @@ test("large entries get the time of a narrow link, also while small ones queue b
   expect(leader.run(25)).toBe(25);
   for (const index of [2, 3]) route.received(acknowledgementOf(index));
   route.sent(appendOf(4, 10));
-  expect(leader.run(100)).toBe(2);
+  expect(leader.run(100)).toBe(3);
 });
 
 test("a large entry that is stuck gets a relay after that time, whatever follows it", () => {
