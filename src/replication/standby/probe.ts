@@ -21,7 +21,7 @@ import type { Access, StandbyPorts } from "./ports.js";
 import type { Risks } from "./risks.js";
 import type { RoleMachine } from "./role-machine.js";
 
-/** Between two calls, after an answer and after a failure. Both are well below `fenceMsMax`, for which a site waits to be told. */
+/** Between two calls, after an answer and after a failure. Both are well below `fenceMsMax`, for which a site waits for news. */
 const pauseMs = { answer: 1_000, failure: 200 } as const;
 /** A site that is silent for so long is reported. Its connection stays, so a slow one answers a later call. */
 const timeoutMs = 5_000;
