@@ -68,7 +68,7 @@ const requests: readonly Row[] = [
   ["wait for a quorum (5 s plus two election timeouts)", seconds(requestTimeoutMs), error("Timeout")],
   ["writes, or linearizable reads, that wait at one member", count(member.waitingRequestsMax), tooMany],
   ["requests that arrive while the oldest one waits", count(member.waitPlacesMax), tooMany],
-  ["writes that are not committed yet", size(member.uncommittedBytesMax), tooMany],
+  ["writes that are not committed yet", size(member.waitingWriteBytesMax), tooMany],
   ["TTL of a lease", `${count(member.leaseTtlSecondsMax)} s`, error("LeaseTTLTooLarge")],
   ["passwords that wait to be checked", count(member.passwordsWaitingMax), tooMany],
   ["the same from one address", count(member.passwordsOfAddressMax), tooMany],

@@ -14,6 +14,7 @@
 import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { StorageApplyMessage } from "../raft/message.js";
@@ -147,7 +148,7 @@ export class ApplyQueue {
 
   /** A page that has begun must end before the store can write it, so it needs no room. */
   private get hasRoom(): boolean {
-    const isFull = this.deps.state().records.pendingBytes > limits.pendingRevisionBytesMax;
+    const isFull = this.deps.state().records.pendingBytes > memoryShares.pendingRevisionBytesMax;
     return !this.isEmpty && !this.isInstalling && (this.isInPage || !isFull);
   }
 

@@ -209,10 +209,11 @@ export class MemberCore {
         this.leases.tick(event.nowMs);
         return;
       case "propose":
-        if (!this.proposals.add(event.id, event.data)) this.refuse([event.id]);
+        this.proposals.add(event.id, event.data);
         return;
       case "proposeConfChange":
-        if (raft.proposeConfChange(event.change).kind !== "accepted") this.refuse([event.id]);
+        if (raft.proposeConfChange(event.change).kind !== "accepted")
+          this.effects.refused.push({ id: event.id, reason: "tooManyRequests" });
         return;
       case "abandon":
         this.proposals.abandon(event.ids);
@@ -290,6 +291,7 @@ export class MemberCore {
     this.propose();
     this.leases.propose();
     this.askForReads();
+    const { uncommittedBytes } = raft.state.leadership;
     this.committed.beginTurn();
     for (let goesOn = true; goesOn; ) {
       goesOn = this.committed.apply(this.effects);
@@ -301,6 +303,8 @@ export class MemberCore {
     this.releaseReads();
     this.effects.renewals = this.leases.takeAnswers();
     this.effects.more = this.leases.wantsTurn || raft.hasReady() || this.committed.wantsTurn;
+    if (this.forwarded.holds || !this.proposals.empty)
+      this.effects.more ||= raft.state.leadership.uncommittedBytes < uncommittedBytes;
     this.effects.logCompactionDue = this.logCompaction.isDue(this.applied, this.state.membership);
     this.effects.trimDue = this.logCompaction.isGrown;
     const effects = this.effects;
@@ -329,15 +333,8 @@ export class MemberCore {
     if (this.forwarded.holds) this.forwarded.retry();
     if (this.proposals.empty) return;
     const { raft } = this.deps;
-    const outcome = raft.propose(this.proposals.data());
-    if (outcome.kind === "accepted")
+    if (raft.propose(this.proposals.data()).kind === "accepted")
       this.effects.proposed = { ids: this.proposals.clear(), term: raft.state.term };
-    else if (outcome.reason === "uncommittedBytes") this.refuse(this.proposals.clear());
-    // Without a leader, or while one hands over, the requests wait for the next leader.
-  }
-
-  private refuse(ids: readonly bigint[]): void {
-    for (const id of ids) this.effects.refused.push({ id, reason: "tooManyRequests" });
   }
 
   private askForReads(): void {

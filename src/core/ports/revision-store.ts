@@ -48,7 +48,7 @@ export interface BlockTaker {
 export interface RevisionStore extends RevisionLog, RevisionHistory {
   /** The applied position in the newest durable batch; index 0 for a new store. */
   readonly durableApplied: AppliedPosition;
-  /** Bytes appended or set that are not durable yet. Above limits.pendingRevisionBytesMax the driver stops applying. */
+  /** Bytes appended or set that are not durable yet. Above memoryShares.pendingRevisionBytesMax the driver stops applying. */
   readonly pendingBytes: number;
   /** Bytes on disk, and the part of them in live blocks and state records. */
   readonly sizeBytes: number;

@@ -1,7 +1,9 @@
 /** The in-memory view of what the disk holds. All batches of an open store are written here. */
+
 import { assert } from "../../base/assert.js";
 import { latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
@@ -44,7 +46,7 @@ interface PreparedChange {
 /** Heads take at most this part of the blocks in files: limits.headPairBytesMin. */
 export const headsPart = 1 / 16;
 /** The size on disk is measured again after this many bytes were written. */
-const remeasureBytes = 2 * limits.storeWriteBufferBytes;
+const remeasureBytes = (): number => 2 * memoryShares.storeWriteBufferBytes;
 
 export class DurableContent {
   private bytesOnDisk = 0;
@@ -141,7 +143,7 @@ export class DurableContent {
     this.newest = prepared.mark;
     this.isCommitting = false;
     this.bytesSinceMeasured += prepared.bytes;
-    if (this.bytesSinceMeasured > remeasureBytes) await this.measure();
+    if (this.bytesSinceMeasured > remeasureBytes()) await this.measure();
   }
 
   private async writeLargeBlocks(

@@ -2,10 +2,12 @@
  * Revisions and state changes that are not in LevelDB yet, in batches. What a turn of the member applied ends with `seal` and joins the
  * newest batch, so that a flush writes all of it or nothing.
  */
+
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
@@ -81,12 +83,12 @@ export class PendingUnits {
     this.addOpenBytes(key.length + (value?.length ?? 0));
   }
 
-  /** See `RevisionStore.seal`. A batch has at most limits.storeBatchBytesMax, or what was sealed at once. */
+  /** See `RevisionStore.seal`. A batch has at most memoryShares.storeBatchBytesMax, or what was sealed at once. */
   seal(applied: AppliedPosition): void {
     const { open, sealed } = this;
     const newest = sealed.at(-1);
     assert(applied.index >= (newest?.applied.index ?? 0), "batches are sealed in the order of the log");
-    if (newest !== undefined && newest.bytes + open.bytes <= limits.storeBatchBytesMax) {
+    if (newest !== undefined && newest.bytes + open.bytes <= memoryShares.storeBatchBytesMax) {
       newest.take(open);
       newest.applied = applied;
       return;

@@ -42,7 +42,7 @@ import { StoreRewriter } from "./store-rewriter.js";
 import { WriteTurns } from "./write-turns.js";
 
 export interface RevisionStoreOptions {
-  /** Bytes of blocks kept in memory for reads: limits.blockCacheBytesMax, less on a machine with little memory. */
+  /** Bytes of blocks kept in memory for reads: memoryShares.blockCacheBytesMax. */
   readonly blockCacheBytesMax: number;
 }
 
