@@ -13,7 +13,7 @@ import type { MemberExtensionContext } from "../../server/extension.js";
 import type { FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
 import { dnsLimits } from "./limits.js";
 import { RecordFeed } from "./record-feed.js";
-import type { FeedMessage } from "./records.js";
+import { changeBytes, type FeedMessage } from "./records.js";
 import type { DnsSettings } from "./settings.js";
 
 export const dnsMetrics = { quorate_dns_answers_total: counter("Responses to DNS queries", ["code"]) };
@@ -28,8 +28,8 @@ export class DnsThread {
   private worker: Worker | undefined;
   private feed: RecordFeed | undefined;
   private stopped = false;
-  /** Changes that the thread has not applied yet. */
-  private waitingChanges = 0;
+  /** Of the changes that the thread has not applied yet. */
+  private waitingBytes = 0;
   private hasRoom: () => void = () => {};
 
   private readonly metrics: MetricRegistry<typeof dnsMetrics>;
@@ -57,7 +57,7 @@ export class DnsThread {
     }
     worker.on("message", (message: FromDnsWorker) => this.receive(message));
     worker.once("error", (error) => this.restart(error));
-    this.waitingChanges = 0;
+    this.waitingBytes = 0;
     this.feed = new RecordFeed(this.config.prefix, { ...this.deps, send: (message) => this.send(message) });
     this.feed.run().catch(this.deps.fail);
     const { listen, zones } = this.config;
@@ -85,8 +85,8 @@ export class DnsThread {
   private receive(message: FromDnsWorker): void {
     switch (message.kind) {
       case "applied":
-        this.waitingChanges -= message.changes;
-        if (this.waitingChanges <= dnsLimits.changesWaitingMax) this.hasRoom();
+        this.waitingBytes -= message.bytes;
+        if (this.waitingBytes <= dnsLimits.waitingBytesMax) this.hasRoom();
         return;
       case "answered":
         for (const [code, count] of message.counts)
@@ -105,8 +105,8 @@ export class DnsThread {
 
   private send(message: FeedMessage): Promise<void> {
     this.post(message);
-    if (message.kind === "changes") this.waitingChanges += message.changes.length;
-    if (this.waitingChanges <= dnsLimits.changesWaitingMax || this.stopped) return Promise.resolve();
+    if (message.kind === "changes") this.waitingBytes += changeBytes(message.changes);
+    if (this.waitingBytes <= dnsLimits.waitingBytesMax || this.stopped) return Promise.resolve();
     return new Promise((resolve) => {
       this.hasRoom = resolve;
     });

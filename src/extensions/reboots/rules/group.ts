@@ -99,9 +99,17 @@ const defaultSlots = 1;
 
 export const settingsKey = (group: string): string => `${airlockFolder(group)}quorate/settings`;
 export const recordKey = (group: string): string => `${airlockFolder(group)}quorate/record`;
-export const waitingFolder = "quorate/waiting/";
+const waitingFolder = "quorate/waiting/";
 const waitingPrefix = (group: string): string => airlockFolder(group) + waitingFolder;
 export const waitingKey = (group: string, id: string): string => waitingPrefix(group) + escapeQuery(id);
+
+/** True for the semaphore, settings and record of a group, and for the keys of quorum.ts. */
+export const isRuleKey = (key: string): boolean =>
+  /^com\.coreos\.airlock\/(?:groups\/[^/]*\/(?:v1\/semaphore|quorate\/(?:settings|record))$|quorate\/)/.test(
+    key,
+  );
+export const isWaitingKey = (key: string): boolean =>
+  /^com\.coreos\.airlock\/groups\/[^/]*\/quorate\/waiting\//.test(key);
 
 /**
  * Returns the group, or undefined if neither the store nor the flags know it. `flagSlots` are the slots of a group that is not
