@@ -34,7 +34,7 @@ export function divideMemory(containerBytes: number) {
      * 64 MiB in 40 minutes.
      */
     unsyncedBytesMax: share(1 / 16, 64),
-    /** Entries that a leader has appended and not applied. Further proposals wait. */
+    /** Entries in the log that are not applied. Above this, proposals wait at a leader, and a follower ignores appends. */
     uncommittedBytesMax: share(3 / 32, 256),
     /** Requests that one member has proposed and that have no outcome yet. Those of four members fit into the share above. */
     proposedBytesMax: share(3 / 128, 64),
@@ -51,11 +51,15 @@ export function divideMemory(containerBytes: number) {
     storeWriteBufferBytes: share(1 / 64, 4),
     /** Blocks read from disk: at most a million pairs of 256 bytes. A block unread for 24 s is dropped. */
     blockCacheBytesMax: share(1 / 8, 512),
+    /** Revisions that the key index sorts in one run at start, while the block cache is still empty. */
+    restoreRunBytes: share(1 / 16, 256),
+    /** The merged permissions of the users who have made requests. Above this, they are computed again. */
+    grantsCacheBytesMax: share(1 / 64, 64),
     /** Free buffers (reused-memory.ts): at most what some hundred clients with values of 100 KB use at a time. */
     reusedBytesMax: share(1 / 32, 32),
     /** Log lines that wait for a slow reader: at most 40,000 lines, more than are needed to explain a crash. */
     logBacklogBytesMax: share(1 / 128, 8),
-    /** What an extension may queue for a slow disk: at most two seconds of audit lines, at the fastest writing. */
+    /** What an extension may queue, or read at once: at most two seconds of audit lines, at the fastest writing. */
     extensionBacklogBytesMax: share(1 / 64, 16),
   } as const;
 }

@@ -18,6 +18,8 @@ const copies: Record<keyof ReturnType<typeof divideMemory>, number> = {
   storeBatchBytesMax: 0,
   storeWriteBufferBytes: 2,
   blockCacheBytesMax: 1,
+  restoreRunBytes: 0,
+  grantsCacheBytesMax: 1,
   reusedBytesMax: 1,
   logBacklogBytesMax: 1,
   extensionBacklogBytesMax: 1,
@@ -42,6 +44,7 @@ test.each([16, 128, ...sizesMib])("in %i MiB, each share holds those that lie wi
     shares.lateFollowerBytesMax,
   );
   expect(shares.catchUpBytesMax).toBeLessThanOrEqual(shares.lateFollowerBytesMax);
+  expect(shares.restoreRunBytes).toBeLessThanOrEqual(shares.blockCacheBytesMax);
   expect(4 * shares.proposedBytesMax).toBeLessThanOrEqual(shares.uncommittedBytesMax);
   expect(shares.storeBatchBytesMax).toBeLessThan(shares.pendingRevisionBytesMax);
   // Otherwise apply would wait for a flush that is not due, and Raft could send nothing.

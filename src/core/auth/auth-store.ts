@@ -10,10 +10,11 @@ import type { Revision } from "../../base/brand.js";
 import { copyBytes, emptyBytes } from "../../base/bytes.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { isPermissionRange, type KeySpan } from "../../base/key-interval.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type Permission, Permission_Type } from "../../gen/auth.js";
-import { everything, type Grants, grantsOfRoles } from "./grants.js";
+import { everything, type Grants, grantsBytes, grantsOfRoles } from "./grants.js";
 import { isSameRange, mergeAsEtcd } from "./merge-permission.js";
 import {
   authRecords,
@@ -62,6 +63,8 @@ export class AuthStore {
   private readonly grants = new Map<string, Grants>();
   /** The same by the list of roles. Thousands of users may share a role with thousands of permissions. */
   private readonly grantsByRoles = new Map<string, Grants>();
+  /** Of these. Users with different lists have a copy each of the permissions that they share. */
+  private grantsBytes = 0;
 
   constructor(private readonly deps: AuthStoreDeps) {
     this.reload();
@@ -108,8 +111,12 @@ export class AuthStore {
 
   private grantsOfRoles(names: readonly string[]): Grants {
     const key = JSON.stringify(names);
-    const grants =
-      this.grantsByRoles.get(key) ?? grantsOfRoles(names.flatMap((name) => this.roles.get(name) ?? []));
+    const known = this.grantsByRoles.get(key);
+    if (known !== undefined) return known;
+    const roles = names.flatMap((name) => this.roles.get(name) ?? []);
+    if (this.grantsBytes > memoryShares.grantsCacheBytesMax) this.forgetGrants();
+    this.grantsBytes += key.length + grantsBytes(roles);
+    const grants = grantsOfRoles(roles);
     this.grantsByRoles.set(key, grants);
     return grants;
   }
@@ -117,6 +124,7 @@ export class AuthStore {
   private forgetGrants(): void {
     this.grants.clear();
     this.grantsByRoles.clear();
+    this.grantsBytes = 0;
   }
 
   /** Errors: RootUserNotExist, RootRoleNotExist. */

@@ -21,6 +21,7 @@ import type { MemoryLog } from "../raft/log-store.js";
 import { isLocalTarget, type Message, noMember, type StorageAppendMessage } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
+import { ApplyBacklog } from "./apply-backlog.js";
 import { ApplyQueue } from "./apply-queue.js";
 import { addMessage, type CoreEvent, type Effects, noEffects, type ReadTicket } from "./events.js";
 import { ForwardedProposals } from "./forwarded-proposals.js";
@@ -61,6 +62,7 @@ export class MemberCore {
   private readonly reads: ReadTable;
   private readonly leases: LeaderLeases;
   private readonly committed: ApplyQueue;
+  private readonly backlog: ApplyBacklog;
   /**
    * Requests for votes wait until the candidate's own term and vote are durable. Otherwise the others' votes could make
    * it leader before that. After a crash it would not know the term, could win it a second time, and write other entries
@@ -103,6 +105,7 @@ export class MemberCore {
         this.leases.applied(term);
       },
     });
+    this.backlog = new ApplyBacklog(deps.raft.state.log);
     this.forwarded = new ForwardedProposals(deps.raft, () => this.state.membership.hasEtcd);
     this.logCompaction = new LogCompaction(options, deps.log, durableApplied.index);
   }
@@ -226,7 +229,7 @@ export class MemberCore {
         this.leases.renew(event);
         return;
       case "message":
-        this.forwarded.receive(event.message);
+        if (this.backlog.admits(event.message, this.applied)) this.forwarded.receive(event.message);
         return;
       case "persisted":
         for (const response of event.responses) raft.step(response);

@@ -67,7 +67,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
    */
   setState(key: string, value: Uint8Array | undefined): void;
   /** All state records whose key starts with `prefix`, in key order, durable or not. */
-  listState(prefix: string): readonly (readonly [key: string, value: Uint8Array])[];
+  listState(prefix: string): Iterable<readonly [key: string, value: Uint8Array]>;
   /** All state records in no order, with their values as latin1 strings. A million of them takes some milliseconds. */
   allState(): readonly (readonly [key: string, value: string])[];
 

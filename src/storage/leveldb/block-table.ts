@@ -149,6 +149,12 @@ export class BlockTable {
     return replaced;
   }
 
+  /** Adds a durable block in a file. */
+  insert(key: StoredBlockKey): void {
+    const position = this.index.floor(key.main, key.sub) + 1;
+    this.index.replace(position, position, [key]);
+  }
+
   /** Frees the cached blocks that were not read since the last call. */
   dropUnread(): void {
     this.cache.dropUnread();

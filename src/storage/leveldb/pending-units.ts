@@ -9,9 +9,10 @@ import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
-import type { RevisionRecord } from "../../core/mvcc/contract.js";
+import type { RevisionId, RevisionRecord, ValueOrigin } from "../../core/mvcc/contract.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import { blockHeaderBytes, directoryEntryBytes } from "./block-codec.js";
+import { DeferredPut, DeferredTombstones } from "./deferred-values.js";
 import { RevisionColumns, type ValueMemory } from "./revision-columns.js";
 
 /** Key → new value as a latin1 string; undefined if it was removed. */
@@ -50,6 +51,9 @@ export class PendingUnits {
   private readonly sealed: PendingBatch[] = [];
   private totalBytes = 0;
 
+  /** `readAny` reads a revision, pending or durable. */
+  constructor(private readonly readAny: (revision: RevisionId) => Uint8Array) {}
+
   get bytes(): number {
     return this.totalBytes;
   }
@@ -64,10 +68,15 @@ export class PendingUnits {
     return this.pages.allocate(sizeBytes);
   }
 
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array): void {
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void {
     const { pages, open } = this;
-    pages.add(keyValue);
-    this.revisions.append(main, sub, tombstone, pages.memory, pages.start, pages.start + keyValue.length);
+    if (origin !== undefined && this.totalBytes > memoryShares.pendingRevisionBytesMax) {
+      const [memory, start] = this.defer(keyValue, origin);
+      this.revisions.append(main, sub, tombstone, memory, start, start + keyValue.length);
+    } else {
+      pages.add(keyValue);
+      this.revisions.append(main, sub, tombstone, pages.memory, pages.start, pages.start + keyValue.length);
+    }
     const bytes = directoryEntryBytes + keyValue.length;
     open.recordCount++;
     open.recordBytes += bytes;
@@ -130,6 +139,22 @@ export class PendingUnits {
     assert(this.totalBytes >= 0, "no more bytes become durable than were pending");
   }
 
+  private defer(keyValue: Uint8Array, origin: ValueOrigin): readonly [memory: ValueMemory, start: number] {
+    const { revisions } = this;
+    const memoryAt = (position: number) => (position < 0 ? undefined : revisions.memoryAt(position));
+    this.pages.interrupt();
+    if (typeof origin !== "string") {
+      const before = memoryAt(revisions.find(origin.main, origin.sub));
+      return [
+        new DeferredPut(keyValue, before instanceof DeferredPut ? before.origin : origin, this.readAny),
+        0,
+      ];
+    }
+    const last = memoryAt(revisions.length - 1);
+    const tombstones = last instanceof DeferredTombstones && !last.isFull ? last : new DeferredTombstones();
+    return [tombstones, tombstones.keys.push(origin) - 1];
+  }
+
   private addOpenBytes(bytes: number): void {
     this.open.bytes += bytes;
     this.totalBytes += bytes;
@@ -166,6 +191,11 @@ class ValuePages {
       this.memory.bytes.set(value, this.start);
     }
     this.allocated = undefined;
+  }
+
+  /** Call when the next value lies elsewhere. */
+  interrupt(): void {
+    this.memory = noMemory;
   }
 
   /** Call when no value in `memory` is needed any more. */
