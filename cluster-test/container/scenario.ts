@@ -185,7 +185,13 @@ class MemberLife {
   /** Tombstones go only with a compaction above their revision. */
   private async compact(): Promise<void> {
     const { user } = this;
-    const { header } = await user.call(pb.KVDefinition, "range", { key: Uint8Array.of(0) });
-    await user.call(pb.KVDefinition, "compact", { revision: header!.revision, physical: true });
+    const key = Uint8Array.of(1);
+    const compactAll = async (): Promise<void> => {
+      const { header } = await user.call(pb.KVDefinition, "range", { key });
+      await user.call(pb.KVDefinition, "compact", { revision: header!.revision, physical: true });
+    };
+    await compactAll();
+    await user.call(pb.KVDefinition, "put", { key });
+    await compactAll();
   }
 }

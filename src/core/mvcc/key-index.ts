@@ -26,6 +26,11 @@ export class KeyIndex {
     return this.tree.live;
   }
 
+  /** True if all keys are deleted, and some still take memory. */
+  get hasOnlyTombstones(): boolean {
+    return this.live === 0 && this.tree.leaf.size > 0;
+  }
+
   get isClosed(): boolean {
     return this.tree instanceof ClosedTree;
   }

@@ -58,7 +58,10 @@ export class LocalUpkeep implements Upkeep {
   }
 
   shortage(bytes: number): string | undefined {
-    return this.deps.memoryShortage() ?? this.deps.headroom.shortage(bytes);
+    const { index, revision, compactedRevision } = this.deps.core.state.mvcc;
+    // Only a compaction above their revision frees deleted keys. With nothing left to delete, that revision needs one put.
+    const needsRevision = compactedRevision === revision && index.hasOnlyTombstones;
+    return (needsRevision ? undefined : this.deps.memoryShortage()) ?? this.deps.headroom.shortage(bytes);
   }
 
   compactionFinished(): Promise<void> {
