@@ -1,7 +1,5 @@
 /** How much memory this process may use. */
-import { totalmem } from "node:os";
-import { getHeapStatistics } from "node:v8";
-import { limits } from "./limits.js";
+import { processMemory } from "./process-memory.js";
 
 /** The part of the container that bin/limit-heap gives to the heap. */
 const heapPart = 0.6;
@@ -11,8 +9,17 @@ const heapPart = 0.6;
  * has it, and an operator who lowers that limit wants a small process too.
  */
 export function containerBytes(): number {
-  const heapBytes = getHeapStatistics().heap_size_limit - limits.youngHeapBytes;
-  // 0 means that there is no limit.
-  const constrainedBytes = process.constrainedMemory() || Number.POSITIVE_INFINITY;
-  return Math.min(totalmem(), constrainedBytes, Math.ceil(heapBytes / heapPart));
+  return Math.min(processMemory.containerBytes, Math.ceil(processMemory.heapLimitBytes / heapPart));
+}
+
+/**
+ * For a member that has the process to itself: measures it against `containerBytes`. With a heap that is set smaller than in the smallest
+ * container, Node.js itself would fill that.
+ */
+export function measureAgainstContainer(): void {
+  const smallestBytes = 256 * 2 ** 20;
+  processMemory.containerBytes = Math.min(
+    processMemory.containerBytes,
+    Math.max(containerBytes(), smallestBytes),
+  );
 }

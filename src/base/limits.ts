@@ -5,6 +5,14 @@
 const kib = 1024;
 const mib = 1024 * kib;
 
+/** The parts of a limit at which memory is tight, full and critical (memory-gauge.ts). */
+export const pressureParts = {
+  /** Keys fill at most two thirds. Above four fifths, V8 ends a process whose collections free little. */
+  heap: [0.72, 0.8, 0.88],
+  /** The rest is for the pages of the program, the kernel's buffers, and what comes between two measurements. */
+  container: [0.75, 0.85, 0.92],
+} as const;
+
 export const limits = {
   /** Largest client request: 1.5 MiB, the default of etcd's --max-request-bytes. */
   requestBytesMax: 1.5 * mib,
@@ -15,24 +23,31 @@ export const limits = {
    * --max-txn-ops 128 accepts 128 levels below the outermost.
    */
   txnDepthMax: 129,
-  /**
-   * The memory budget for clients (memory-budget.ts), as a part of the heap's limit. Keys may fill two thirds of the heap, and this is
-   * most of the rest.
-   */
-  memoryHeapPart: 0.3,
-  /** V8's limit includes the young generation, which holds nothing for long: three times --max-semi-space-size of bin/etcd. */
-  youngHeapBytes: 24 * mib,
-  /** Up to this part of the budget, every client is served. The rest is for clients that hold little. */
-  memoryOpenPart: 3 / 4,
-  /** The same for leases, users and roles. They stay when their client has gone, so they leave room for large requests. */
-  memoryStoredPart: 5 / 8,
-  /** What a watch is charged beside its keys: itself, its group, and its places in the stream and in the indexes. */
-  watchBytes: 600,
-  /** What a lease is charged: itself, its countdown and its record. */
-  leaseBytes: 450,
-  /** What a user, a role or a permission is charged beside its names and keys. */
-  authItemBytes: 600,
-  /** What an operation of a transaction is charged: it is decoded twice, and has a result, or a cursor to read it later. */
+  /** Large work takes turns while more bytes than this are on their way to and from clients, or than this part of the heap's limit. */
+  passingBytesMax: 128 * mib,
+  passingPart: 1 / 16,
+  /** A shorter request never waits for a turn: waiting would take as much memory as serving it. */
+  turnBytesMin: 4 * kib,
+  /** A turn expires after this time, plus that for its bytes at 10 MB a second. */
+  turnMsMin: 100,
+  turnBytesPerMs: 10_000,
+  turnMsMax: 5_000,
+  /** What a call that lists or searches counts for while it has its turn, whatever it finds. */
+  listingBytes: 4 * mib,
+  /** A client for which this much waits does not read. During congestion, all such clients together get one turn in this time, ms. */
+  backedUpBytes: 1 * mib,
+  backedUpTurnMs: 1_000,
+  /** A connection that holds more is refused when memory is full, and closed when it is critical: 128 calls, or 400 watches. */
+  largeAccountBytes: 256 * kib,
+  /** A connection that holds no more than this is never refused. */
+  smallAccountBytes: 16 * kib,
+  /** Connections that stay open of those that came while memory was critical: enough for probes and operators. */
+  lateConnectionsMax: 64,
+  /** A watch waits this long for memory, ms. Then its stream ends, which frees its other watches. */
+  watchWaitMsMax: 5_000,
+  /** What a watch counts for in the account of its connection, beside its keys. */
+  watchBytes: 500,
+  /** What an operation of a transaction takes at most: it is decoded twice, and has a result, or a cursor to read it later. */
   txnOpBytes: 1_500,
   /** Client requests that wait in one member. At 1 KB each they take 100 MB. */
   waitingRequestsMax: 100_000,
@@ -184,11 +199,8 @@ export const limits = {
   answerBytesMax: 2 ** 31 - 1,
   /** Bytes of a long answer that are read from the store at once. They wait until the client takes them. */
   answerStepBytes: 256 * kib,
-  /** A longer answer is not kept in memory: it is read a second time while it is sent. */
+  /** A longer answer is not kept in memory: it is read a second time while it is sent. During congestion, none is kept. */
   answerKeptBytesMax: 8 * mib,
-  /** The same for every answer above `answerShortBytesMax` while this much waits for clients, or this part of the memory budget. */
-  answersKeptBytesMax: 128 * mib,
-  answersKeptPart: 1 / 4,
   /** An answer of this size fits into one HTTP/2 frame, and usually leaves at once. */
   answerShortBytesMax: 16 * kib,
   /**
@@ -255,6 +267,8 @@ export const limits = {
   watchRequestsPerTurn: 256,
   /** Bytes of pairs in one watch answer. It ends with the revision that exceeds this. grpc-js clients accept 4 MiB. */
   watchSliceBytes: 256 * kib,
+  /** Events of one revision that take more than this part of the heap are read from the store while they are sent. */
+  watchKeptHeapPart: 1 / 16,
   /** The most bytes that `encodeWatchEvents` puts before the events: header, id, flag. */
   watchHeadBytesMax: 60,
   /**

@@ -62,7 +62,9 @@ export class BidiCall<Request, Response>
       this.abort(error);
       return;
     }
-    if (endStream) this.requestsEnded();
+    const holdsMuch = this.stream.bufferedBytes > http2Limits.earlyMessageBytesMax;
+    if (holdsMuch && this.account.isRefused && !this.method.essential) this.refuseForMemory();
+    else if (endStream) this.requestsEnded();
   }
 
   takeEach(taker: RequestTaker<Request>): Promise<void> {

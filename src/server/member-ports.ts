@@ -18,7 +18,7 @@ import { urlTexts } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { hashAtOnce } from "./password-hasher.js";
-import { showMemory } from "./process/member-memory.js";
+import { leaseBytes, showMemory } from "./process/member-memory.js";
 import { promotionFailureText, showMember } from "./show-metrics.js";
 
 export interface MemberPortsDeps {
@@ -98,7 +98,6 @@ function memberObserver({
   };
   const listeners = instances.filter(({ turned }) => turned !== undefined);
   let state: () => TurnState;
-  let countMemory: () => void;
   return {
     apply: applyObserver,
     requestTimes,
@@ -118,13 +117,15 @@ function memberObserver({
       // Each put looks at this number, so it must cost nothing.
       host.heap?.watch(
         () => parts.core.state.mvcc.index.live,
-        () => parts.core.state.mvcc.index.addedKeyBytes,
+        () => {
+          const { mvcc, leases, auth } = parts.core.state;
+          return mvcc.index.addedKeyBytes + leases.count * leaseBytes + auth.memoryBytes;
+        },
       );
-      countMemory = showMemory(registry, parts.core);
+      showMemory(registry, parts.core);
     },
     turned: (effects) => {
       host.turned();
-      countMemory();
       for (const instance of listeners) instance.turned!(effects, state);
     },
     hashed: (what, durationMs) => hashes[what].observe(durationMs / 1_000),

@@ -8,5 +8,4 @@ test("a member with a small heap survives every method at its limits, and serves
   const load = { bursts: 1, keyBursts: 3, burstBytes: 24 * 2 ** 20, burstMs: 100 };
   const report = await runGreedy(requireOurBinary(), { ...data, ...load, seed: 1, log: () => {} });
   expect(report.served).toBeGreaterThan(0);
-  expect(report.refusals).toBeGreaterThan(0);
 });

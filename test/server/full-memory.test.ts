@@ -4,11 +4,11 @@
  */
 
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { addUsers } from "../../cluster-test/greedy/users.js";
+import { addUsers, User } from "../../cluster-test/greedy/users.js";
 import { newMessage } from "../../src/base/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { StandbyWaitRequest, StandbyWaitResponse } from "../../src/gen/quorate.js";
-import { RawClient } from "../net/api/raw-client.js";
+import { inParallel, RawClient } from "../net/api/raw-client.js";
 import { TestProcess } from "../support/child-process.js";
 import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../support/cluster.js";
 import { requireOurBinary } from "../support/server-binary.js";
@@ -83,6 +83,16 @@ test("a member with a full heap refuses keys, starts again, and goes on when the
   await client.call(paths.compact, pb.CompactionRequest, pb.CompactionResponse, compaction);
   expect(await fill("b")).toBeGreaterThan(20_000);
   expect(member.process.running).toBe(true);
+});
+
+test("leaked leases are refused before they fill the heap, and then users too", async () => {
+  await start();
+  const greedy = await User.connect(member.endpoint);
+  const leak = inParallel(500_000, 500, () => greedy.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n }));
+  await expect(leak).rejects.toThrow("nearly full");
+  const user = { name: "a", options: { noPassword: true } };
+  await expect(greedy.call(pb.AuthDefinition, "userAdd", user)).rejects.toThrow("nearly full");
+  greedy.close();
 });
 
 test("an error that quotes a long request does not fill the heap", async () => {

@@ -37,3 +37,21 @@ export function exposedCollector(): (options?: { readonly type: "minor" }) => vo
   setFlagsFromString("--expose-gc");
   return runInNewContext("gc");
 }
+
+const collectors: { now?: ReturnType<typeof exposedCollector>; inSteps?: () => void } = {};
+const afterCollection = new FinalizationRegistry<() => void>((done) => done());
+
+/** Pauses the process. Afterwards only live memory is counted. */
+export function collectNow(): void {
+  collectors.now ??= exposedCollector();
+  collectors.now();
+  // Another thread frees dead buffers. The next collection waits for it.
+  collectors.now({ type: "minor" });
+}
+
+/** Without a long pause. The garbage that is made meanwhile stays. */
+export function collectInSteps(done: () => void): void {
+  collectors.inSteps ??= garbageCollector();
+  afterCollection.register({}, done);
+  collectors.inSteps();
+}

@@ -79,9 +79,9 @@ export interface RevisionHistory {
   /**
    * Visits the revisions from main revision `fromMain` on, in ascending order and synchronously, until
    * `visit` returns false. Revisions that a compaction dropped are missing. The values are shared: never
-   * write to them. A block that fails its checksum is a DamageError.
+   * write to them. A block that fails its checksum is a DamageError. `fromSub` skips the writes of `fromMain` before it.
    */
-  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean): void;
+  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub?: number): void;
 }
 
 /**

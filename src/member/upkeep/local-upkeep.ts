@@ -1,6 +1,7 @@
 /** What operators ask one member about itself. */
 
 import type { Revision } from "../../base/brand.js";
+import { processMemory } from "../../base/process-memory.js";
 import type { AlarmRecord } from "../../core/apply/alarms.js";
 import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
@@ -62,6 +63,15 @@ export class LocalUpkeep implements Upkeep {
     // Only a compaction above their revision frees deleted keys. With nothing left to delete, that revision needs one put.
     const needsRevision = compactedRevision === revision && index.hasOnlyTombstones;
     return (needsRevision ? undefined : this.deps.memoryShortage()) ?? this.deps.headroom.shortage(bytes);
+  }
+
+  memoryShortage(): string | undefined {
+    const { heapLimitBytes } = processMemory;
+    // Keys may fill two thirds of the heap. Many users stop earlier, so that they do not stop all writes.
+    const areMany = this.deps.core.state.auth.memoryBytes > heapLimitBytes / 4;
+    if (areMany && processMemory.heapBytes() > heapLimitBytes / 3)
+      return "the memory for users and roles is nearly full";
+    return this.deps.memoryShortage();
   }
 
   compactionFinished(): Promise<void> {

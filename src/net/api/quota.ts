@@ -35,13 +35,24 @@ export function isOverQuota(member: Member, request: Uint8Array): boolean {
  */
 export function refuseForSpace(member: Member, caller: Caller): Later<never> {
   const shortage = member.upkeep.shortage(0);
-  if (shortage !== undefined) {
-    const text = `${errorText("NoSpace")}: ${shortage}`;
-    throw new StoreError({ code: "Other", status: "ResourceExhausted", text });
-  }
+  if (shortage !== undefined) throw shortageError(shortage);
   if (member.upkeep.alarms().some(({ alarm }) => alarm === "NOSPACE")) throw storeError("NoSpace");
   const alarm = raiseAlarm({ memberId: member.memberId, alarm: "NOSPACE" });
   return member.requests.propose(RequestField.Alarm, alarm, caller).map(() => {
     throw storeError("NoSpace");
+  });
+}
+
+/** For users and roles, which no quota and no full disk stops. */
+export function refuseWithoutMemory(member: Member): void {
+  const shortage = member.upkeep.memoryShortage();
+  if (shortage !== undefined) throw shortageError(shortage);
+}
+
+function shortageError(shortage: string): StoreError {
+  return new StoreError({
+    code: "Other",
+    status: "ResourceExhausted",
+    text: `${errorText("NoSpace")}: ${shortage}`,
   });
 }

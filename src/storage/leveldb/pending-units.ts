@@ -119,9 +119,9 @@ export class PendingUnits {
   }
 
   /** Visits the pending revisions from `fromMain` on, until `visit` returns false. */
-  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean): void {
+  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): void {
     const { revisions } = this;
-    for (let at = revisions.firstFrom(fromMain); at < revisions.length; at++)
+    for (let at = revisions.firstFrom(fromMain, fromSub); at < revisions.length; at++)
       if (!visit(revisions.recordAt(at))) return;
   }
 

@@ -133,8 +133,8 @@ export class RevisionColumns {
   }
 
   /** The position of the first revision whose main is at least `main`, or `length`. */
-  firstFrom(main: Revision): number {
-    return floorOf(this.mains, this.subs, this.count, main, -1) + 1;
+  firstFrom(main: Revision, sub = 0): number {
+    return floorOf(this.mains, this.subs, this.count, main, sub - 1) + 1;
   }
 
   /**

@@ -115,20 +115,20 @@ export class LevelRevisionStore implements RevisionStore {
     return this.content.blocks.loadedBytes;
   }
 
-  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean): void {
+  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): void {
     // After each write, the watches read the newest revisions, which wait for their flush.
     if (this.pending.hasAllFrom(fromMain)) {
-      this.pending.walk(fromMain, visit);
+      this.pending.walk(fromMain, visit, fromSub);
       return;
     }
-    let last: RevisionId = { main: fromMain, sub: -1 };
+    let last: RevisionId = { main: fromMain, sub: fromSub - 1 };
     const visitNew = (record: RevisionRecord): boolean => {
       // After a batch was written and before it is released, both hold the same revisions.
       if (record.main < last.main || (record.main === last.main && record.sub <= last.sub)) return true;
       last = record;
       return visit(record);
     };
-    if (this.content.blocks.walk(fromMain, visitNew)) this.pending.walk(fromMain, visitNew);
+    if (this.content.blocks.walk(fromMain, visitNew, fromSub)) this.pending.walk(fromMain, visitNew, fromSub);
   }
 
   allocate(sizeBytes: number): Uint8Array {

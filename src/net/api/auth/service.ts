@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { base64Text, isBase64, utf8Bytes, utf8Text } from "../../../base/bytes.js";
 import { storeError } from "../../../base/etcd/errors.js";
+import { limits } from "../../../base/limits.js";
 import type { LogFields, Logger } from "../../../base/logger.js";
 import { checkRoleGet, checkUserGet, GrantEntry } from "../../../core/apply/auth-requests.js";
 import { RequestField } from "../../../core/apply/raft-request.js";
@@ -12,7 +13,6 @@ import type { ResultOf } from "../../../core/apply/result.js";
 import { noPasswordHash, rootName } from "../../../core/auth/auth-store.js";
 import type { Caller } from "../../../core/auth/caller.js";
 import type { User } from "../../../core/auth/records.js";
-import { authMemoryBytes } from "../../../core/auth/stored-table.js";
 import { Permission_Type } from "../../../gen/auth.js";
 import { AuthDefinition, InternalAuthenticateRequest, type ResponseHeader } from "../../../gen/etcdserver.js";
 import type { CallName, GeneratedMessage, RequestOf, ResponseOf } from "../../../http2/generated-codec.js";
@@ -20,6 +20,8 @@ import type { CallContext } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import type { CallRow, Permission } from "../call-row.js";
 import { generatedHeader } from "../header.js";
+import { turnOf } from "../long-work.js";
+import { refuseWithoutMemory } from "../quota.js";
 import { type ServiceMethod, unary } from "../service.js";
 import type { Passwords } from "./passwords.js";
 import type { Tokens } from "./tokens.js";
@@ -69,10 +71,12 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
       handle: async (request, caller, call) => {
         const prepared = method.prepare === undefined ? request : await method.prepare(request, call);
         const body = entry.encode(prepared).finish();
-        const propose = () => member.requests.propose(method.field, body, caller);
-        const result = await (method.adds?.(prepared)
-          ? call.account.store(authMemoryBytes(1, body.length), propose)
-          : propose());
+        if (method.adds?.(prepared)) {
+          // It is kept encoded and decoded, and counts only when it is applied.
+          if (body.length >= limits.turnBytesMin) await turnOf(call, 3 * body.length);
+          refuseWithoutMemory(member);
+        }
+        const result = await member.requests.propose(method.field, body, caller);
         if (method.says !== undefined)
           logger.info(logCaller, method.says, { ...method.fields?.(request), by: nameOf(caller) });
         return method.answer(result, generatedHeader(member));
@@ -95,7 +99,7 @@ function nameOf({ identity }: Caller): string | undefined {
 
 const always = (): boolean => true;
 
-/** A bcrypt hash has 80 in base64. So a password can be changed even when the memory budget is used up. */
+/** A bcrypt hash has 80 in base64. So a password can be changed even when memory is full. */
 const hashCharactersMax = 128;
 
 const onlyHeader = (_result: unknown, header: ResponseHeader) => ({ header });

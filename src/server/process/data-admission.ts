@@ -1,5 +1,5 @@
 /**
- * Notices when the keys nearly fill V8's heap. The member then refuses requests that add data. Otherwise the process would
+ * Notices when keys, leases and users nearly fill V8's heap. The member then refuses requests that add data. Otherwise the process would
  * end, and again at each start, because a start loads all keys.
  *
  * A member with a full heap must still be able to delete all its keys at once. That takes memory before a compaction frees
@@ -14,13 +14,14 @@
  * Keys can fill a small heap in less than a second. So the heap is looked at each second, and also after so many new keys that
  * they might have filled half of what was free.
  */
-import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
-import { limits } from "../../base/limits.js";
+import { limits, pressureParts } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
-import { clientMemory } from "../../base/memory-budget.js";
-import { exposedCollector, garbageCollector } from "../../base/runtime/garbage-collector.js";
+import { MemoryUse } from "../../base/memory-budget.js";
+import { processMemory } from "../../base/process-memory.js";
+import { collectInSteps, collectNow } from "../../base/runtime/garbage-collector.js";
 import { sharedInterval } from "../../base/shared-interval.js";
+import { clientMemory } from "../../http2/client-memory.js";
 
 const caller = "server/heap";
 const mib = 1024 * 1024;
@@ -31,12 +32,10 @@ const deletedKeyBytes = 90;
 const newKeyBytes = 500;
 /** New keys that may fill this part of the limit never cause a look by themselves: each may need a collection. */
 const smallestPart = 1 / 32;
-/** Arrays that grow become half longer than needed. This is also the room for the memory budget of clients. */
+/** Arrays that grow become half longer than needed. This is also the room for clients. */
 const growthFactor = 1.5;
-/** Other programs have V8's default for the young generation, which is twice that of bin/etcd. */
-const youngBytes = { member: limits.youngHeapBytes, program: 2 * limits.youngHeapBytes } as const;
-/** V8 ends a process when collections free little and more than this part of the limit is in use. */
-const safePart = 4 / 5;
+/** Up to here, the heap that clients hold stops no write: from here on, their connections are closed instead. */
+const safePart = pressureParts.heap[2];
 /** What a program must have free, as a part of the limit. */
 const programPart = 1 / 4;
 /** After a shortage, the heap must fill no more than this part of the limit before the member accepts data again. */
@@ -44,11 +43,11 @@ const resumeShare = 0.95;
 /** A collection reads the whole heap, so the next one waits a second for each such part of it. */
 const collectedPartBytes = 64 * mib;
 
-export class HeapHeadroom {
+export class DataAdmission {
   private reason: string | undefined;
-  private readonly limitBytes: number;
+  private readonly limitBytes = processMemory.heapLimitBytes;
   private looksToCollection = 0;
-  private collect: (() => void) | undefined;
+  private isCollecting = false;
   private keys = (): number => 0;
   private addedKeyBytes = (): number => 0;
   /** With so much `growth`, the heap is looked at before its next second. */
@@ -56,11 +55,9 @@ export class HeapHeadroom {
 
   /** `owner`: "member" if the process is a member and nothing else. */
   constructor(
-    private readonly owner: keyof typeof youngBytes,
+    private readonly owner: "member" | "program",
     private readonly logger: Logger,
-  ) {
-    this.limitBytes = getHeapStatistics().heap_size_limit - youngBytes[owner];
-  }
+  ) {}
 
   /** The reason why the heap has no room for more data; undefined if it has. To be read before data is added. */
   get shortage(): string | undefined {
@@ -68,12 +65,12 @@ export class HeapHeadroom {
       this.looksToCollection = 0;
       this.look();
     }
-    return this.reason;
+    return this.reason ?? containerShortage();
   }
 
   /**
    * Looks at the heap now, and then every second while the member exists. `keys` returns the number of keys that exist, and
-   * `addedKeyBytes` the bytes of all that were ever added.
+   * `addedKeyBytes` the bytes of all that were ever added, and of leases and users.
    */
   watch(keys: () => number, addedKeyBytes: () => number): void {
     this.keys = keys;
@@ -98,36 +95,16 @@ export class HeapHeadroom {
     const usedBytes = getHeapStatistics().used_heap_size;
     if (this.hasRoom(usedBytes)) {
       this.decide(usedBytes);
-    } else if (this.looksToCollection <= 0) {
+    } else if (this.looksToCollection <= 0 && !this.isCollecting) {
       this.looksToCollection = Math.ceil(usedBytes / collectedPartBytes);
       this.keysAtNextLook = Number.POSITIVE_INFINITY;
-      this.collect ??= this.observeCollections();
-      this.collect();
+      this.isCollecting = true;
+      collectInSteps(() => {
+        this.isCollecting = false;
+        if (this.needsConfirmation(getHeapStatistics().used_heap_size)) collectNow();
+        this.decide(getHeapStatistics().used_heap_size);
+      });
     }
-  }
-
-  /**
-   * Decides after each full collection from now on. Members whose heap has much room do not need this. Returns a function
-   * that starts a collection.
-   */
-  private observeCollections(): () => void {
-    const room = new WeakRef(this);
-    const collectNow = exposedCollector();
-    let decidedMs = 0;
-    new PerformanceObserver((list, observer) => {
-      const existing = room.deref();
-      if (existing === undefined) observer.disconnect();
-      const collections = list.getEntries() as readonly (PerformanceEntry & { detail?: { kind: number } })[];
-      const newest = collections.findLast(
-        ({ detail }) => detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR,
-      );
-      // The collection that confirms a shortage is reported too.
-      if (existing === undefined || newest === undefined || newest.startTime < decidedMs) return;
-      if (existing.needsConfirmation(getHeapStatistics().used_heap_size)) collectNow();
-      existing.decide(getHeapStatistics().used_heap_size);
-      decidedMs = performance.now();
-    }).observe({ type: "gc" });
-    return garbageCollector();
   }
 
   /** In a large heap the pause would be long, and the garbage of one collection is a small part. */
@@ -142,7 +119,14 @@ export class HeapHeadroom {
   private neededBytes(aliveBytes: number): number {
     const keys = this.keys();
     // The reserve is meant for what clients hold. Counted twice, the watches of one client would stop the writes of all.
-    const dataBytes = Math.max(0, aliveBytes - clientMemory.heapBytes);
+    const dataBytes = Math.max(0, aliveBytes - clientHeapBytes());
+    // Calls in progress can take many times their bytes. That ends with them, and their admission bounds it.
+    if (this.owner === "member" && areClientsBusy())
+      return (
+        dataBytes +
+        (growthFactor - 1) * Math.min(dataBytes, newKeyBytes * this.growth) +
+        deletedKeyBytes * keys
+      );
     const growingBytes = this.owner === "member" ? dataBytes : Math.min(dataBytes, newKeyBytes * keys);
     const growthBytes = (growthFactor - 1) * growingBytes;
     const reserveBytes = this.owner === "member" ? 0 : programPart * this.limitBytes;
@@ -172,4 +156,28 @@ export class HeapHeadroom {
       this.logger.warn(caller, "the memory for keys is nearly full; refusing requests that add data", fields);
     }
   }
+}
+
+/** The bytes of requests and answers lie outside the heap. Streams and connections take up to twice what they count for. */
+function clientHeapBytes(): number {
+  const bytes = clientMemory.bytesByUse;
+  return (
+    bytes[MemoryUse.Watches]! +
+    bytes[MemoryUse.Reads]! +
+    2 * bytes[MemoryUse.Streams]! +
+    bytes[MemoryUse.Connections]!
+  );
+}
+
+function areClientsBusy(): boolean {
+  const bytes = clientMemory.bytesByUse;
+  const passingBytes = bytes[MemoryUse.Requests]! + bytes[MemoryUse.Answers]! + bytes[MemoryUse.Reads]!;
+  return passingBytes > limits.largeAccountBytes;
+}
+
+/** For a heap whose limit is too large for the container. While clients hold the memory, their connections are closed instead. */
+function containerShortage(): string | undefined {
+  const { gauge } = clientMemory;
+  if (!gauge.isContainerCritical || clientMemory.pressure === gauge.pressure) return undefined;
+  return `the memory for keys is nearly full: the container has ${Math.round(processMemory.containerBytes / mib)} MiB`;
 }

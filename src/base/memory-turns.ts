@@ -1,0 +1,102 @@
+/**
+ * Large work takes turns: as much runs at once as there is room for, and always at least one job. Connections are served round robin,
+ * and the jobs of one connection in their order.
+ *
+ * A job may wait for a lock, a quorum or a slow client while it has its turn. So a turn expires: by then the memory that the job
+ * has taken is part of the measurement. No job can keep the others waiting for ever.
+ */
+import { limits } from "./limits.js";
+
+export interface TurnTaker {
+  /** True if its client does not read. More work would only add to what waits for it. */
+  readonly isBackedUp: boolean;
+}
+
+interface Waiting {
+  readonly bytes: number;
+  readonly turn: Promise<void>;
+  readonly begin: () => void;
+}
+
+export class MemoryTurns {
+  /** The oldest first. */
+  private readonly running = new Map<object, { readonly bytes: number; readonly untilMs: number }>();
+  private runningBytes = 0;
+  private readonly queues = new Map<TurnTaker, Map<object, Waiting>>();
+  private readonly takers = new Map<object, TurnTaker>();
+  private backedUpFromMs = 0;
+
+  constructor(private readonly deps: { readonly roomBytes: () => number; readonly nowMs: () => number }) {}
+
+  get hasWaiting(): boolean {
+    return this.queues.size > 0;
+  }
+
+  /** Returns a promise if `job` must wait. A job in steps asks before each; `bytes` is what it will take, roughly. */
+  take(taker: TurnTaker, job: object, bytes: number): Promise<void> | undefined {
+    const [oldest] = this.running.keys();
+    const goesOn = this.running.has(job) && (job === oldest || this.runningBytes <= this.deps.roomBytes());
+    if (!goesOn) this.stop(job);
+    if (goesOn || (!this.hasWaiting && !taker.isBackedUp && this.hasRoom(bytes))) {
+      this.run(job, bytes);
+      return undefined;
+    }
+    const queue = this.queues.get(taker) ?? new Map<object, Waiting>();
+    if (!queue.has(job)) {
+      let begin = (): void => {};
+      const turn = new Promise<void>((resolve) => {
+        begin = resolve;
+      });
+      this.queues.set(taker, queue.set(job, { bytes, turn, begin }));
+      this.takers.set(job, taker);
+    }
+    return queue.get(job)!.turn;
+  }
+
+  /** The job is over. If it was waiting, its promise resolves. */
+  end(job: object): void {
+    const taker = this.takers.get(job);
+    if (taker !== undefined) this.dequeue(taker, job);
+    if (this.stop(job)) this.pass();
+  }
+
+  /** Begins the jobs for which there is room. To be called from time to time while some wait. */
+  pass(): void {
+    if (!this.hasWaiting) return;
+    const nowMs = this.deps.nowMs();
+    for (const [job, { untilMs }] of this.running) if (untilMs <= nowMs) this.stop(job);
+    for (const [taker, queue] of this.queues) {
+      if (taker.isBackedUp && nowMs < this.backedUpFromMs) continue;
+      const [job, { bytes }] = queue.entries().next().value!;
+      if (!this.hasRoom(bytes)) return;
+      // It may not read one stream because it waits for another.
+      if (taker.isBackedUp) this.backedUpFromMs = nowMs + limits.backedUpTurnMs;
+      this.run(job, bytes);
+      this.dequeue(taker, job);
+      if (this.queues.delete(taker)) this.queues.set(taker, queue);
+    }
+  }
+
+  private hasRoom(bytes: number): boolean {
+    return this.running.size === 0 || this.runningBytes + bytes <= this.deps.roomBytes();
+  }
+
+  private run(job: object, bytes: number): void {
+    this.runningBytes += bytes - (this.running.get(job)?.bytes ?? 0);
+    const forMs = Math.min(limits.turnMsMin + bytes / limits.turnBytesPerMs, limits.turnMsMax);
+    this.running.set(job, { bytes, untilMs: this.deps.nowMs() + forMs });
+  }
+
+  private stop(job: object): boolean {
+    this.runningBytes -= this.running.get(job)?.bytes ?? 0;
+    return this.running.delete(job);
+  }
+
+  private dequeue(taker: TurnTaker, job: object): void {
+    const queue = this.queues.get(taker)!;
+    queue.get(job)!.begin();
+    queue.delete(job);
+    this.takers.delete(job);
+    if (queue.size === 0) this.queues.delete(taker);
+  }
+}
