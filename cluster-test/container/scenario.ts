@@ -27,8 +27,8 @@ export interface ContainerRun {
 }
 
 const sampleMs = 50;
-/** The point of refusal depends on when garbage is collected. */
-const comparedPartMin = 0.95;
+/** Other programs are asked for so much more than ours accepted. The point of refusal depends on when garbage is collected. */
+const comparedFactor = 1.03;
 
 export const container: Scenario = {
   name: "container",
@@ -38,51 +38,54 @@ export const container: Scenario = {
     const unknown = faults.find((name) => workloads[name] === undefined);
     if (unknown !== undefined)
       throw new Error(`no workload ${unknown}; known are ${Object.keys(workloads).join(", ")}`);
-    const runs = new Map<string, Record<string, ContainerRun>>();
-    for (const program of programs) {
+    const ownItems = new Map<string, number>();
+    const problems: string[] = [];
+    const sizes = memoryMib === undefined ? [256, 1_024] : [memoryMib];
+    for (const program of programs.toSorted((a, b) => Number(b === ours) - Number(a === ours))) {
       const server = await serverOf(program, binary);
       if ("missing" in server) return server.missing;
       try {
-        for (const limitMib of memoryMib === undefined ? [256, 1_024] : [memoryMib])
+        for (const limitMib of sizes)
           for (const name of faults) {
-            const run = await runInContainer(server.binary, workloads[name]!, limitMib);
-            if ("missing" in run) return run.missing;
             const title = `${name} in ${limitMib} MiB`;
+            // A program that never refuses would die in the end, although it serves more.
+            const itemsMax = Math.ceil((ownItems.get(title) ?? Number.POSITIVE_INFINITY) * comparedFactor);
+            const run = await runInContainer(server.binary, workloads[name]!, limitMib, itemsMax);
+            if ("missing" in run) return run.missing;
             log(`${program}, ${title}: ${run.items} ${workloads[name]!.unit}, ${JSON.stringify(run)}`);
-            runs.set(title, { ...runs.get(title), [program]: run });
+            if (program === ours) ownItems.set(title, run.items);
+            const problem = problemOf(program, run, itemsMax);
+            if (problem !== undefined) problems.push(`${title}: ${problem}`);
           }
       } finally {
         await server.remove();
       }
     }
-    const problems = [...runs].flatMap(([title, byProgram]) =>
-      problemsOf(byProgram).map((text) => `${title}: ${text}`),
-    );
     if (problems.length > 0) throw new Error(problems.join("\n"));
-    return { runs: runs.size * programs.length };
+    return { runs: programs.length * sizes.length * faults.length };
   },
 };
 
-/** What a program lost again by its death was not served. Etcd keeps users and old revisions on disk, so it is only shown. */
-function problemsOf({ [ours]: own, etcd: _, ...others }: Record<string, ContainerRun>): readonly string[] {
-  if (own === undefined) return [];
-  if (own.failure !== undefined) return [own.failure];
-  return Object.entries(others)
-    .filter(([, { failure, items }]) => !failure?.startsWith("fill") && own.items < comparedPartMin * items)
-    .map(([program, { items }]) => `refused after ${own.items}, but ${program} accepted ${items}`);
+/** Data with which a program dies or cannot start was not served. Etcd keeps users and old revisions on disk, so it is only shown. */
+function problemOf(program: string, { items, failure }: ContainerRun, itemsMax: number): string | undefined {
+  if (program === ours) return failure;
+  const isServed = !/^(fill|restart):/.test(failure ?? "");
+  if (program === "etcd" || !isServed || items < itemsMax) return undefined;
+  return `${program} served ${items}, which is more than ${ours} accepted`;
 }
 
 export async function runInContainer(
   binary: ServerBinary,
   workload: Workload,
   limitMib: number,
+  itemsMax = Number.POSITIVE_INFINITY,
 ): Promise<ContainerRun | Missing> {
   const group = await MemoryGroup.create(limitMib);
   if ("missing" in group) return group;
   const plan = await planCluster(1);
   const life = new MemberLife(binary, { plan, group }, workload);
   try {
-    return await life.run(Math.floor((workload.itemsPerMibMax ?? Number.POSITIVE_INFINITY) * limitMib));
+    return await life.run(Math.min(itemsMax, (workload.itemsPerMibMax ?? itemsMax) * limitMib));
   } finally {
     await life.kill();
     group.remove();
@@ -105,6 +108,7 @@ class MemberLife {
     const phases: Readonly<Record<string, () => Promise<unknown>>> = {
       fill: () => this.restart().then(() => this.fill(itemsMax)),
       restart: () => this.restart().then(() => this.expectItems((count) => count >= this.items)),
+      put: () => this.putBeside(),
       delete: () => this.workload.deleteAll(this.user),
       // The store may not have the deletion yet, so this start replays it.
       replay: () => this.restart().then(() => this.expectItems((count) => count === 0)),
@@ -175,6 +179,10 @@ class MemberLife {
     };
     await Promise.all(Array.from({ length: workload.writers }, writer));
     this.end ||= "not refused";
+  }
+
+  private async putBeside(): Promise<void> {
+    if (this.workload.leavesRoomForKeys) await this.user.call(pb.KVDefinition, "put", { key: Uint8Array.of(1) });
   }
 
   private async expectItems(isRight: (count: number) => boolean): Promise<void> {

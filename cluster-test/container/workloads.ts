@@ -13,6 +13,8 @@ export interface Workload {
   readonly writers: number;
   /** For data that takes no memory, and would be refused only at the quota. Items for each MiB of the container. */
   readonly itemsPerMibMax?: number;
+  /** When these items are refused, a put must still be accepted. */
+  readonly leavesRoomForKeys?: true;
   write(user: User, step: number): Promise<unknown>;
   /** How many items the member has. */
   count(user: User): Promise<number>;
@@ -85,11 +87,23 @@ const leases: Workload = {
     );
   },
   count: countKeys,
-  deleteAll: async (user) => {
-    const { leases: all } = await user.call(pb.LeaseDefinition, "leaseLeases", {});
-    await inParallel(all, ({ ID }) => user.call(pb.LeaseDefinition, "leaseRevoke", { ID }));
-  },
+  deleteAll: revokeLeases,
 };
+
+const leakedLeases: Workload = {
+  unit: "leases",
+  itemsPerStep: 1,
+  writers: 256,
+  leavesRoomForKeys: true,
+  write: (user) => user.call(pb.LeaseDefinition, "leaseGrant", { TTL: ttlSeconds }),
+  count: async (user) => (await user.call(pb.LeaseDefinition, "leaseLeases", {})).leases.length,
+  deleteAll: revokeLeases,
+};
+
+async function revokeLeases(user: User): Promise<void> {
+  const { leases: all } = await user.call(pb.LeaseDefinition, "leaseLeases", {});
+  await inParallel(all, ({ ID }) => user.call(pb.LeaseDefinition, "leaseRevoke", { ID }));
+}
 
 const rolesPerUser = 20;
 const roleName = (number: number): string => `role-${numbered(number, 500)}`;
@@ -99,6 +113,7 @@ const usersWithRoles: Workload = {
   unit: "users",
   itemsPerStep: 1,
   writers: 64,
+  leavesRoomForKeys: true,
   write: async (user, step) => {
     const name = `user-${step}`;
     for (const number of step === 0 ? times(rolesPerUser, (at) => at) : [rolesPerUser + step]) {
@@ -112,6 +127,8 @@ const usersWithRoles: Workload = {
   },
   count: async (user) => (await user.call(pb.AuthDefinition, "userList", {})).users.length,
   deleteAll: async (user) => {
+    // This changes the record of every user.
+    await user.call(pb.AuthDefinition, "roleDelete", { role: roleName(1) });
     const { users } = await user.call(pb.AuthDefinition, "userList", {});
     await inParallel(users, (name) => user.call(pb.AuthDefinition, "userDelete", { name }));
     const { roles } = await user.call(pb.AuthDefinition, "roleList", {});
@@ -125,6 +142,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
   "long-histories": longHistories,
   "large-values": { ...keys(8, 1, new Uint8Array(1_500_000).fill(1)), itemsPerMibMax: 1 },
   leases,
+  "leaked-leases": leakedLeases,
   "users-with-roles": usersWithRoles,
 };
 
