@@ -3,10 +3,13 @@
  * survive all of that. Other programs run beside it for comparison, and it must accept what they accepted and kept.
  */
 
+import { NOTFOUND, Resolver } from "node:dns/promises";
 import { GrpcCode } from "../../src/client/index.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { RpcStatus } from "../../src/http2/rpc.js";
+import { until } from "../../test/net/api/raw-client.js";
 import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../../test/support/cluster.js";
+import { freePorts } from "../../test/support/ports.js";
 import type { Missing, ServerBinary } from "../../test/support/server-binary.js";
 import { logMessage } from "../../test/support/server-log.js";
 import { User } from "../greedy/users.js";
@@ -151,13 +154,17 @@ class MemberLife {
     const own = plan.members[0]!;
     // A request times out after two election timeouts, and a large deletion on a busy machine needs more than the default.
     const timers = ["--heartbeat-interval=500", "--election-timeout=50000"];
-    const process = group.start(this.binary.path, [...memberArgs(this.binary, own, plan.members), ...timers]);
+    const [dnsPort] = this.workload.hasDns && this.binary.ours ? await freePorts(1) : [];
+    const dns = dnsPort === undefined ? [] : [`--dns-listen=127.0.0.1:${dnsPort}`];
+    const args = [...memberArgs(this.binary, own, plan.members), ...timers, ...dns];
+    const process = group.start(this.binary.path, args);
     const member = new RunningMember(own, process);
     this.running = { member };
     // The health of a full member reports that it is full.
     const ready = "ready to serve client requests";
     await process.stderr.waitFor(ready, (line) => logMessage(line) === ready);
     this.running.user = await User.connect(member.endpoint);
+    if (dnsPort !== undefined) await until(async () => !process.running || hasAllRecords(dnsPort));
   }
 
   private async fill(itemsMax: number): Promise<void> {
@@ -182,7 +189,8 @@ class MemberLife {
   }
 
   private async putBeside(): Promise<void> {
-    if (this.workload.leavesRoomForKeys) await this.user.call(pb.KVDefinition, "put", { key: Uint8Array.of(1) });
+    if (this.workload.leavesRoomForKeys)
+      await this.user.call(pb.KVDefinition, "put", { key: Uint8Array.of(1) });
   }
 
   private async expectItems(isRight: (count: number) => boolean): Promise<void> {
@@ -202,4 +210,14 @@ class MemberLife {
     await user.call(pb.KVDefinition, "put", { key });
     await compactAll();
   }
+}
+
+/** Until the DNS thread has all records, it cannot say that a name does not exist. */
+function hasAllRecords(port: number): Promise<boolean> {
+  const resolver = new Resolver({ timeout: 1_000, tries: 1 });
+  resolver.setServers([`127.0.0.1:${port}`]);
+  return resolver.resolve4("none.skydns.local").then(
+    () => false,
+    ({ code }: NodeJS.ErrnoException) => code === NOTFOUND,
+  );
 }

@@ -15,6 +15,8 @@ export interface Workload {
   readonly itemsPerMibMax?: number;
   /** When these items are refused, a put must still be accepted. */
   readonly leavesRoomForKeys?: true;
+  /** The member answers DNS, and so keeps a copy of the records. */
+  readonly hasDns?: true;
   write(user: User, step: number): Promise<unknown>;
   /** How many items the member has. */
   count(user: User): Promise<number>;
@@ -36,8 +38,13 @@ const countKeys = async (user: User): Promise<number> =>
   Number((await user.call(pb.KVDefinition, "range", { ...allKeys, countOnly: true })).count);
 const deleteKeys = (user: User): Promise<unknown> => user.call(pb.KVDefinition, "deleteRange", allKeys);
 
-function keys(keyBytes: number, perStep: number, value = Uint8Array.of(1)): Workload {
-  const put = (number: number) => ({ key: utf8Bytes(numbered(number, keyBytes)), value });
+function keys(
+  keyBytes: number,
+  perStep: number,
+  value: Uint8Array = Uint8Array.of(1),
+  prefix = "",
+): Workload {
+  const put = (number: number) => ({ key: utf8Bytes(prefix + numbered(number, keyBytes)), value });
   return {
     unit: "keys",
     itemsPerStep: perStep,
@@ -106,7 +113,7 @@ async function revokeLeases(user: User): Promise<void> {
 }
 
 const rolesPerUser = 20;
-const roleName = (number: number): string => `role-${numbered(number, 500)}`;
+const roleName = (number: number): string => `role-${numbered(number, number < rolesPerUser ? 2_000 : 8)}`;
 
 /** Each step adds a role and a user, who gets that role and the first ones. */
 const usersWithRoles: Workload = {
@@ -136,6 +143,11 @@ const usersWithRoles: Workload = {
   },
 };
 
+function dnsRecords(textBytes: number, perStep: number): Workload {
+  const value = utf8Bytes(JSON.stringify({ host: "10.0.0.1", text: "t".repeat(textBytes) }));
+  return { ...keys(8, perStep, value, "/skydns/local/skydns/"), hasDns: true };
+}
+
 export const workloads: Readonly<Record<string, Workload>> = {
   "tiny-keys": keys(8, putsPerTxn),
   "long-keys": keys(4_000, 32),
@@ -144,6 +156,8 @@ export const workloads: Readonly<Record<string, Workload>> = {
   leases,
   "leaked-leases": leakedLeases,
   "users-with-roles": usersWithRoles,
+  "dns-records": dnsRecords(10, putsPerTxn),
+  "long-dns-records": dnsRecords(10_000, 8),
 };
 
 function times<Item>(count: number, make: (at: number) => Item): Item[] {
