@@ -53,6 +53,8 @@ export function divideMemory(containerBytes: number) {
     blockCacheBytesMax: share(1 / 8, 512),
     /** Revisions that the key index sorts in one run at start, while the block cache is still empty. */
     restoreRunBytes: share(1 / 16, 256),
+    /** The values of all reboot groups, which are read together: a thousand groups with a full history in 256 MiB. */
+    rebootGroupBytesMax: share(1 / 16, 256),
     /** The merged permissions of the users who have made requests. Above this, they are computed again. */
     grantsCacheBytesMax: share(1 / 64, 64),
     /** Free buffers (reused-memory.ts): at most what some hundred clients with values of 100 KB use at a time. */

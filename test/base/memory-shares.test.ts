@@ -19,6 +19,8 @@ const copies: Record<keyof ReturnType<typeof divideMemory>, number> = {
   storeWriteBufferBytes: 2,
   blockCacheBytesMax: 1,
   restoreRunBytes: 0,
+  // They stay in the heap, and count as data there.
+  rebootGroupBytesMax: 0,
   grantsCacheBytesMax: 1,
   reusedBytesMax: 1,
   logBacklogBytesMax: 1,

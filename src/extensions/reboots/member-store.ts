@@ -19,8 +19,9 @@ import type { Member } from "../../member/contract.js";
 import { deleteOp, putOp } from "../../net/api/lease-keys.js";
 import { isOverQuota, refuseForSpace } from "../../net/api/quota.js";
 import type { RebootStore } from "./reboot-store.js";
-import { isRuleKey, isWaitingKey, type Pair } from "./rules/group.js";
-import { airlockPrefix, RebootDataError } from "./rules/semaphore.js";
+import { keysOf, type Pair } from "./rules/group.js";
+import { quorumPrefix } from "./rules/quorum.js";
+import { airlockPrefix, groupsPrefix, RebootDataError } from "./rules/semaphore.js";
 import type { Change } from "./rules/slots.js";
 
 /** `callerNow` is called for each step, because users may change between two. Errors of the store: StoreError. */
@@ -50,37 +51,34 @@ export function readOwn(read: (caller: Caller) => readonly Pair[]): readonly Pai
 }
 
 /**
- * Reads what this member has, without asking the others. Clients may store anything below the prefix, so it reads only the keys that the
- * rules know, and first takes their size from the index. Errors: StoreError; RebootDataError if they are too large.
+ * Reads what this member has, without asking the others. Clients may store anything below the prefix, so it reads only the `wanted` kinds
+ * of keys, and first takes their size from the index. Errors: StoreError; RebootDataError if they are too large.
  */
 export function readPairs(
   member: Member,
   prefix: string,
   caller: Caller,
-  { withWaiters } = { withWaiters: true },
+  wanted: RegExp = keysOf.everything,
 ): readonly Pair[] {
-  const span = prefixSpan(utf8Bytes(prefix));
-  member.access.keys.checkRange(caller.identity, span);
+  member.access.keys.checkRange(caller.identity, prefixSpan(utf8Bytes(prefix)));
   const { index, revision } = member.keys.names(caller);
   const keys: string[] = [];
-  let bytesLeft = memoryShares.extensionBacklogBytesMax;
-  index.visitUse(intervalOf(span), revision, Number.POSITIVE_INFINITY, (key, { exists, bytes }) => {
-    if (!exists || !(isRuleKey(key) || (withWaiters && isWaitingKey(key)))) return;
-    bytesLeft -= bytes;
-    if (bytesLeft < 0)
-      throw new RebootDataError(`the values below ${prefix} are too large for reboot groups`);
-    keys.push(key);
-  });
+  let bytesLeft = memoryShares.rebootGroupBytesMax;
+  for (const folder of prefix === airlockPrefix ? [groupsPrefix, quorumPrefix] : [prefix]) {
+    const interval = intervalOf(prefixSpan(utf8Bytes(folder)));
+    index.visitUse(interval, revision, Number.POSITIVE_INFINITY, (key, { exists, bytes }) => {
+      if (!exists || !wanted.test(key)) return;
+      bytesLeft -= bytes;
+      if (bytesLeft < 0)
+        throw new RebootDataError(`the values below ${prefix} are too large for reboot groups`);
+      keys.push(key);
+    });
+  }
   return keys.flatMap((key) =>
     member.keys
       .range({ ...wholeRange, key: latin1ToBytes(key), rangeEnd: emptyBytes }, caller)
       .kvs.map((stored) => pairOf(decodeKeyValue(stored))),
   );
-}
-
-/** The same for all keys of airlock except those of waiting machines. */
-export function readWithoutWaiters(member: Member, caller: Caller): readonly Pair[] {
-  return readPairs(member, airlockPrefix, caller, { withWaiters: false });
 }
 
 function pairOf({ key, value, modRevision }: ReturnType<typeof decodeKeyValue>): Pair {

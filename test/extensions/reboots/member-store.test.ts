@@ -1,16 +1,19 @@
 /** If this fails, a member reads every waiting machine, or whatever clients store below the prefix, every two seconds. */
 import { afterEach, expect, test, vi } from "vitest";
 import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
-import { ownServer } from "../../../src/core/auth/caller.js";
+import { type Caller, ownServer } from "../../../src/core/auth/caller.js";
 import type { RangeRequest } from "../../../src/core/mvcc/requests.js";
-import { readOwn, readWithoutWaiters } from "../../../src/extensions/reboots/member-store.js";
-import { recordKey, settingsKey, waitingKey } from "../../../src/extensions/reboots/rules/group.js";
+import { readOwn, readPairs } from "../../../src/extensions/reboots/member-store.js";
+import { keysOf, recordKey, settingsKey, waitingKey } from "../../../src/extensions/reboots/rules/group.js";
 import { machineKey } from "../../../src/extensions/reboots/rules/quorum.js";
 import { airlockKey, airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
 import type { Member } from "../../../src/member/contract.js";
 import { freshStore, put } from "../../core/mvcc/fakes.js";
 
 afterEach(() => fitShares(Number.POSITIVE_INFINITY));
+
+const readWithoutWaiters = (member: Member, caller: Caller) =>
+  readPairs(member, airlockPrefix, caller, keysOf.withoutWaiters);
 
 function memberWith(keys: readonly string[], value: string) {
   const { store } = freshStore();
@@ -38,9 +41,17 @@ test("waiting machines and the keys of other programs are skipped, not read", ()
 });
 
 test("groups that are too large for memory are refused before any is read", () => {
-  Object.assign(memoryShares, { extensionBacklogBytesMax: 2_500 });
+  Object.assign(memoryShares, { rebootGroupBytesMax: 2_500 });
   const { member, pairsRead } = memberWith(["a", "b", "c"].map(airlockKey), "v".repeat(1_000));
   expect(() => readWithoutWaiters(member, ownServer)).toThrow("too large for reboot groups");
   expect(readOwn((caller) => readWithoutWaiters(member, caller))).toEqual([]);
   expect(pairsRead()).toBe(0);
+});
+
+test("without groups, no name of another program's keys is looked at", () => {
+  const { member } = memberWith([`${airlockPrefix}a`, `${airlockPrefix}x`], "");
+  const wanted = /./;
+  const looks = vi.spyOn(wanted, "test");
+  expect(readPairs(member, airlockPrefix, ownServer, wanted)).toEqual([]);
+  expect(looks).not.toHaveBeenCalled();
 });
