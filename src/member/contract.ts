@@ -32,6 +32,7 @@ import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
+import type { DataKind } from "./context.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
 export interface HeaderFields {
@@ -229,8 +230,8 @@ export interface Upkeep {
   alarms(): readonly AlarmRecord[];
   /** The reason why this member has no room for `bytes` more of a client, on its disk or in memory; undefined if it has. */
   shortage(bytes: number): string | undefined;
-  /** The same for a user or a role, which only memory limits. */
-  memoryShortage(): string | undefined;
+  /** The same for memory alone. */
+  memoryShortage(kind: DataKind): string | undefined;
   /** Resolves when the newest compaction has freed its space. */
   compactionFinished(): Promise<void>;
   /** Gives unused space of the store back to the file system. Requests continue meanwhile. */

@@ -18,7 +18,7 @@ import { urlTexts } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { hashAtOnce } from "./password-hasher.js";
-import { leaseBytes, showMemory } from "./process/member-memory.js";
+import { recordBytes, showMemory } from "./process/member-memory.js";
 import { promotionFailureText, showMember } from "./show-metrics.js";
 
 export interface MemberPortsDeps {
@@ -45,7 +45,7 @@ export function memberPorts(
   return {
     ...storage,
     backups: instances.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
-    memoryShortage: () => heap?.shortage,
+    memoryShortage: (kind) => heap?.shortage(kind),
     founders: (own) => bootstrap.founders(own),
     peers: (identity, { feedsEtcd, timers, ...asked }) =>
       new PeerLinks(
@@ -114,14 +114,11 @@ function memberObserver({
           quorumIndex: Math.max(committed, decided),
         };
       };
-      // Each put looks at this number, so it must cost nothing.
-      host.heap?.watch(
-        () => parts.core.state.mvcc.index.live,
-        () => {
-          const { mvcc, leases, auth } = parts.core.state;
-          return mvcc.index.addedKeyBytes + leases.count * leaseBytes + auth.memoryBytes;
-        },
-      );
+      host.heap?.watch({
+        keys: () => parts.core.state.mvcc.index.live,
+        addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
+        recordBytes: () => recordBytes(parts.core),
+      });
       showMemory(registry, parts.core);
     },
     turned: (effects) => {

@@ -41,7 +41,7 @@ const rootPermission: Permission = {
 /** The first one; every cluster begins with it. */
 const firstAuthRevision: Revision = 1;
 
-const userCodec = { encode: encodeUser, decode: decodeUser, listed: ({ roles }: User) => roles.length };
+const userCodec = { encode: encodeUser, listed: ({ roles }: User) => roles.length };
 const roleCodec = {
   encode: encodeRole,
   decode: decodeRole,
@@ -76,8 +76,12 @@ export class AuthStore {
     this.forgetGrants();
     this.isEnabled = records.getState(authRecords.enabled) !== undefined;
     this.currentRevision = decodeRevision(records.getState(authRecords.revision));
-    this.users = new StoredTable(authRecords.users, userCodec, records);
     this.roles = new StoredTable(authRecords.roles, roleCodec, records);
+    const decode = (bytes: Uint8Array): User => {
+      const user = decodeUser(bytes);
+      return { ...user, roles: user.roles.map((role) => this.sharedName(role)) };
+    };
+    this.users = new StoredTable(authRecords.users, { ...userCodec, decode }, records);
     sessions.endAll();
   }
 
@@ -187,7 +191,8 @@ export class AuthStore {
   grantRole(name: string, role: string): void {
     const user = this.requireUser(name);
     if (role !== rootName) this.requireRole(role);
-    if (!user.roles.includes(role)) this.setUser({ ...user, roles: sortedNames([...user.roles, role]) });
+    if (!user.roles.includes(role))
+      this.setUser({ ...user, roles: sortedNames([...user.roles, this.sharedName(role)]) });
   }
 
   /** Errors: InvalidAuthMgmt for root's own role while authentication is on, UserNotFound, RoleNotGranted. */
@@ -216,6 +221,19 @@ export class AuthStore {
       this.users.set({ ...user, roles: user.roles.filter((held) => held !== name) }, this.currentRevision);
     }
     this.changed();
+  }
+
+  /** The holders of a role, without the first ones that take `bytes` of memory. None if the role cannot be deleted. */
+  holdersBeyond(role: string, bytes: number): string[] {
+    if (this.roles.get(role) === undefined || (this.isEnabled && role === rootName)) return [];
+    const names: string[] = [];
+    let bytesLeft = bytes;
+    for (const { name, roles } of this.users.all()) {
+      if (!roles.includes(role)) continue;
+      bytesLeft -= this.users.memoryBytesOf(name);
+      if (bytesLeft < 0) names.push(name);
+    }
+    return names;
   }
 
   /** Replaces the type of a permission for the same range. Errors: PermissionNotGiven, InvalidAuthMgmt, RoleNotFound. */
@@ -258,6 +276,11 @@ export class AuthStore {
 
   roleNames(): readonly string[] {
     return this.roles.names();
+  }
+
+  /** All holders of a role keep the same string. */
+  private sharedName(role: string): string {
+    return this.roles.get(role)?.name ?? role;
   }
 
   private setUser(user: User): void {

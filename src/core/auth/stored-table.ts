@@ -50,6 +50,10 @@ export class StoredTable<Item extends { readonly name: string }> {
     return this.sorted;
   }
 
+  memoryBytesOf(name: string): number {
+    return this.rows.get(name)?.memoryBytes ?? 0;
+  }
+
   *all(): Iterable<Item> {
     for (const { item } of this.rows.values()) yield item;
   }

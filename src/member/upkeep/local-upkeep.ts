@@ -1,12 +1,11 @@
 /** What operators ask one member about itself. */
 
 import type { Revision } from "../../base/brand.js";
-import { processMemory } from "../../base/process-memory.js";
 import type { AlarmRecord } from "../../core/apply/alarms.js";
 import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
-import type { Hashed, PartContext } from "../context.js";
+import type { DataKind, Hashed, PartContext } from "../context.js";
 import type { Asker, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
 import type { Hashes } from "../corruption/hash.js";
 import type { MemberRequests } from "../requests/requests.js";
@@ -62,16 +61,11 @@ export class LocalUpkeep implements Upkeep {
     const { index, revision, compactedRevision } = this.deps.core.state.mvcc;
     // Only a compaction above their revision frees deleted keys. With nothing left to delete, that revision needs one put.
     const needsRevision = compactedRevision === revision && index.hasOnlyTombstones;
-    return (needsRevision ? undefined : this.deps.memoryShortage()) ?? this.deps.headroom.shortage(bytes);
+    return (needsRevision ? undefined : this.memoryShortage("keys")) ?? this.deps.headroom.shortage(bytes);
   }
 
-  memoryShortage(): string | undefined {
-    const { heapLimitBytes } = processMemory;
-    // Keys may fill two thirds of the heap. Many users stop earlier, so that they do not stop all writes.
-    const areMany = this.deps.core.state.auth.memoryBytes > heapLimitBytes / 4;
-    if (areMany && processMemory.heapBytes() > heapLimitBytes / 3)
-      return "the memory for users and roles is nearly full";
-    return this.deps.memoryShortage();
+  memoryShortage(kind: DataKind): string | undefined {
+    return this.deps.memoryShortage(kind);
   }
 
   compactionFinished(): Promise<void> {

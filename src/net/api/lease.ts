@@ -23,7 +23,7 @@ import type { Access, Member } from "../../member/contract.js";
 import { generatedHeader } from "./header.js";
 import { keepAliveMethod } from "./keep-alives.js";
 import { turnOf } from "./long-work.js";
-import { isOverQuota, refuseForSpace } from "./quota.js";
+import { isOverQuota, refuseForSpace, refuseWithoutMemory } from "./quota.js";
 import { type ServiceMethod, type UnaryService, unary } from "./service.js";
 
 export interface LeaseOptions {
@@ -74,7 +74,8 @@ function grantMethod(member: Member, options: LeaseOptions): ServiceMethod {
     needs: { voter: true, caller: "name" },
     effect: "write",
     logged: "each",
-    handle: async ({ ID, TTL }, caller) => {
+    handle: async ({ ID, TTL }, caller, call) => {
+      refuseWithoutMemory(member, call);
       const wanted = { id: ID, ttlSeconds: clampedNumber(TTL) };
       const lease = await grantLease(member, wanted, options, caller);
       return { header: generatedHeader(member), ID: lease.id, TTL: BigInt(lease.ttlSeconds), error: "" };

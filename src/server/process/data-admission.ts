@@ -3,7 +3,10 @@
  * end, and again at each start, because a start loads all keys.
  *
  * A member with a full heap must still be able to delete all its keys at once. That takes memory before a compaction frees
- * any, because each key gets an older revision. So room for that is kept.
+ * any. So room for that is kept.
+ *
+ * Leases, users and roles have no arrays that grow. The room that is kept for their growth goes to the later ones of `dataKinds`, so a
+ * leak of leases stops the leaking connection first, and keys last.
  *
  * What V8 calls used contains garbage. If it seems to be too much, a collection shows how much of it is alive. That
  * collection runs in steps, and keeps the garbage of the requests that are served meanwhile, which can be half of a small heap. So a
@@ -22,20 +25,28 @@ import { processMemory } from "../../base/process-memory.js";
 import { collectInSteps, collectNow } from "../../base/runtime/garbage-collector.js";
 import { sharedInterval } from "../../base/shared-interval.js";
 import { clientMemory } from "../../http2/client-memory.js";
+import { type DataKind, dataKinds } from "../../member/context.js";
 
 const caller = "server/heap";
 const mib = 1024 * 1024;
 const lookIntervalMs = 1_000;
-/** Memory for the first older revision of a key (mvcc/key-leaf.ts): an array of four numbers, and its place. */
-const deletedKeyBytes = 90;
+/** Memory of a tombstone until it is flushed (storage/leveldb/deferred-values.ts): up to 50 bytes, and more for a key with a history. */
+const deletedKeyBytes = 75;
 /** A generous estimate of what a new key needs, with what is kept free for its deletion. */
 const newKeyBytes = 500;
 /** New keys that may fill this part of the limit never cause a look by themselves: each may need a collection. */
 const smallestPart = 1 / 32;
 /** Arrays that grow become half longer than needed. This is also the room for clients. */
 const growthFactor = 1.5;
-/** Up to here, the heap that clients hold stops no write: from here on, their connections are closed instead. */
-const safePart = pressureParts.heap[2];
+/**
+ * The first of `dataKinds` stays below the first part, and the last below the second. Up to the third, what clients hold stops no write:
+ * from there on, their connections are closed instead.
+ */
+const [tightPart, fullPart, safePart] = pressureParts.heap;
+/** Leases, users and roles below this part of the limit are not the cause of a shortage. An administrator may need a new user then. */
+const fewRecordsPart = 3 / 16;
+/** Their estimate may be too high, so it counts up to this part. */
+const recordsPartMax = 0.3;
 /** What a program must have free, as a part of the limit. */
 const programPart = 1 / 4;
 /** After a shortage, the heap must fill no more than this part of the limit before the member accepts data again. */
@@ -43,13 +54,26 @@ const resumeShare = 0.95;
 /** A collection reads the whole heap, so the next one waits a second for each such part of it. */
 const collectedPartBytes = 64 * mib;
 
+/** Each put asks for these numbers, so they must cost nothing. */
+export interface DataSizes {
+  /** Those that exist. */
+  readonly keys: () => number;
+  /** Of all keys that were ever added. */
+  readonly addedKeyBytes: () => number;
+  /** About the memory of leases, users and roles. */
+  readonly recordBytes: () => number;
+}
+
 export class DataAdmission {
-  private reason: string | undefined;
+  /** So many of `dataKinds` are refused, for this reason. */
+  private refusedKinds = 0;
+  private reason = "";
+  /** The code of a member, which does not grow. */
+  private readonly startBytes = getHeapStatistics().used_heap_size;
   private readonly limitBytes = processMemory.heapLimitBytes;
   private looksToCollection = 0;
   private isCollecting = false;
-  private keys = (): number => 0;
-  private addedKeyBytes = (): number => 0;
+  private data: DataSizes = { keys: () => 0, addedKeyBytes: () => 0, recordBytes: () => 0 };
   /** With so much `growth`, the heap is looked at before its next second. */
   private keysAtNextLook = Number.POSITIVE_INFINITY;
 
@@ -59,22 +83,19 @@ export class DataAdmission {
     private readonly logger: Logger,
   ) {}
 
-  /** The reason why the heap has no room for more data; undefined if it has. To be read before data is added. */
-  get shortage(): string | undefined {
+  /** The reason why the heap has no room for more data of this kind; undefined if it has. To be read before data is added. */
+  shortage(kind: DataKind): string | undefined {
     if (this.growth >= this.keysAtNextLook) {
       this.looksToCollection = 0;
       this.look();
     }
-    return this.reason ?? containerShortage();
+    if (kind !== "keys" && this.data.recordBytes() < fewRecordsPart * this.limitBytes) return undefined;
+    return dataKinds.indexOf(kind) < this.refusedKinds ? this.reason : containerShortage();
   }
 
-  /**
-   * Looks at the heap now, and then every second while the member exists. `keys` returns the number of keys that exist, and
-   * `addedKeyBytes` the bytes of all that were ever added, and of leases and users.
-   */
-  watch(keys: () => number, addedKeyBytes: () => number): void {
-    this.keys = keys;
-    this.addedKeyBytes = addedKeyBytes;
+  /** Looks at the heap now, and then every second while the member exists. */
+  watch(data: DataSizes): void {
+    this.data = data;
     this.look();
     // A program may start and stop many members, and nothing here may keep their memory.
     const room = new WeakRef(this);
@@ -87,13 +108,14 @@ export class DataAdmission {
 
   /** In keys. A key may have a megabyte, and then counts as many. */
   private get growth(): number {
-    return this.keys() + this.addedKeyBytes() / newKeyBytes;
+    const { keys, addedKeyBytes, recordBytes } = this.data;
+    return keys() + (addedKeyBytes() + recordBytes()) / newKeyBytes;
   }
 
   private look(): void {
     this.looksToCollection--;
     const usedBytes = getHeapStatistics().used_heap_size;
-    if (this.hasRoom(usedBytes)) {
+    if (this.kindsWithoutRoom(usedBytes) === 0) {
       this.decide(usedBytes);
     } else if (this.looksToCollection <= 0 && !this.isCollecting) {
       this.looksToCollection = Math.ceil(usedBytes / collectedPartBytes);
@@ -109,52 +131,55 @@ export class DataAdmission {
 
   /** In a large heap the pause would be long, and the garbage of one collection is a small part. */
   private needsConfirmation(usedBytes: number): boolean {
-    return this.reason === undefined && !this.hasRoom(usedBytes) && usedBytes <= limits.collectedHeapBytesMax;
+    return this.kindsWithoutRoom(usedBytes) > this.refusedKinds && usedBytes <= limits.collectedHeapBytesMax;
   }
 
-  private hasRoom(aliveBytes: number): boolean {
-    return this.neededBytes(aliveBytes) <= this.limitBytes * (this.reason === undefined ? 1 : resumeShare);
+  private kindsWithoutRoom(aliveBytes: number): number {
+    const limitBytes = (rank: number): number =>
+      this.limitBytes * (rank < this.refusedKinds ? resumeShare : 1);
+    return 1 + dataKinds.findLastIndex((_, rank) => this.neededBytes(aliveBytes, rank) > limitBytes(rank));
   }
 
-  private neededBytes(aliveBytes: number): number {
-    const keys = this.keys();
+  /** `rank`: the position of a kind in `dataKinds`. */
+  private neededBytes(aliveBytes: number, rank: number): number {
+    const keys = this.data.keys();
     // The reserve is meant for what clients hold. Counted twice, the watches of one client would stop the writes of all.
     const dataBytes = Math.max(0, aliveBytes - clientHeapBytes());
     // Calls in progress can take many times their bytes. That ends with them, and their admission bounds it.
-    if (this.owner === "member" && areClientsBusy())
-      return (
-        dataBytes +
-        (growthFactor - 1) * Math.min(dataBytes, newKeyBytes * this.growth) +
-        deletedKeyBytes * keys
-      );
-    const growingBytes = this.owner === "member" ? dataBytes : Math.min(dataBytes, newKeyBytes * keys);
-    const growthBytes = (growthFactor - 1) * growingBytes;
+    const isBusy = this.owner === "member" && areClientsBusy();
+    const growingBytes =
+      this.owner === "member"
+        ? Math.min(dataBytes - this.startBytes, isBusy ? newKeyBytes * this.growth : dataBytes)
+        : Math.min(dataBytes, newKeyBytes * keys);
     const reserveBytes = this.owner === "member" ? 0 : programPart * this.limitBytes;
-    return (
-      Math.max(dataBytes + Math.max(growthBytes, reserveBytes), aliveBytes / safePart) +
-      deletedKeyBytes * keys
-    );
+    const recordBytes = Math.min(this.data.recordBytes(), recordsPartMax * this.limitBytes);
+    const lateness = rank / (dataKinds.length - 1);
+    const sparedBytes = lateness * (growthFactor - 1) * recordBytes;
+    const dataPart = this.owner === "member" ? tightPart + lateness * (fullPart - tightPart) : fullPart;
+    const grownBytes = dataBytes + Math.max((growthFactor - 1) * growingBytes, reserveBytes) - sparedBytes;
+    const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
+    return Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
   }
 
   private decide(aliveBytes: number): void {
-    const hasRoom = this.hasRoom(aliveBytes);
-    const freeBytes = this.limitBytes - this.neededBytes(aliveBytes);
+    const before = this.refusedKinds;
+    const refused = this.kindsWithoutRoom(aliveBytes);
+    this.refusedKinds = refused;
+    const areKeysRefused = refused === dataKinds.length;
+    const freeBytes = this.limitBytes - this.neededBytes(aliveBytes, refused);
     const newKeys = Math.max(freeBytes / 2, this.limitBytes * smallestPart) / newKeyBytes;
-    this.keysAtNextLook = hasRoom ? this.growth + newKeys : Number.POSITIVE_INFINITY;
-    if (hasRoom === (this.reason === undefined)) return;
+    this.keysAtNextLook = areKeysRefused ? Number.POSITIVE_INFINITY : this.growth + newKeys;
+    if (refused === before) return;
+    const keys = this.data.keys();
     const limitMib = Math.round(this.limitBytes / mib);
-    const fields = {
-      keys: this.keys(),
-      "heap-mib": Math.round(aliveBytes / mib),
-      "heap-limit-mib": limitMib,
-    };
-    if (hasRoom) {
-      this.reason = undefined;
+    const fields = { keys, "heap-mib": Math.round(aliveBytes / mib), "heap-limit-mib": limitMib };
+    const full = `the memory for ${areKeysRefused ? "keys" : "leases, users and roles"} is nearly full`;
+    this.reason = `${full}: ${keys} keys, and a heap of at most ${limitMib} MiB`;
+    if (areKeysRefused) this.logger.warn(caller, `${full}; refusing requests that add data`, fields);
+    else if (before === dataKinds.length)
       this.logger.info(caller, "there is free memory again; accepting requests that add data", fields);
-    } else {
-      this.reason = `the memory for keys is nearly full: ${this.keys()} keys, and a heap of at most ${limitMib} MiB`;
-      this.logger.warn(caller, "the memory for keys is nearly full; refusing requests that add data", fields);
-    }
+    else if (before === 0 && this.data.recordBytes() >= fewRecordsPart * this.limitBytes)
+      this.logger.warn(caller, `${full}; refusing connections that add many`, fields);
   }
 }
 

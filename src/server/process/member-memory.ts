@@ -6,7 +6,12 @@ import type { MemberCore } from "../../core/member/core.js";
 import { clientMemory } from "../../http2/client-memory.js";
 
 /** A lease with its countdown and its record. */
-export const leaseBytes = 450;
+const leaseBytes = 450;
+
+/** About the memory of leases, users and roles. */
+export function recordBytes({ state }: Pick<MemberCore, "state">): number {
+  return state.leases.count * leaseBytes + state.auth.memoryBytes;
+}
 
 const usesByLabel = {
   requests: [MemoryUse.Requests, MemoryUse.Streams, MemoryUse.Connections],
@@ -17,7 +22,7 @@ const usesByLabel = {
 
 export function showMemory(registry: MetricRegistry, core: Pick<MemberCore, "state">): void {
   const { gauge, bytesByUse } = clientMemory;
-  const storedBytes = (): number => core.state.leases.count * leaseBytes + core.state.auth.memoryBytes;
+  const storedBytes = (): number => recordBytes(core);
   registry.gauge("quorate_client_memory_budget_bytes").follow(() => {
     gauge.measure();
     return Math.round(clientMemory.usedBytes + storedBytes() + gauge.bytesBelow(Pressure.Full));

@@ -24,6 +24,7 @@ import { turnOf } from "../long-work.js";
 import { refuseWithoutMemory } from "../quota.js";
 import { type ServiceMethod, unary } from "../service.js";
 import type { Passwords } from "./passwords.js";
+import { revokeFromMany } from "./role-deletion.js";
 import type { Tokens } from "./tokens.js";
 
 export interface AuthDeps {
@@ -46,7 +47,7 @@ interface LoggedMethod<Field extends RequestField, Request, Response>
   /** Encodes the request for the log; undefined: as its client did. */
   readonly entry?: GeneratedMessage<Request>;
   /** Makes the request that goes into the log; undefined: it goes as it came. */
-  readonly prepare?: (request: Request, call: CallContext) => Promise<Request>;
+  readonly prepare?: (request: Request, call: CallContext, caller: Caller) => Promise<Request>;
   readonly answer: (result: ResultOf<Field>, header: ResponseHeader) => Response;
   /** Of a change: etcd's message for the log of the server, and its fields. Never a secret. */
   readonly says?: string;
@@ -69,12 +70,12 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
       logged: method.says === undefined ? "refusals" : "each",
       about: method.about,
       handle: async (request, caller, call) => {
-        const prepared = method.prepare === undefined ? request : await method.prepare(request, call);
+        const prepared = method.prepare === undefined ? request : await method.prepare(request, call, caller);
         const body = entry.encode(prepared).finish();
         if (method.adds?.(prepared)) {
           // It is kept encoded and decoded, and counts only when it is applied.
           if (body.length >= limits.turnBytesMin) await turnOf(call, 3 * body.length);
-          refuseWithoutMemory(member);
+          refuseWithoutMemory(member, call, body.length);
         }
         const result = await member.requests.propose(method.field, body, caller);
         if (method.says !== undefined)
@@ -86,7 +87,7 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
   return [
     ...stateMethods(logged),
     ...userMethods(logged, deps),
-    ...roleMethods(logged),
+    ...roleMethods(logged, deps),
     authenticateMethod(deps),
   ];
 }
@@ -199,7 +200,7 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
   ];
 }
 
-function roleMethods(logged: Logged): readonly ServiceMethod[] {
+function roleMethods(logged: Logged, { member }: AuthDeps): readonly ServiceMethod[] {
   return [
     logged("roleAdd", {
       json: ["auth/role/add"],
@@ -223,6 +224,7 @@ function roleMethods(logged: Logged): readonly ServiceMethod[] {
     logged("roleDelete", {
       json: ["auth/role/delete"],
       field: RequestField.AuthRoleDelete,
+      prepare: (request, _call, caller) => revokeFromMany(member, request.role, caller).then(() => request),
       answer: onlyHeader,
       says: "deleted a role",
       fields: ({ role }) => ({ "role-name": role }),
