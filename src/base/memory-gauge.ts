@@ -27,7 +27,7 @@ export interface MemorySource {
 const freeBytesPerNoted = 512;
 const notedBytesMin = 32 * 1024;
 const notedBytesMax = 4 * 1024 * 1024;
-/** Pauses between collections, as multiples of their own. V8 ends a process whose nearly full heap is collected 60 % of the time. */
+/** The rest after a collection, as a multiple of its pause. Only memory that is about to run out (`hasGrown`) cuts it short. */
 const confirmingRest = 4;
 const repeatingRest = 20;
 const repeatingRestMsMin = 500;
@@ -72,7 +72,7 @@ export class MemoryGauge {
   private bytesToMeasurement = 0;
   /** What the last collection found. */
   private confirmed: Pressure = Pressure.None;
-  private collection = { endedMs: Number.NEGATIVE_INFINITY, pauseMs: 0 };
+  private collection = { endedMs: Number.NEGATIVE_INFINITY, pauseMs: 0, heapBytes: 0 };
   private isCollecting = false;
 
   constructor(
@@ -94,13 +94,13 @@ export class MemoryGauge {
 
   measure(): void {
     this.read(false);
-    if (this.isCollecting || !this.isCollectionDue()) return;
-    this.isCollecting = true;
-    this.source.collect((pauseMs) => {
-      this.isCollecting = false;
-      this.collection = { endedMs: this.source.nowMs(), pauseMs };
-      this.read(true);
-    });
+    if (this.isCollectionDue()) this.collect();
+  }
+
+  /** The heap without garbage. It is collected now, unless that has just been done. */
+  liveHeapBytes(): number {
+    if (this.hasRested(confirmingRest)) this.collect();
+    return this.collection.heapBytes;
   }
 
   /** Much memory was given up, so the last collection proves nothing. */
@@ -123,6 +123,22 @@ export class MemoryGauge {
     return Math.max(this.heap.pressure, this.resident.pressure) as Pressure;
   }
 
+  /** Nothing else pauses the process for a collection. */
+  private collect(): void {
+    if (this.isCollecting) return;
+    this.isCollecting = true;
+    this.source.collect((pauseMs) => {
+      this.isCollecting = false;
+      this.read(true);
+      this.collection = { endedMs: this.source.nowMs(), pauseMs, heapBytes: this.heap.bytes };
+    });
+  }
+
+  private hasRested(pauses: number, msMin = 0): boolean {
+    const { endedMs, pauseMs } = this.collection;
+    return this.source.nowMs() - endedMs >= Math.max(pauses * pauseMs, msMin);
+  }
+
   private read(isCollected: boolean): void {
     this.heap.set(this.source.heapBytes(), isCollected);
     this.resident.set(this.source.residentBytes(), isCollected);
@@ -139,9 +155,7 @@ export class MemoryGauge {
     if (resident.pressure >= Pressure.Tight && resident.hasGrown) return true;
     if (measured < Pressure.Full) return false;
     if (resident.pressure < Pressure.Critical && !this.needsProof()) return false;
-    const { endedMs, pauseMs } = this.collection;
-    const restedMs = this.source.nowMs() - endedMs;
-    if (measured > confirmed) return heap.hasGrown || restedMs >= confirmingRest * pauseMs;
-    return restedMs >= Math.max(repeatingRest * pauseMs, repeatingRestMsMin);
+    if (measured > confirmed) return heap.hasGrown || this.hasRested(confirmingRest);
+    return this.hasRested(repeatingRest, repeatingRestMsMin);
   }
 }

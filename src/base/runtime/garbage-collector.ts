@@ -32,8 +32,12 @@ export function garbageCollector(): () => void {
 /**
  * Returns V8's `gc`. Without options it frees all garbage before it returns, which pauses the process and discards compiled code.
  * That is for exact figures: a collection in steps keeps whatever was allocated while it ran.
+ *
+ * V8 ends a process after four collections in close succession that leave 80 % of the heap in use. Near the limit its own follow that
+ * closely, within half a second: before memory can be confirmed as full and given up. So from now on only a full heap ends the process.
  */
 export function exposedCollector(): (options?: { readonly type: "minor" }) => void {
+  setFlagsFromString("--no-detect-ineffective-gcs-near-heap-limit");
   setFlagsFromString("--expose-gc");
   return runInNewContext("gc");
 }

@@ -22,7 +22,7 @@ import { limits, pressureParts } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { MemoryUse } from "../../base/memory-budget.js";
 import { processMemory } from "../../base/process-memory.js";
-import { collectInSteps, collectNow } from "../../base/runtime/garbage-collector.js";
+import { collectInSteps } from "../../base/runtime/garbage-collector.js";
 import { sharedInterval } from "../../base/shared-interval.js";
 import { clientMemory } from "../../http2/client-memory.js";
 import { type DataKind, dataKinds } from "../../member/context.js";
@@ -123,8 +123,8 @@ export class DataAdmission {
       this.isCollecting = true;
       collectInSteps(() => {
         this.isCollecting = false;
-        if (this.needsConfirmation(getHeapStatistics().used_heap_size)) collectNow();
-        this.decide(getHeapStatistics().used_heap_size);
+        const leftBytes = getHeapStatistics().used_heap_size;
+        this.decide(this.needsConfirmation(leftBytes) ? clientMemory.gauge.liveHeapBytes() : leftBytes);
       });
     }
   }
