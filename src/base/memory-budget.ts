@@ -97,7 +97,7 @@ export class MemoryBudget {
   /** Measures, closes connections if it must, and passes turns on. */
   look(): void {
     this.gauge.measure();
-    if (this.pressure === Pressure.Critical) this.evictLargest();
+    this.evictLargest();
     this.turns.pass();
     this.lookSoon();
   }
@@ -105,7 +105,10 @@ export class MemoryBudget {
   // The methods from here on are for accounts.
 
   note(bytes: number): void {
-    if (this.gauge.note(bytes)) this.lookSoon();
+    if (!this.gauge.note(bytes)) return;
+    // A timer would wait until all sockets have been read.
+    this.evictLargest();
+    this.lookSoon();
   }
 
   lookSoon(): void {
@@ -128,6 +131,7 @@ export class MemoryBudget {
   }
 
   private evictLargest(): void {
+    if (this.pressure !== Pressure.Critical) return;
     const large = [...this.accounts].filter(({ heldBytes }) => heldBytes > limits.largeAccountBytes);
     let leftBytes = this.limitBytes * evictedPart;
     for (const account of large.sort((a, b) => b.heldBytes - a.heldBytes)) {

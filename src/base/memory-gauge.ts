@@ -103,10 +103,10 @@ export class MemoryGauge {
     return this.collection.heapBytes;
   }
 
-  /** Much memory was given up, so the last collection proves nothing. */
+  /** Much memory was given up, so only the next collection can show that it is still critical. */
   doubt(): void {
-    this.confirmed = Pressure.None;
-    this.pressure = Math.min(this.pressure, Pressure.Tight) as Pressure;
+    this.confirmed = Pressure.Full;
+    this.pressure = Pressure.Full;
   }
 
   /** What may be added before the pressure is reached. */

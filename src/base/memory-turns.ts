@@ -1,6 +1,6 @@
 /**
- * Large work takes turns: as much runs at once as there is room for, and always at least one job. Connections are served round robin,
- * and the jobs of one connection in their order.
+ * Large work takes turns: as much runs at once as there is room for, and always at least one job. Connections get equal shares
+ * of bytes (fair queueing), so a small job does not wait for the large ones of all others. The jobs of one connection keep their order.
  *
  * A job may wait for a lock, a quorum or a slow client while it has its turn. So a turn expires: by then the memory that the job
  * has taken is part of the measurement. No job can keep the others waiting for ever.
@@ -18,11 +18,19 @@ interface Waiting {
   readonly begin: () => void;
 }
 
+interface Queue {
+  readonly jobs: Map<object, Waiting>;
+  /** The value of `sharedBytes` from which its first job is next. */
+  dueBytes: number;
+}
+
 export class MemoryTurns {
   /** The oldest first. */
   private readonly running = new Map<object, { readonly bytes: number; readonly untilMs: number }>();
   private runningBytes = 0;
-  private readonly queues = new Map<TurnTaker, Map<object, Waiting>>();
+  private readonly queues = new Map<TurnTaker, Queue>();
+  /** What a connection that always waits has got so far. */
+  private sharedBytes = 0;
   private readonly takers = new Map<object, TurnTaker>();
   private backedUpFromMs = 0;
 
@@ -41,16 +49,17 @@ export class MemoryTurns {
       this.run(job, bytes);
       return undefined;
     }
-    const queue = this.queues.get(taker) ?? new Map<object, Waiting>();
-    if (!queue.has(job)) {
+    const queue = this.queues.get(taker) ?? { jobs: new Map(), dueBytes: this.sharedBytes + bytes };
+    if (!queue.jobs.has(job)) {
       let begin = (): void => {};
       const turn = new Promise<void>((resolve) => {
         begin = resolve;
       });
-      this.queues.set(taker, queue.set(job, { bytes, turn, begin }));
+      queue.jobs.set(job, { bytes, turn, begin });
+      this.queues.set(taker, queue);
       this.takers.set(job, taker);
     }
-    return queue.get(job)!.turn;
+    return queue.jobs.get(job)!.turn;
   }
 
   /** The job is over. If it was waiting, its promise resolves. */
@@ -65,16 +74,26 @@ export class MemoryTurns {
     if (!this.hasWaiting) return;
     const nowMs = this.deps.nowMs();
     for (const [job, { untilMs }] of this.running) if (untilMs <= nowMs) this.stop(job);
-    for (const [taker, queue] of this.queues) {
-      if (taker.isBackedUp && nowMs < this.backedUpFromMs) continue;
-      const [job, { bytes }] = queue.entries().next().value!;
+    for (let taker = this.next(nowMs); taker !== undefined; taker = this.next(nowMs)) {
+      const queue = this.queues.get(taker)!;
+      const [job, { bytes }] = queue.jobs.entries().next().value!;
       if (!this.hasRoom(bytes)) return;
       // It may not read one stream because it waits for another.
       if (taker.isBackedUp) this.backedUpFromMs = nowMs + limits.backedUpTurnMs;
       this.run(job, bytes);
       this.dequeue(taker, job);
-      if (this.queues.delete(taker)) this.queues.set(taker, queue);
+      this.sharedBytes = Math.max(this.sharedBytes, queue.dueBytes);
+      queue.dueBytes = this.sharedBytes + (queue.jobs.values().next().value?.bytes ?? 0);
     }
+  }
+
+  private next(nowMs: number): TurnTaker | undefined {
+    let [next, nextBytes]: [TurnTaker | undefined, number] = [undefined, Number.POSITIVE_INFINITY];
+    for (const [taker, { dueBytes }] of this.queues) {
+      if (dueBytes < nextBytes && (nowMs >= this.backedUpFromMs || !taker.isBackedUp))
+        [next, nextBytes] = [taker, dueBytes];
+    }
+    return next;
   }
 
   private hasRoom(bytes: number): boolean {
@@ -93,10 +112,10 @@ export class MemoryTurns {
   }
 
   private dequeue(taker: TurnTaker, job: object): void {
-    const queue = this.queues.get(taker)!;
-    queue.get(job)!.begin();
-    queue.delete(job);
+    const { jobs } = this.queues.get(taker)!;
+    jobs.get(job)!.begin();
+    jobs.delete(job);
     this.takers.delete(job);
-    if (queue.size === 0) this.queues.delete(taker);
+    if (jobs.size === 0) this.queues.delete(taker);
   }
 }

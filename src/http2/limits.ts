@@ -46,8 +46,8 @@ export const http2Limits = {
   streamBytes: 2 * kib,
   /** An HTTP request may be answered at once with so much, as that for the metrics is. */
   httpAnswerBytes: 256 * kib,
-  /** Requests of an HTTP/1.1 connection that wait behind the running one. With more, its socket is not read. */
-  pipelinedRequestsMax: 16,
+  /** Requests of an HTTP/1.1 connection that run or wait. With more, its socket is not read. */
+  pipelinedRequestsMax: 2,
 
   // WebSockets
   /** The longest message may come in fragments of this size, which is that of Go's clients. More fragments close the WebSocket. */

@@ -10,7 +10,7 @@ import { withSharedReads } from "../base/runtime/shared-reads.js";
 import { setTimeout } from "../base/timers.js";
 import { fairInterval, fairTimeout } from "./fair-timer.js";
 import { HeldBack } from "./held-back.js";
-import { Http1Requests } from "./http1-requests.js";
+import { paceRequests, serveInOrder } from "./http1-requests.js";
 import { http2Limits } from "./limits.js";
 import {
   countConnection,
@@ -42,7 +42,6 @@ export class GrpcServer {
   private readonly http1: HttpServer;
   /** The answers of HTTP/1.1 that are not complete. */
   private readonly http1Answers = new Set<ServerResponse>();
-  private readonly http1Requests = new Http1Requests();
   private readonly listener: Server;
   /** Gets the TLS connections of `listener`. */
   private readonly tls: ServerTls | undefined;
@@ -68,12 +67,13 @@ export class GrpcServer {
         ...upgradeOnlyToWebSockets,
       },
       (request, response) =>
-        this.http1Requests.serve(request, response, () =>
+        serveInOrder(request, response, () =>
           this.guarded(request.socket, () => options.http(request, response)),
         ),
     );
     // Before the handler, which may answer at once.
     this.http1.prependListener("request", (_request, response) => this.noteAnswer(response));
+    this.http1.on("connection", paceRequests);
     watchIdleConnections(this.http1);
     offerWebSockets(this.http1, (error, socket) => this.closeAfter(error, socket));
     const refusal = `rejected connection on ${options.endpoint} endpoint`;
@@ -107,7 +107,6 @@ export class GrpcServer {
     const shortestMs = Math.min(keepaliveIntervalMs, keepaliveTimeoutMs, http2Limits.handshakeTimeoutMs);
     this.stopSweeps = fairInterval(Math.max(10, Math.min(1000, shortestMs / 4)), (nowMs) => {
       for (const { connection } of this.sessions) connection.sweep(nowMs);
-      this.http1Requests.sweep();
     });
     const bound = listener.address();
     return { port: typeof bound === "object" && bound !== null ? bound.port : 0 };
@@ -252,7 +251,6 @@ export class GrpcServer {
   private openHttp1(socket: Socket): void {
     this.admit(socket, () => socket.destroy());
     this.http1.emit("connection", socket);
-    this.http1Requests.watch(socket);
   }
 
   /** Opens the memory account of a client. */

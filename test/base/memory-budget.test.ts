@@ -92,10 +92,10 @@ test("memory that cannot be refused closes the largest holder, and no second one
   const [large, other] = [open("large"), open("other")];
   hold(other, 20 * mib);
   hold(large, 70 * mib);
-  memory.timeMs += 1_000;
-  budget.look();
   memory.live.heap -= 70 * mib;
   memory.garbageBytes = 70 * mib;
+  budget.look();
+  memory.timeMs += 1_000;
   budget.look();
   await Promise.resolve();
   expect([evicted, large.isRefused, other.isRefused]).toEqual([["large"], true, false]);
@@ -115,9 +115,9 @@ test("while memory is critical, a new connection is accepted, and closes one tha
 function jobs(memory: FakeMemory) {
   const begun: string[] = [];
   const byName = new Map<string, object>();
-  const ask = (account: MemoryAccount, name: string): void => {
+  const ask = (account: MemoryAccount, name: string, bytes = 5 * mib): void => {
     byName.set(name, {});
-    void Promise.resolve(account.turn(byName.get(name)!, 5 * mib)).then(() => begun.push(name));
+    void Promise.resolve(account.turn(byName.get(name)!, bytes)).then(() => begun.push(name));
   };
   return { begun, ask, end: (name: string) => memory.budget.turns.end(byName.get(name)!) };
 }
@@ -136,6 +136,17 @@ test("large work takes turns by connection, and a job that hangs holds up the ot
   budget.look();
   await Promise.resolve();
   expect(begun.at(-1)).toBe("g3");
+});
+
+test("a small job does not wait for the large ones of many connections, and does not starve them", async () => {
+  const { memory, open } = heapOf100();
+  const { begun, ask, end } = jobs(memory);
+  for (const name of ["a", "b", "c"]) ask(open(), name);
+  const modest = open();
+  for (const name of ["m1", "m2", "m3"]) ask(modest, name, 2 * mib);
+  for (const name of ["a", "m1", "m2"]) end(name);
+  await Promise.resolve();
+  expect(begun).toEqual(["a", "m1", "m2", "b"]);
 });
 
 test("a client that does not read is slowed first, but does not wait for ever", async () => {

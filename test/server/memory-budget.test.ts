@@ -182,6 +182,24 @@ test("an HTTP/1.1 connection gets its next answer when it has read the last one"
   expect(await started()).toBe(before + 1);
 });
 
+test("pipelines of more requests than the heap holds stay unparsed", async () => {
+  const watch = post("watch", { create_request: { key: btoa("k") } });
+  const requests = watch + "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n".repeat(1_500);
+  const sockets = await Promise.all(Array.from({ length: 64 }, rawSocket));
+  for (const socket of sockets) socket.write(requests);
+  await Promise.all(sockets.map((socket) => once(socket, "readable")));
+  expect(await metric('used_bytes{use="requests"}')).toBeLessThan(8 * 2 ** 20);
+});
+
+test("long heads take turns, and all are answered", async () => {
+  const sockets = await Promise.all(Array.from({ length: 12 }, rawSocket));
+  for (const socket of sockets) socket.write(`GET /version HTTP/1.1\r\nHost: a\r\nA: ${"x".repeat(1e6)}`);
+  await until(async () => (await metric('used_bytes{use="requests"}')) > 4 * 2 ** 20);
+  const answers = sockets.map((socket) => once(socket, "data"));
+  for (const socket of sockets) socket.write("\r\n\r\n");
+  for (const answer of await Promise.all(answers)) expect(String(answer)).toContain("HTTP/1.1 200");
+});
+
 test("all requests of a long pipeline are answered", async () => {
   const socket = await rawSocket();
   socket.write(`GET /version HTTP/1.1\r\nHost: a\r\nCookie: ${"x".repeat(1_000)}\r\n\r\n`.repeat(500));
