@@ -39,7 +39,9 @@ function repeat(target: FloodTarget, port: number, request: Buffer | string, ope
   const sockets = Array.from({ length: connections }, () => connect(port, "127.0.0.1").on("error", () => {}));
   for (const socket of sockets) (reads ? socket.resume() : socket.pause()).write(all);
   return () => {
-    for (const socket of sockets) socket.destroy();
+    // A FIN would wait behind the requests that the member has not read.
+    for (const socket of sockets)
+      socket.connecting || socket.destroyed ? socket.destroy() : socket.resetAndDestroy();
   };
 }
 

@@ -35,6 +35,8 @@ export interface GreedyOptions {
   /** Bursts for each method. Those that work with keys get `keyBursts`. */
   readonly bursts: number;
   readonly keyBursts: number;
+  /** Calls of the largest burst of a method that does not work with keys. */
+  readonly callsMax: number;
   /** Bytes of all requests of a burst, and the time after which the next one begins. */
   readonly burstBytes: number;
   readonly burstMs: number;
@@ -55,6 +57,7 @@ const methods = [...schema].flatMap((type) => (type.kind === "service" ? type.me
 const needsAdministrator = /^(User|Role|Hash|Snapshot)/;
 const worksWithKeys = /\.(KV|Watch)$/;
 
+const keyCallsMax = 3_000;
 const attemptsMax = 10;
 /** Invalid requests are refused sooner. */
 const probeMs = 200;
@@ -67,7 +70,7 @@ export const greedy: Scenario = {
     log(`seed ${seed}`);
     const data = { heapMib: 153, smallKeys: 40_000, largeKeys: 64 };
     const load = { bursts: rounds, keyBursts: 10 * rounds, burstBytes: 96 * 2 ** 20, burstMs: 1_000 };
-    return runGreedy(binary, { ...data, ...load, seed, members, log });
+    return runGreedy(binary, { ...data, ...load, callsMax: keyCallsMax, seed, members, log });
   },
 };
 
@@ -138,7 +141,7 @@ async function overload(
         await repeated(isOverload, () => refill(root, options));
       }
       const { token } = needsAdministrator.test(method.name) ? root : greedyUser;
-      const burst = await legalBurst(member, () => drawBurst(random, method, token, options.burstBytes));
+      const burst = await legalBurst(member, () => drawBurst(random, method, token, options));
       const crowd = new Crowd(member.url(""), burst);
       // The burst before this one still holds its memory.
       if (crowds.push(crowd) > 2) crowds.shift()!.close();
@@ -209,10 +212,16 @@ async function legalBurst(member: RunningMember, draw: () => Burst): Promise<Bur
   }
 }
 
-function drawBurst(random: Random, method: DescMethod, token: string, burstBytes: number): Burst {
+function drawBurst(
+  random: Random,
+  method: DescMethod,
+  token: string,
+  { burstBytes, callsMax }: GreedyOptions,
+): Burst {
   const shape = new RequestShape(method.input, random);
   const fitting = Math.ceil(burstBytes / (shape.next().length + 1));
-  const calls = Math.min(pick(random, [8, 200, 3_000]), fitting);
+  const many = worksWithKeys.test(method.parent.typeName) ? keyCallsMax : callsMax;
+  const calls = Math.min(pick(random, [8, 200, many]), fitting);
   const requests =
     method.methodKind === "bidi_streaming" ? Math.floor(Math.min(fitting, 150_000) / calls) : 1;
   const connections = Math.min(calls, pick(random, [1, 8, 64]));

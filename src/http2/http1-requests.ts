@@ -6,6 +6,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { type MemoryAccount, MemoryUse, Tally } from "../base/memory-budget.js";
 import { parseInSteps } from "../base/runtime/http1-steps.js";
+import { sharedInterval, sharedIntervalMs } from "../base/shared-interval.js";
 import { clientMemory } from "./client-memory.js";
 import { http2Limits } from "./limits.js";
 import { accountOf } from "./open-connections.js";
@@ -33,6 +34,7 @@ class Pipeline {
   private headBytes = 0;
   private readonly head: Tally;
   private headTurn: "none" | "awaited" | "given" = "none";
+  private stopProbes: (() => void) | undefined;
 
   constructor(private readonly socket: Socket) {
     this.account = accountOf(socket);
@@ -46,9 +48,14 @@ class Pipeline {
   }
 
   mayParse(bytes: number): boolean {
+    if (this.socket.destroyed) return false;
+    if (this.isLong) {
+      this.stopProbes ??= sharedInterval(sharedIntervalMs, () => this.probe());
+      return false;
+    }
     if (this.reading?.complete === false) return true;
     this.reading = undefined;
-    if (this.socket.destroyed || this.isLong || this.headWaits()) return false;
+    if (this.headWaits()) return false;
     // Empty lines between requests have no limit, and take no memory.
     this.headBytes = Math.min(this.headBytes + bytes, http2Limits.http1HeadBytesMax);
     this.head.set(this.headBytes);
@@ -77,6 +84,15 @@ class Pipeline {
 
   private get isLong(): boolean {
     return this.requests.length > http2Limits.pipelinedRequestsMax;
+  }
+
+  /** Only a write shows that a connection that is not read was reset, and a watch may have nothing to send. */
+  private probe(): void {
+    const { socket } = this;
+    if (!this.isLong || !socket.writable) {
+      this.stopProbes!();
+      this.stopProbes = undefined;
+    } else if (socket.writableLength === 0) socket.write("");
   }
 
   private headWaits(): boolean {

@@ -182,13 +182,14 @@ test("an HTTP/1.1 connection gets its next answer when it has read the last one"
   expect(await started()).toBe(before + 1);
 });
 
-test("pipelines of more requests than the heap holds stay unparsed", async () => {
+test("pipelines of more requests than the heap holds stay unparsed, and end with their clients", async () => {
   const watch = post("watch", { create_request: { key: btoa("k") } });
-  const requests = watch + "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n".repeat(1_500);
+  const others = [watch, "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n"];
   const sockets = await Promise.all(Array.from({ length: 64 }, rawSocket));
-  for (const socket of sockets) socket.write(requests);
+  sockets.forEach((socket, at) => void socket.write(watch + others[at % 2]!.repeat(5_000)));
   await Promise.all(sockets.map((socket) => once(socket, "readable")));
   expect(await metric('used_bytes{use="requests"}')).toBeLessThan(8 * 2 ** 20);
+  for (const socket of sockets) socket.resetAndDestroy();
 });
 
 test("long heads take turns, and all are answered", async () => {
