@@ -79,11 +79,7 @@ export class MemoryGroup {
 async function findParent(): Promise<{ readonly parent: string; readonly version: Version }> {
   const groups = await readFile("/proc/self/cgroup", "utf8");
   const [, old] = /^\d+:memory:(.*)$/m.exec(groups) ?? [];
-  if (old !== undefined) {
-    // A container may see a path outside of it; its own group is at the root then.
-    const own = join(root, "memory", old);
-    return { parent: existsSync(own) ? own : join(root, "memory"), version: v1 };
-  }
+  if (old !== undefined) return { parent: join(root, "memory", old), version: v1 };
   const [, unified = "/"] = /^0::(.*)$/m.exec(groups) ?? [];
   return { parent: join(root, dirname(unified)), version: v2 };
 }
