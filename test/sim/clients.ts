@@ -4,6 +4,7 @@
  * are in watch-clients.ts, those with leases in lease-clients.ts.
  */
 
+import type { ProposalWindow } from "../../src/member/requests/proposal-window.js";
 import { bytesToLatin1, latin1ToBytes } from "../../src/base/bytes.js";
 import { DamageError, isStoreError, StoreError, storeError } from "../../src/base/etcd/errors.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
@@ -265,19 +266,21 @@ interface Asked {
 
 /** Runs `call`, and reports the id of the request that it proposes. The proposal must be made synchronously. */
 export function withProposal<Value>(
-  { driver }: Running,
+  { requests }: Running,
   proposed: (id: bigint) => void,
   call: () => Value,
 ): Value {
-  const { push } = driver;
-  driver.push = (event) => {
-    if (event.type === "propose") proposed(event.id);
-    push.call(driver, event);
+  // A request may wait in the window, so the core need not get it in this call.
+  const { window } = requests as unknown as { readonly window: ProposalWindow };
+  const { add } = window;
+  window.add = (id, data) => {
+    proposed(id);
+    add.call(window, id, data);
   };
   try {
     return call();
   } finally {
-    driver.push = push;
+    window.add = add;
   }
 }
 
