@@ -47,6 +47,8 @@ export const processMemory = {
   ),
   // The client loads this file too, also under Bun and Deno, which lack parts of Node.js.
   containerBytes: Math.min(totalmem(), process.constrainedMemory?.() || Number.POSITIVE_INFINITY),
+  /** Stored data that other threads keep a copy of. Their heaps cannot be collected from here, so they count it themselves. */
+  copiedBytes: 0,
   heapBytes() {
     let bytes = 0;
     for (const { space_name, space_used_size } of v8.getHeapSpaceStatistics())

@@ -234,7 +234,7 @@ Go's clientv3 gets \`there is no connection available\` instead, after which it 
 | events for a client that does not read | they stay in the history |
 | the events of one revision | above ${percent(member.watchKeptHeapPart)} of the heap, they are read from the store while they are sent; the watch gets one response, or fragments |
 | a transaction, at ${member.txnOpBytes} bytes for each operation plus the values that it keeps | half of the heap; beyond it ResourceExhausted: \`the transaction is too large for the memory of this member\` |
-| keys, leases, users and roles | see Data above. A connection that keeps adding leases, users or roles is refused first, then other connections that add them, and keys last |
+| keys, leases, users and roles | see Data above. A connection that keeps adding leases, users or roles is refused first, then other connections that add them, and keys last. DNS records count with their values |
 | the deletion of a role | if its holders take more than a quarter of the heap, the role is first revoked from them one by one. After a failure, delete it again |
 | the values of all reboot groups | 10 MiB in a container of 256 MiB, up to 256 MiB; beyond it, their metrics and the warnings about overdue machines are missing |
 | the log in memory | 20 MiB there, up to 256 MiB; beyond it, a lagging follower gets a snapshot |
@@ -248,7 +248,7 @@ Go's clientv3 gets \`there is no connection available\` instead, after which it 
   connections that each send a megabyte of headers at once exhaust a container of 256 MB.
 - The socket buffers of the kernel, which cgroup v2 counts for the container.
 - Data that another member with more memory has accepted. Give all members the same.
-- The copy of the DNS records in their thread. Only a critical container stops writes then, and leaves little room to delete them.
+- The DNS records, which are in memory twice while a member reads them all again, as after a snapshot.
 - The memory of an embedding program.
 
 \`quorate_client_memory_used_bytes\` is a rough account that only chooses whom to slow down: a watch counts as ${member.watchBytes} bytes plus its keys, a call

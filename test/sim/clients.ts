@@ -4,7 +4,6 @@
  * are in watch-clients.ts, those with leases in lease-clients.ts.
  */
 
-import type { ProposalWindow } from "../../src/member/requests/proposal-window.js";
 import { bytesToLatin1, latin1ToBytes } from "../../src/base/bytes.js";
 import { DamageError, isStoreError, StoreError, storeError } from "../../src/base/etcd/errors.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
@@ -12,6 +11,7 @@ import type { Caller } from "../../src/core/auth/caller.js";
 import { decodeKeyValue } from "../../src/core/mvcc/key-value.js";
 import type { RangeResult } from "../../src/core/mvcc/range-result.js";
 import { type RangeRequest, wholeRange } from "../../src/core/mvcc/requests.js";
+import type { ProposalWindow } from "../../src/member/requests/proposal-window.js";
 import { type ClientChecks, checkRead, type OpenWrite } from "./client-checks.js";
 import type { Coverage } from "./coverage.js";
 import { Dice } from "./dice.js";

@@ -8,6 +8,7 @@ import { Worker } from "node:worker_threads";
 import type { LeaseId } from "../../base/brand.js";
 import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
+import { processMemory } from "../../base/process-memory.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 import type { FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
@@ -30,6 +31,8 @@ export class DnsThread {
   private stopped = false;
   /** Of the changes that the thread has not applied yet. */
   private waitingBytes = 0;
+  /** Of the thread's copy of the records. */
+  private recordBytes = 0;
   private hasRoom: () => void = () => {};
 
   private readonly metrics: MetricRegistry<typeof dnsMetrics>;
@@ -70,6 +73,8 @@ export class DnsThread {
     this.feed?.stop();
     this.hasRoom();
     await this.worker?.terminate();
+    processMemory.copiedBytes -= this.recordBytes;
+    this.recordBytes = 0;
   }
 
   private restart(error: unknown): void {
@@ -85,6 +90,8 @@ export class DnsThread {
   private receive(message: FromDnsWorker): void {
     switch (message.kind) {
       case "applied":
+        processMemory.copiedBytes += message.recordBytes - this.recordBytes;
+        this.recordBytes = message.recordBytes;
         this.waitingBytes -= message.bytes;
         if (this.waitingBytes <= dnsLimits.waitingBytesMax) this.hasRoom();
         return;

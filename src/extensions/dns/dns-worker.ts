@@ -16,7 +16,7 @@ export type ToDnsWorker =
 export type FromDnsWorker =
   | { readonly kind: "listening" }
   | { readonly kind: "refused"; readonly error: object }
-  | { readonly kind: "applied"; readonly bytes: number }
+  | { readonly kind: "applied"; readonly bytes: number; readonly recordBytes: number }
   /** Numbers of answers since the last such message, by response code. */
   | { readonly kind: "answered"; readonly counts: ReadonlyMap<number, number> }
   | { readonly kind: "problem"; readonly problem: Problem }
@@ -40,7 +40,8 @@ port.on("message", (message: ToDnsWorker) => {
     return;
   }
   answerer.apply(message);
-  if (message.kind === "changes") send({ kind: "applied", bytes: changeBytes(message.changes) });
+  if (message.kind === "changes")
+    send({ kind: "applied", bytes: changeBytes(message.changes), recordBytes: answerer.records.bytes });
 });
 
 const answered = new Map<number, number>();

@@ -48,6 +48,11 @@ export class Records {
     return this.current;
   }
 
+  /** About their memory. */
+  get bytes(): number {
+    return (this.loading ?? this.current)?.bytes ?? 0;
+  }
+
   apply(message: FeedMessage): void {
     switch (message.kind) {
       case "start":

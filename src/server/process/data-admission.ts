@@ -158,7 +158,9 @@ export class DataAdmission {
     const dataPart = this.owner === "member" ? tightPart + lateness * (fullPart - tightPart) : fullPart;
     const grownBytes = dataBytes + Math.max((growthFactor - 1) * growingBytes, reserveBytes) - sparedBytes;
     const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
-    return Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
+    // The limit of a member's heap stands for its container, which other threads share.
+    const copiedBytes = this.owner === "member" ? processMemory.copiedBytes : 0;
+    return Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys + copiedBytes;
   }
 
   private decide(aliveBytes: number): void {
