@@ -5,7 +5,6 @@ import type { Dice } from "./dice.js";
 
 const small = {
   appendMessageBytesMax: 16 * 1024,
-  entryKeptBytesMin: 100,
   logOverlapBytesMin: 0,
   applyBatchBytesMax: 16 * 1024,
   inflightMessagesMax: 16,

@@ -158,8 +158,8 @@ export class DataAdmission {
     const dataPart = this.owner === "member" ? tightPart + lateness * (fullPart - tightPart) : fullPart;
     const grownBytes = dataBytes + Math.max((growthFactor - 1) * growingBytes, reserveBytes) - sparedBytes;
     const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
-    // The limit of a member's heap stands for its container, which other threads share.
-    const copiedBytes = this.owner === "member" ? processMemory.copiedBytes : 0;
+    // The limit of a member's heap stands for its container, which other threads share. Their heaps need room for garbage too.
+    const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
     return Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys + copiedBytes;
   }
 
