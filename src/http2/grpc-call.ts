@@ -128,10 +128,15 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
     this.session.connection.resetStream(this.stream, ErrorCode.RefusedStream);
   }
 
-  /** Ends a call that has had no effect, for lack of memory. Each kind of client gets a status after which it tries again. */
+  /** Ends a call that has had no effect, for lack of memory. */
   refuseForMemory(): void {
+    this.abort(this.memoryRefusal());
+  }
+
+  /** Each kind of client gets a status after which it tries again. */
+  protected memoryRefusal(): Error {
     const refusal = this.account.refusal();
-    this.abort(isGoClient(this) ? noConnection : refusal);
+    return isGoClient(this) ? noConnection : refusal;
   }
 
   sendAway({ ageMsMin, awayMs }: Parameters<CallContext["sendAway"]>[0]): void {

@@ -126,7 +126,7 @@ export class SingleRequestCall<Request, Response>
         const text = "cardinality violation: received multiple request messages for non-client-streaming RPC";
         throw new RpcStatus(StatusCode.Internal, text);
       }
-      if (compressed && this.account.isRefused && !this.method.essential) throw this.account.refusal();
+      if (compressed && this.account.isRefused && !this.method.essential) throw this.memoryRefusal();
       this.message = compressed ? decompressMessage(bytes, this.encoding, receiveBytesMax) : bytes;
       if (!compressed) return;
       this.stream.countedBytes += this.message.length;

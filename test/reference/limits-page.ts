@@ -212,7 +212,7 @@ container, down to 256 MiB. An embedded member measures the whole program. Work 
 
 | Memory is | Container | Heap | What happens |
 |---|---|---|---|
-| tight | ${pressureCells(0)} | Large work takes turns, connection by connection: requests from ${size(member.turnBytesMin)}, long ranges, sorts. HTTP/2 windows narrow to ${size(http2.narrowWindowBytes)}. A connection that had already sent much is not read until its turn. Ranges are read as fast as each client takes them. |
+| tight | ${pressureCells(0)} | Large work takes turns, with equal shares for all connections: requests from ${size(member.turnBytesMin)}, HTTP/1.1 headers from ${size(http2.narrowWindowBytes)}, long ranges, sorts. HTTP/2 windows narrow to ${size(http2.narrowWindowBytes)}. A connection that had already sent much is not read until its turn. Ranges are read as fast as each client takes them. |
 | full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call. Its new watches wait; after ${member.watchWaitMsMax / 1_000} s their stream ends. |
 | critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The connections that hold most are closed, and the member logs their addresses. Of new connections, the newest ${member.lateConnectionsMax} stay open. |
 
@@ -244,12 +244,13 @@ Go's clientv3 gets \`there is no connection available\` instead, after which it 
 
 **Not bounded** by the member:
 
-- What arrives between two measurements. Incomplete HTTP/1.1 headers are noticed once a second, and TLS handshakes when they end: 300
-  connections that each send a megabyte of headers at once exhaust a container of 256 MB.
+- What arrives between two measurements, and TLS handshakes until they end.
+- What Node.js has read ahead on an HTTP/1.1 connection that waits: up to 192 KiB each.
 - The socket buffers of the kernel, which cgroup v2 counts for the container.
 - Data that another member with more memory has accepted. Give all members the same.
 - The DNS records, which are in memory twice while a member reads them all again, as after a snapshot.
-- The memory of an embedding program.
+- The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
+  "ineffective mark-compacts", but only when its heap is full.
 
 \`quorate_client_memory_used_bytes\` is a rough account that only chooses whom to slow down: a watch counts as ${member.watchBytes} bytes plus its keys, a call
 as ${size(http2.streamBytes)} plus its request, a connection as ${size(http2.connectionBytes)}, and an unsent event once for each watcher. \`quorate_client_memory_budget_bytes\` is that

@@ -108,7 +108,7 @@ async function watchStream() {
   return { channel, answers, ended, create };
 }
 
-test("leaked watches wait, and then their stream ends for a retry; deletes and other clients are served meanwhile", async () => {
+test("leaked watches wait, and then their stream ends for a retry; essential calls and other clients are served meanwhile", async () => {
   const { channel, answers, ended, create } = await watchStream();
   for (let count = 0; count < 8_000; count++) create({ key: Buffer.alloc(10_000, `${count} `) });
   const call = (name: string, metadata = {}) =>
@@ -118,6 +118,20 @@ test("leaked watches wait, and then their stream ends for a retry; deletes and o
   await until(async () => (await call("Range")).includes("too many requests for the memory of this member"));
   expect(await call("Put", { "client-api-version": "3.6" })).toContain("there is no connection available");
   expect(await call("DeleteRange")).toBe("");
+  const essential = [
+    "KV/Compact",
+    "Maintenance/Status",
+    "Maintenance/Alarm",
+    "Lease/LeaseRevoke",
+    "Lease/LeaseKeepAlive",
+  ];
+  for (const path of [...essential.map((name) => `/etcdserverpb.${name}`), "/grpc.health.v1.Health/Check"]) {
+    const outcome = await channel
+      .unary(path, new Uint8Array(), { metadata: {}, timeoutMs: patienceMs })
+      .then(() => "", String);
+    expect(outcome, path).toMatch(/^$|compacted|lease not found/);
+  }
+  expect((await member.get("/livez")).status).toBe(200);
   await beModest(modest);
   expect(await ended).toMatchObject({ code: StatusCode.Unavailable });
   expect(answers.length).toBeGreaterThan(2_000);
