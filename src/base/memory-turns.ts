@@ -20,7 +20,7 @@ interface Waiting {
 
 interface Queue {
   readonly jobs: Map<object, Waiting>;
-  /** The value of `sharedBytes` from which its first job is next. */
+  /** The value of `sharedBytes` at which its first job would end. The lowest is next. */
   dueBytes: number;
 }
 
@@ -29,7 +29,7 @@ export class MemoryTurns {
   private readonly running = new Map<object, { readonly bytes: number; readonly untilMs: number }>();
   private runningBytes = 0;
   private readonly queues = new Map<TurnTaker, Queue>();
-  /** What a connection that always waits has got so far. */
+  /** What each connection that always waits would have got so far, in equal shares. */
   private sharedBytes = 0;
   private readonly takers = new Map<object, TurnTaker>();
   private backedUpFromMs = 0;
@@ -81,9 +81,9 @@ export class MemoryTurns {
       // It may not read one stream because it waits for another.
       if (taker.isBackedUp) this.backedUpFromMs = nowMs + limits.backedUpTurnMs;
       this.run(job, bytes);
+      this.sharedBytes += bytes / this.queues.size;
       this.dequeue(taker, job);
-      this.sharedBytes = Math.max(this.sharedBytes, queue.dueBytes);
-      queue.dueBytes = this.sharedBytes + (queue.jobs.values().next().value?.bytes ?? 0);
+      queue.dueBytes += queue.jobs.values().next().value?.bytes ?? 0;
     }
   }
 

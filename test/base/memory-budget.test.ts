@@ -141,12 +141,13 @@ test("large work takes turns by connection, and a job that hangs holds up the ot
 test("a small job does not wait for the large ones of many connections, and does not starve them", async () => {
   const { memory, open } = heapOf100();
   const { begun, ask, end } = jobs(memory);
-  for (const name of ["a", "b", "c"]) ask(open(), name);
+  for (const name of ["a", "b", "c", "d", "e"]) ask(open(), name);
+  end("a");
   const modest = open();
-  for (const name of ["m1", "m2", "m3"]) ask(modest, name, 2 * mib);
-  for (const name of ["a", "m1", "m2"]) end(name);
+  for (const name of ["m1", "m2", "m3"]) ask(modest, name, 1.5 * mib);
+  for (const name of ["b", "m1", "m2"]) end(name);
   await Promise.resolve();
-  expect(begun).toEqual(["a", "m1", "m2", "b"]);
+  expect(begun).toEqual(["a", "b", "m1", "m2", "c"]);
 });
 
 test("a client that does not read is slowed first, but does not wait for ever", async () => {
