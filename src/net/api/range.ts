@@ -74,7 +74,7 @@ async function longRange(
   cursor: RangeCursor,
   encoder: RangeEncoder | undefined,
   { header, call }: Pick<RangeBy, "call"> & { readonly header: ResponseHeader },
-): Promise<LongAnswer> {
+): Promise<Answered<Encoded>> {
   const list = new Tally(call.account, MemoryUse.Reads);
   const closed = (): void => {
     list.set(0);
@@ -82,9 +82,14 @@ async function longRange(
   };
   try {
     list.set(cursor.listBytes);
-    const parts =
-      (encoder && (await keptParts(cursor, encoder, { call, list }))) ??
-      (await unreadParts(cursor.again(), { header, call, list }));
+    const isCold = cursor.waitsFor !== undefined && !cursor.isListed;
+    const kept = encoder && (await keptParts(cursor, encoder, { call, list }));
+    // It has only waited for the disk.
+    if (isCold && kept && partsBytes(kept) <= limits.answerStepBytes && !call.account.isCongested) {
+      closed();
+      return kept;
+    }
+    const parts = kept ?? (await unreadParts(cursor.again(), { header, call, list }));
     return new LongAnswer([...parts], closed);
   } catch (error) {
     closed();
@@ -101,14 +106,14 @@ async function keptParts(
   cursor: RangeCursor,
   encoder: RangeEncoder,
   { call, list }: Reading,
-): Promise<readonly AnswerPart[] | undefined> {
+): Promise<Encoded | undefined> {
   for (let done = false; !done; ) {
     if (encoder.bytes > limits.answerKeptBytesMax || call.account.isCongested) {
       encoder.takeParts();
       return undefined;
     }
     list.set(cursor.listBytes + encoder.bytes);
-    await nextTurnOf(call, cursor.listBytes + encoder.bytes);
+    await nextTurnOf(call, cursor.waitsFor, cursor.listBytes + encoder.bytes);
     done = cursor.nextInto(encoder);
   }
   list.set(cursor.listBytes + encoder.bytes);
@@ -121,7 +126,7 @@ async function unreadParts(
 ): Promise<readonly AnswerPart[]> {
   const meter = new PairMeter();
   for (let done = false; !done; ) {
-    await nextTurnOf(call, cursor.listBytes);
+    await nextTurnOf(call, cursor.waitsFor, cursor.listBytes);
     done = cursor.nextInto(meter, limits.sliceKeysMax, Number.POSITIVE_INFINITY);
     list.set(cursor.listBytes);
   }
@@ -185,7 +190,7 @@ async function answerLater(
   };
   try {
     for (let done = false; !done; ) {
-      await nextTurnOf(call, reading.listBytes);
+      await nextTurnOf(call, reading.waitsFor, reading.listBytes);
       done = reading.measure();
       list.set(reading.listBytes);
     }
@@ -261,10 +266,11 @@ async function streamRange(
     for (let { done } = first; !done; done = times.local("Range", () => cursor.nextInto(encoder, keysMax))) {
       list.set(cursor.listBytes);
       const parts = encoder.takeParts();
+      const isWaiting = cursor.waitsFor !== undefined;
       // A slice that found only deleted keys has no pairs.
       if (parts.length > 0 && !sink.write(wrap(parts))) await sink.drained();
-      await nextTurnOf(call, cursor.listBytes);
-      keysMax = Math.min(2 * keysMax, limits.sliceKeysMax);
+      await nextTurnOf(call, cursor.waitsFor, cursor.listBytes);
+      if (parts.length > 0 || !isWaiting) keysMax = Math.min(2 * keysMax, limits.sliceKeysMax);
       await sleepAt("beforeRangeStreamChunk");
     }
   } finally {
