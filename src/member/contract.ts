@@ -5,7 +5,7 @@
 
 import type { ClusterId, Index, LeaseId, MemberId, Revision, Term } from "../base/brand.js";
 import type { Later } from "../base/later.js";
-import type { Steps, Wait } from "../base/steps.js";
+import type { Steps } from "../base/steps.js";
 import type { AlarmRecord } from "../core/apply/alarms.js";
 import type { KeyAccess } from "../core/apply/key-access.js";
 import type { RequestField } from "../core/apply/raft-request.js";
@@ -32,7 +32,6 @@ import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
-import type { DataKind } from "./context.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
 export interface HeaderFields {
@@ -127,10 +126,8 @@ export interface KeyNames {
 export interface Keys {
   /** Bytes that live data may still grow by (--quota-backend-bytes); negative above the quota, Infinity without one. */
   readonly spaceLeftBytes: number;
-  /** May block on the disk. Errors: Compacted, FutureRev. For ranges of unknown size use `openRange`. */
+  /** Errors: Compacted, FutureRev. For ranges of unknown size use `openRange`. */
   range(request: RangeRequest, caller: Caller): RangeResult;
-  /** The same for one key or a count. If that needs the disk, it returns what to wait for before `range`. */
-  rangeOrWait(request: RangeRequest, caller: Caller): RangeResult | Wait;
   /** The same in slices at one revision. */
   openRange(request: RangeRequest, caller: Caller): RangeCursor;
   /** Bytes of a key (latin1) and its newest value, for estimates of memory; 0 if it does not exist. */
@@ -145,6 +142,9 @@ export interface Keys {
 
 /** Requests about leases that only the leader can answer. Any member takes them and passes them on. */
 export interface Leases {
+  /** The number of leases, and of the keys of one, in the local state: for estimates of memory. */
+  readonly count: number;
+  keyCount(lease: LeaseId): number;
   /**
    * Keeps a lease alive. Errors: Timeout, TimeoutDueToLeaderFail, RequestTooManyRequests, Stopped; after three
    * election timeouts, so that a client has time to ask another member.
@@ -232,8 +232,6 @@ export interface Upkeep {
   alarms(): readonly AlarmRecord[];
   /** The reason why this member has no room for `bytes` more of a client, on its disk or in memory; undefined if it has. */
   shortage(bytes: number): string | undefined;
-  /** The same for memory alone. */
-  memoryShortage(kind: DataKind): string | undefined;
   /** Resolves when the newest compaction has freed its space. */
   compactionFinished(): Promise<void>;
   /** Gives unused space of the store back to the file system. Requests continue meanwhile. */

@@ -1,7 +1,7 @@
 /** Reads of the keys that this member holds. They are past states unless the leader was confirmed before. */
 
 import { assert } from "../base/assert.js";
-import type { Steps, Wait } from "../base/steps.js";
+import type { Steps } from "../base/steps.js";
 import { checkCurrent } from "../core/auth/access.js";
 import type { Caller } from "../core/auth/caller.js";
 import { isTxnReadOnly } from "../core/mvcc/checks.js";
@@ -36,16 +36,12 @@ export class LocalKeys implements Keys {
     return this.readableBy(caller).range(request);
   }
 
-  rangeOrWait(request: RangeRequest, caller: Caller): RangeResult | Wait {
-    return this.readableBy(caller).rangeOrWait(request);
-  }
-
   openRange(request: RangeRequest, caller: Caller): RangeCursor {
     return this.readableBy(caller).openRange(request);
   }
 
   sizeOf(key: string): number {
-    return this.deps.keeper.busy ? 0 : this.deps.core.state.mvcc.index.sizeOf(key);
+    return this.deps.core.state.mvcc.index.sizeOf(key);
   }
 
   names(caller: Caller): KeyNames {

@@ -1,11 +1,11 @@
 /**
- * Applies committed entries in the order of the log. They come in pages, and each page becomes durable as a whole, unless it fills the store's memory.
+ * Applies committed entries in the order of the log. They come in pages, and each page becomes durable as a whole.
  *
  * A long entry is applied before it is committed: once a quorum has it, the leader holds it back until it is prepared. So reads
  * do not wait for it. Where a member is late, or after a change of leader, its steps run after the commit.
  *
  * One turn does a few milliseconds of this work. A long entry takes several turns, one step in each. Until it is complete,
- * `appliedIndex` names the entry before it, and later entries wait. So it is with an entry that waits for values from the disk.
+ * `appliedIndex` names the entry before it, and later entries wait.
  *
  * Invariant: nothing is applied or prepared while a snapshot is being installed. That begins when Raft accepts the snapshot and takes its
  * configuration, which is before `drop`.
@@ -14,8 +14,6 @@
 import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
-import type { Wait } from "../../base/steps.js";
 import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { StorageApplyMessage } from "../raft/message.js";
@@ -23,7 +21,6 @@ import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
 import { applyConfChangeEntry } from "./conf-changes.js";
 import type { Effects } from "./events.js";
-import { FetchAhead } from "./fetch-ahead.js";
 import type { ReplicatedState } from "./replicated-state.js";
 
 export interface ApplyQueueDeps {
@@ -51,7 +48,6 @@ export class ApplyQueue {
   /** Of `OperationCounts.keysTouched`. */
   private keysTouchedMax = 0;
   private isPaused = false;
-  private readonly ahead: FetchAhead;
 
   /** Index of the last entry that reads can see. */
   appliedIndex: Index;
@@ -62,7 +58,6 @@ export class ApplyQueue {
     applied: AppliedPosition,
     private readonly deps: ApplyQueueDeps,
   ) {
-    this.ahead = new FetchAhead(deps);
     this.appliedIndex = applied.index;
     this.appliedTerm = applied.term;
   }
@@ -76,17 +71,13 @@ export class ApplyQueue {
     return (this.hasRoom && !this.isPaused) || this.canPrepare;
   }
 
-  /** The values that the next entry waits for. It needs a turn when they are there. */
-  private get waitsFor(): Wait | undefined {
-    const wait = this.long?.waitsFor;
-    return wait?.isOver === false ? wait : undefined;
-  }
-
   /** True if the leader holds the next entry back, and this member has not prepared it. */
   get canPrepare(): boolean {
     const { committed, decided } = this.deps.raft.state.log;
     const next = this.appliedIndex + 1;
-    return this.isEmpty && committed < next && decided >= next && !this.isPrepared(next) && this.mayStep;
+    return (
+      this.isEmpty && committed < next && decided >= next && !this.isPrepared(next) && !this.isInstalling
+    );
   }
 
   isPrepared(index: Index): boolean {
@@ -97,7 +88,7 @@ export class ApplyQueue {
    * Runs a step of the next entry, which the leader holds back. All members do that at the same time, and none shows anything of
    * it before it is committed. Returns true if it is ready now.
    */
-  prepare(effects: Effects): boolean {
+  prepare(): boolean {
     if (!this.canPrepare) return false;
     const { type, data, index } = this.deps.raft.state.log.entry(this.appliedIndex + 1);
     if (this.long === undefined && type === EntryType.Normal) {
@@ -105,7 +96,6 @@ export class ApplyQueue {
       this.long = this.deps.state().applier.prepare(data, index, this.deps.awaited);
     }
     this.long?.prepare();
-    effects.waitsFor = this.waitsFor;
     if (this.long?.isComplete === false) return false;
     this.preparedIndex = index;
     return true;
@@ -144,13 +134,7 @@ export class ApplyQueue {
       if (this.isPaused) break;
       if (this.applyPage(this.pages[0]!, effects)) this.endPage(effects);
     }
-    if (!this.isInstalling) this.ahead.advance(this.appliedIndex);
-    effects.waitsFor = this.waitsFor;
     return this.entriesLeft > 0;
-  }
-
-  private get mayStep(): boolean {
-    return !this.isInstalling && this.waitsFor === undefined;
   }
 
   private get isInPage(): boolean {
@@ -161,15 +145,10 @@ export class ApplyQueue {
     return this.deps.raft.state.log.memory.installing !== undefined;
   }
 
-  private get isStoreFull(): boolean {
-    return this.deps.state().records.pendingBytes > memoryShares.pendingRevisionBytesMax;
-  }
-
-  /** The store can write only what is sealed, so work that is not needs no room. */
+  /** A page that has begun must end before the store can write it, so it needs no room. */
   private get hasRoom(): boolean {
-    const isUnsealed =
-      this.long !== undefined || (this.done > 0 && this.deps.state().sealedIndex < this.appliedIndex);
-    return !this.isEmpty && this.mayStep && (isUnsealed || !this.isStoreFull);
+    const isFull = this.deps.state().records.pendingBytes > limits.pendingRevisionBytesMax;
+    return !this.isEmpty && !this.isInstalling && (this.isInPage || !isFull);
   }
 
   private get keysTouched(): number {
@@ -189,10 +168,6 @@ export class ApplyQueue {
       this.appliedIndex = entry.index;
       this.deps.entryApplied(entry);
       this.entriesLeft = this.keysTouched < this.keysTouchedMax ? this.entriesLeft - 1 : 0;
-      // Short entries can write much, so a page may have to wait for the store in its middle.
-      if (!this.isStoreFull) continue;
-      this.seal(entry, effects);
-      this.entriesLeft = 0;
     }
     return this.done === entries.length;
   }
@@ -220,7 +195,6 @@ export class ApplyQueue {
     const applied = this.stepOf(entry);
     if (applied instanceof LongEntry) {
       this.long = applied;
-      if (applied.waitsFor !== undefined) this.ahead.missed(entry.index);
       this.entriesLeft = 0;
       return false;
     }
@@ -238,19 +212,15 @@ export class ApplyQueue {
       : (long.step() ?? long);
   }
 
-  private seal({ index, term }: Entry, effects: Effects): void {
-    const state = this.deps.state();
-    if (state.hasUnsealedCompaction) effects.compactionDue = true;
-    state.seal({ index, term });
-  }
-
   private endPage(effects: Effects): void {
     const page = this.pages.shift()!;
     this.done = 0;
     const last = page.entries.at(-1);
     if (last !== undefined) {
-      const { term } = last;
-      this.seal(last, effects);
+      const { index, term } = last;
+      const state = this.deps.state();
+      if (state.hasUnsealedCompaction) effects.compactionDue = true;
+      state.seal({ index, term });
       if (term > this.appliedTerm) effects.termBegun = term;
       this.appliedTerm = term;
     }

@@ -21,7 +21,6 @@ import type { MemoryLog } from "../raft/log-store.js";
 import { isLocalTarget, type Message, noMember, type StorageAppendMessage } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
-import { ApplyBacklog } from "./apply-backlog.js";
 import { ApplyQueue } from "./apply-queue.js";
 import { addMessage, type CoreEvent, type Effects, noEffects, type ReadTicket } from "./events.js";
 import { ForwardedProposals } from "./forwarded-proposals.js";
@@ -62,7 +61,6 @@ export class MemberCore {
   private readonly reads: ReadTable;
   private readonly leases: LeaderLeases;
   private readonly committed: ApplyQueue;
-  private readonly backlog: ApplyBacklog;
   /**
    * Requests for votes wait until the candidate's own term and vote are durable. Otherwise the others' votes could make
    * it leader before that. After a crash it would not know the term, could win it a second time, and write other entries
@@ -105,7 +103,6 @@ export class MemberCore {
         this.leases.applied(term);
       },
     });
-    this.backlog = new ApplyBacklog(deps.raft.state.log);
     this.forwarded = new ForwardedProposals(deps.raft, () => this.state.membership.hasEtcd);
     this.logCompaction = new LogCompaction(options, deps.log, durableApplied.index);
   }
@@ -212,11 +209,10 @@ export class MemberCore {
         this.leases.tick(event.nowMs);
         return;
       case "propose":
-        this.proposals.add(event.id, event.data);
+        if (!this.proposals.add(event.id, event.data)) this.refuse([event.id]);
         return;
       case "proposeConfChange":
-        if (raft.proposeConfChange(event.change).kind !== "accepted")
-          this.effects.refused.push({ id: event.id, reason: "tooManyRequests" });
+        if (raft.proposeConfChange(event.change).kind !== "accepted") this.refuse([event.id]);
         return;
       case "abandon":
         this.proposals.abandon(event.ids);
@@ -229,7 +225,7 @@ export class MemberCore {
         this.leases.renew(event);
         return;
       case "message":
-        if (this.backlog.admits(event.message, this.applied)) this.forwarded.receive(event.message);
+        this.forwarded.receive(event.message);
         return;
       case "persisted":
         for (const response of event.responses) raft.step(response);
@@ -294,7 +290,6 @@ export class MemberCore {
     this.propose();
     this.leases.propose();
     this.askForReads();
-    const { uncommittedBytes } = raft.state.leadership;
     this.committed.beginTurn();
     for (let goesOn = true; goesOn; ) {
       goesOn = this.committed.apply(this.effects);
@@ -302,12 +297,10 @@ export class MemberCore {
       if (!raft.hasReady()) break;
       this.absorbReady();
     }
-    if (this.committed.prepare(this.effects)) raft.commitHeld();
+    if (this.committed.prepare()) raft.commitHeld();
     this.releaseReads();
     this.effects.renewals = this.leases.takeAnswers();
     this.effects.more = this.leases.wantsTurn || raft.hasReady() || this.committed.wantsTurn;
-    if (this.forwarded.holds || !this.proposals.empty)
-      this.effects.more ||= raft.state.leadership.uncommittedBytes < uncommittedBytes;
     this.effects.logCompactionDue = this.logCompaction.isDue(this.applied, this.state.membership);
     this.effects.trimDue = this.logCompaction.isGrown;
     const effects = this.effects;
@@ -336,8 +329,15 @@ export class MemberCore {
     if (this.forwarded.holds) this.forwarded.retry();
     if (this.proposals.empty) return;
     const { raft } = this.deps;
-    if (raft.propose(this.proposals.data()).kind === "accepted")
+    const outcome = raft.propose(this.proposals.data());
+    if (outcome.kind === "accepted")
       this.effects.proposed = { ids: this.proposals.clear(), term: raft.state.term };
+    else if (outcome.reason === "uncommittedBytes") this.refuse(this.proposals.clear());
+    // Without a leader, or while one hands over, the requests wait for the next leader.
+  }
+
+  private refuse(ids: readonly bigint[]): void {
+    for (const id of ids) this.effects.refused.push({ id, reason: "tooManyRequests" });
   }
 
   private askForReads(): void {

@@ -11,9 +11,8 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { storeError } from "../../base/etcd/errors.js";
 import { KeyBranch, type Node } from "./key-branch.js";
-import { type Dropped, KeyLeaf, leafKeysMax } from "./key-leaf.js";
+import { cellSize, KeyLeaf, leafKeysMax } from "./key-leaf.js";
 
 const childrenMax = 64;
 
@@ -137,7 +136,7 @@ export class KeyTree {
     const leaf = node as KeyLeaf;
     let slot = 0;
     for (; ; slot++) {
-      if (!leaf.isLive(slot)) continue;
+      if (leaf.cells[slot * cellSize + 3] === 0) continue;
       if (rest === 0) break;
       rest--;
     }
@@ -152,12 +151,11 @@ export class KeyTree {
   pruneLeaf(
     from: string,
     compacted: Revision,
-    dropped: Dropped,
   ): { readonly next: string | undefined; readonly examined: number } {
     this.seek(from);
     const { leaf } = this;
     const examined = leaf.size;
-    leaf.prune(compacted, dropped);
+    leaf.prune(compacted);
     const next = leaf.next?.keys[0];
     if (leaf.size === 0) this.removeLeaf();
     else if (leaf.size < examined) this.joinRight();
@@ -249,17 +247,6 @@ export class KeyTree {
       this.root = (this.root as KeyBranch).children[0]!;
       this.height--;
     }
-  }
-}
-
-/** Stands in for a tree whose memory was freed. Whoever still reads it gets StoreError Stopped. */
-export class ClosedTree extends KeyTree {
-  override seek(): never {
-    throw storeError("Stopped");
-  }
-
-  override count(): never {
-    throw storeError("Stopped");
   }
 }
 

@@ -11,7 +11,6 @@ import { limits } from "../../base/limits.js";
 import { LongMessage } from "../../base/long-message.js";
 import { bytesFieldSize } from "../../base/protowire.js";
 import { reusedMemory } from "../../base/reused-memory.js";
-import type { Wait } from "../../base/steps.js";
 import type { PairSink } from "./range-cursor.js";
 import { RangeEncoder } from "./range-encoder.js";
 import { type AnswerPart, UnreadPairs } from "./unread-pairs.js";
@@ -29,6 +28,12 @@ export class PairMeter implements PairSink {
   }
 }
 
+/** The account of the client in the memory budget (base/memory-budget.ts). */
+interface PartAccount {
+  chargePart(part: Uint8Array): void;
+  releasePart(part: Uint8Array): void;
+}
+
 export class LongAnswer extends LongMessage {
   readonly bytes: number;
   /** The parts before it are sent. */
@@ -39,17 +44,13 @@ export class LongAnswer extends LongMessage {
   /** Takes over `parts`. `closed` is called once. Errors: ResourceExhausted if the answer is longer than a gRPC message may be. */
   constructor(
     private readonly parts: AnswerPart[],
-    private readonly closed: () => void,
+    private readonly deps: { readonly account: PartAccount; readonly closed: () => void },
   ) {
     super();
     this.bytes = 0;
     for (const part of parts) this.bytes += part instanceof UnreadPairs ? part.bytes : part.length;
     if (this.bytes > limits.answerBytesMax) throw tooLong(this.bytes);
-  }
-
-  override get waitsFor(): Wait | undefined {
-    const part = this.parts[this.position];
-    return part instanceof UnreadPairs ? part.cursor.waitsFor : undefined;
+    for (const part of parts) if (!(part instanceof UnreadPairs)) deps.account.chargePart(part);
   }
 
   next(): readonly Uint8Array[] {
@@ -61,6 +62,7 @@ export class LongAnswer extends LongMessage {
         return taken;
       }
       this.parts[this.position++] = emptyBytes;
+      this.deps.account.releasePart(part);
       taken.push(part);
       bytes += part.length;
     }
@@ -68,8 +70,10 @@ export class LongAnswer extends LongMessage {
   }
 
   close(): void {
+    for (const part of this.parts.slice(this.position))
+      if (!(part instanceof UnreadPairs)) this.deps.account.releasePart(part);
     this.position = this.parts.length;
-    this.closed();
+    this.deps.closed();
   }
 
   private read({ cursor, bytes, field }: UnreadPairs, bytesMax: number): readonly Uint8Array[] {

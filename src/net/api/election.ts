@@ -79,7 +79,7 @@ function campaignMethod(member: Member, options: LeaseOptions): ServiceMethod {
     ...entering,
     failsAsClient: true,
     handle: async ({ name, lease: given, value }, caller, call) => {
-      const lease = await leaseFor(member, given, options, caller);
+      const lease = await leaseFor(member, given, options, { caller, call });
       const key = candidateKey(name, lease);
       const entered = await enter(member, { key, value, lease }, caller);
       const { createRevision } = entered;
@@ -121,9 +121,9 @@ function proclaimMethod(member: Member, options: LeaseOptions): ServiceMethod {
     json: ["election/proclaim"],
     ...leading,
     failsAsClient: true,
-    handle: async ({ leader, value }, caller) => {
+    handle: async ({ leader, value }, caller, call) => {
       const { key, rev, lease: given } = requireLeaderKey(leader);
-      const lease = await leaseFor(member, given, options, caller);
+      const lease = await leaseFor(member, given, options, { caller, call });
       const revision = await proclaim(
         member,
         { key, createRevision: clampedNumber(rev), lease, value },
@@ -160,7 +160,7 @@ function leaderMethod(member: Member): ServiceMethod {
     failsAsClient: true,
     handle: async ({ name }, caller) => {
       await member.requests.linearize(caller);
-      const { kvs, revision } = await firstCreated(member, candidates(name));
+      const { kvs, revision } = firstCreated(member, candidates(name));
       if (kvs[0] === undefined) throw new RpcStatus(StatusCode.Unknown, "election: no leader");
       return { header: generatedHeader(member, revision), kv: KeyValue.decode(kvs[0]) };
     },
@@ -193,7 +193,7 @@ class Observation {
   async run(caller: Caller): Promise<void> {
     await this.member.requests.linearize(caller);
     while (true) {
-      const { kvs, revision } = await firstCreated(this.member, candidates(this.name));
+      const { kvs, revision } = firstCreated(this.member, candidates(this.name));
       if (kvs[0] === undefined) await this.waitForCandidate(revision);
       else await this.follow(KeyValue.decode(kvs[0]), revision);
     }

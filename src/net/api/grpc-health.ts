@@ -88,7 +88,6 @@ export function grpcHealthMethods(server: ServingStatus): readonly ServiceMethod
   };
   return [
     unary(HealthDefinition, "check", {
-      essential: true,
       ...row,
       handle: check,
     }),

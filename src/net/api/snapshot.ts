@@ -10,7 +10,6 @@ import { utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import { setTimeout } from "../../base/timers.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import { SnapshotRequest, SnapshotResponse } from "../../gen/etcdserver.js";
@@ -18,7 +17,6 @@ import { generatedCodec } from "../../http2/generated-codec.js";
 import type { ResponseSink } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { openSnapshot, type Snapshot } from "../../storage/etcd/snapshot.js";
-import { turnOf } from "./long-work.js";
 import type { ServerStreamService } from "./service.js";
 
 /** A client continues within seconds, or a person sees the failure and runs the command again. */
@@ -48,7 +46,7 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     decode: generatedCodec(SnapshotRequest, SnapshotResponse).decode,
     encode: encodeResponse,
     handle: async ({ name, receivedBytes }, _caller, call, sink) => {
-      await turnOf(call, sendingBytes);
+      call.reserve(sendingBytes);
       const known = receivedBytes === 0n ? undefined : files.known(name);
       const file = known ?? (await files.open(name));
       try {
@@ -128,7 +126,6 @@ async function send({ name, snapshot }: OpenFile, from: number, sink: ResponseSi
       continue;
     }
     const blob = chunk.subarray(Math.max(0, chunk.length - (end - from)));
-    reusedMemory.lend(chunk, blob);
     // The hash does not count.
     const leftBytes = Math.max(0, snapshot.sizeBytes - end);
     if (!sink.write({ blob, leftBytes, receivedBytes: name === "" ? 0 : end })) await sink.drained();

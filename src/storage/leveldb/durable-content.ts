@@ -1,38 +1,34 @@
 /** The in-memory view of what the disk holds. All batches of an open store are written here. */
-
 import { assert } from "../../base/assert.js";
-import { emptyBytes, latin1ToBytes } from "../../base/bytes.js";
+import { latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
 import { BlockFiles } from "./block-files.js";
 import { headsOf } from "./block-heads.js";
-import { type BlockSplice, BlockTable, type PlacedBlock } from "./block-table.js";
-import { encodeBlockKey, encodeStateKey, encodeStoredKey, markKey, type StoredBlockKey } from "./keys.js";
+import { type BlockSplice, BlockTable } from "./block-table.js";
+import { type BlockLocation, encodeBlockKey, encodeStateKey, encodeStoredKey, markKey } from "./keys.js";
 import { loadContent } from "./load-content.js";
 import { encodeMark, type StoreMark } from "./mark.js";
 import type { KeyRange, OrderedStore, OrderedView, StoreEntry, StoreOperation } from "./ordered-store.js";
 import type { StateChanges } from "./pending-units.js";
 import { encodeState, StateTable } from "./state-table.js";
-import { type Pass, storedEntries } from "./stored-entries.js";
+import { type NeedsBlock, storedEntries } from "./stored-entries.js";
 
 /** The content of one atomic batch. */
 export interface ContentChange {
   readonly applied: AppliedPosition;
   /** In ascending order, without overlap. */
   readonly splices: readonly BlockSplice[];
-  /** New blocks from `writeAhead`. */
-  readonly written?: readonly StoredBlockKey[];
   readonly state: StateChanges;
 }
 
 /** The content at one moment. The files of its blocks stay until it is closed. */
 export interface HeldView {
   /** As `storedEntries`. */
-  entries(range: KeyRange, pass: Pass): AsyncIterable<readonly StoreEntry[]>;
+  entries(range: KeyRange, needs: NeedsBlock): AsyncIterable<readonly StoreEntry[]>;
   /** May be called twice. */
   close(): Promise<void>;
 }
@@ -48,7 +44,7 @@ interface PreparedChange {
 /** Heads take at most this part of the blocks in files: limits.headPairBytesMin. */
 export const headsPart = 1 / 16;
 /** The size on disk is measured again after this many bytes were written. */
-const remeasureBytes = (): number => 2 * memoryShares.storeWriteBufferBytes;
+const remeasureBytes = 2 * limits.storeWriteBufferBytes;
 
 export class DurableContent {
   private bytesOnDisk = 0;
@@ -106,7 +102,7 @@ export class DurableContent {
     const view: OrderedView = ordered.view();
     const release = files.hold();
     return {
-      entries: (range, pass) => storedEntries(ordered, files, range, { ...pass, view }),
+      entries: (range, needs) => storedEntries(ordered, files, range, { needs, view }),
       async close() {
         await view.close();
         await release();
@@ -115,10 +111,10 @@ export class DurableContent {
   }
 
   /** The newest durable revision; undefined if there is no block. */
-  async newestRevision(): Promise<RevisionId | undefined> {
+  newestRevision(): RevisionId | undefined {
     const { index } = this.blocks;
     if (index.length === 0) return undefined;
-    const block = await this.blocks.load(index.length - 1);
+    const block = this.blocks.blockAt(index.length - 1);
     return block.recordAt(block.count - 1);
   }
 
@@ -128,55 +124,37 @@ export class DurableContent {
   }
 
   /**
-   * Moves the large ones of `blocks` into files, for the next batch to name them. They get their heads later (block-check.ts): those of
-   * long keys are as large as the blocks.
-   */
-  async writeAhead(blocks: Block[]): Promise<readonly StoredBlockKey[]> {
-    const large: Block[] = [];
-    for (const block of blocks.splice(0))
-      (block.sizeBytes >= limits.blockInFileBytesMin ? large : blocks).push(block);
-    const locations = await this.files.write(large.map(({ bytes }) => bytes));
-    for (const { bytes } of large) reusedMemory.giveBack(bytes);
-    return large.map(({ main, sub, sizeBytes, checksum }, at) => ({
-      main,
-      sub,
-      sizeBytes,
-      checksum,
-      location: locations[at],
-    }));
-  }
-
-  /**
    * Writes one batch, after the large blocks that it names. Only one may run at a time (write-turns.ts). Calls `beforeWrite`
    * when the batch is built.
    */
   async commit(change: ContentChange, beforeWrite: () => Promise<void> | undefined): Promise<void> {
     assert(!this.isCommitting, "one batch is written at a time");
     this.isCommitting = true;
-    const placed = await this.writeLargeBlocks(change.splices);
+    const locations = await this.writeLargeBlocks(change.splices);
     await beforeWrite();
-    const prepared = this.prepare(change, placed);
+    const prepared = this.prepare(change, locations);
     await this.ordered.batch(prepared.operations);
-    const replaced = this.blocks.apply(change.splices, placed);
-    for (const { bytes } of placed.keys()) reusedMemory.giveBack(bytes);
-    for (const key of change.written ?? []) this.blocks.insert(key);
+    const replaced = this.blocks.apply(change.splices, locations);
+    for (const { bytes } of locations.keys()) reusedMemory.giveBack(bytes);
     await this.files.release(replaced);
     for (const [key, checksum] of prepared.stateChecksums) this.state.makeDurable(key, checksum);
     this.newest = prepared.mark;
     this.isCommitting = false;
     this.bytesSinceMeasured += prepared.bytes;
-    if (this.bytesSinceMeasured > remeasureBytes()) await this.measure();
+    if (this.bytesSinceMeasured > remeasureBytes) await this.measure();
   }
 
-  private async writeLargeBlocks(splices: readonly BlockSplice[]): Promise<ReadonlyMap<Block, PlacedBlock>> {
+  private async writeLargeBlocks(
+    splices: readonly BlockSplice[],
+  ): Promise<ReadonlyMap<Block, BlockLocation>> {
     const large = splices.flatMap(({ blocks }) =>
       blocks.filter(({ sizeBytes }) => sizeBytes >= limits.blockInFileBytesMin),
     );
     const locations = await this.files.write(large.map(({ bytes }) => bytes));
-    return new Map(large.map((block, at) => [block, { location: locations[at]!, heads: headsOf(block) }]));
+    return new Map(large.map((block, at) => [block, locations[at]!]));
   }
 
-  private prepare(change: ContentChange, placed: ReadonlyMap<Block, PlacedBlock>): PreparedChange {
+  private prepare(change: ContentChange, locations: ReadonlyMap<Block, BlockLocation>): PreparedChange {
     assert(change.applied.index >= this.newest.applied.index, "the applied index never decreases");
     const operations: StoreOperation[] = [];
     const content = this.newest.content.copy();
@@ -188,15 +166,12 @@ export class DurableContent {
         content.removeBlock(encodeBlockKey(key));
       }
       for (const block of splice.blocks) {
-        const { location, heads: value = block.bytes } = placed.get(block) ?? {};
+        const location = locations.get(block);
+        const value = location === undefined ? block.bytes : headsOf(block);
         operations.push({ key: encodeStoredKey(block, location), value });
         content.addBlock(encodeBlockKey(block));
         bytes += value.length;
       }
-    }
-    for (const key of change.written ?? []) {
-      operations.push({ key: encodeStoredKey(key, key.location), value: emptyBytes });
-      content.addBlock(encodeBlockKey(key));
     }
     const stateChecksums = new Map<string, number | undefined>();
     for (const [key, value] of change.state) {

@@ -10,13 +10,11 @@
  * - `compactRange` reports no failure. LevelDB remembers it and refuses every later write, so one follows.
  * - It ignores refusals of the system when it opens (level-files.ts).
  */
-
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
 import { BlockDirectory } from "./block-directory.js";
 import type { BlockDisk } from "./block-disk.js";
@@ -79,7 +77,7 @@ async function openDatabase(directory: string, options: { readonly create: boole
       createIfMissing: options.create,
       compression: false,
       cacheSize: levelCacheBytes,
-      writeBufferSize: memoryShares.storeWriteBufferBytes,
+      writeBufferSize: limits.storeWriteBufferBytes,
       maxFileSize: limits.storeFileBytes,
     });
     await level.open();
@@ -118,14 +116,6 @@ class LevelStore implements OrderedStore {
   getSync(key: Uint8Array): Uint8Array | undefined {
     try {
       return this.level.getSync(key);
-    } catch (error) {
-      throw this.failure(error);
-    }
-  }
-
-  async get(key: Uint8Array): Promise<Uint8Array | undefined> {
-    try {
-      return await this.level.get(key);
     } catch (error) {
       throw this.failure(error);
     }

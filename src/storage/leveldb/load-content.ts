@@ -2,7 +2,6 @@
 
 import { refusal } from "../refusal.js";
 import type { BlockFiles } from "./block-files.js";
-import { type IndexedBlock, indexedBlock } from "./block-index.js";
 import { type BlockTable, blockName } from "./block-table.js";
 import { damagedStore } from "./damage.js";
 import {
@@ -32,7 +31,7 @@ export async function loadContent(
   const content = new ContentSummary();
   await loadState(ordered, state, content);
   await loadBlockKeys(ordered, blocks, content);
-  const bytes = await ordered.get(markKey);
+  const bytes = ordered.getSync(markKey);
   if (bytes === undefined) return makeFresh(ordered, content, files);
   const mark = decodeMark(bytes);
   if (typeof mark === "string") throw damagedStore(ordered.location, `its mark ${mark}`);
@@ -88,7 +87,7 @@ async function loadBlockKeys(
 ): Promise<void> {
   let previous: StoredBlockKey | undefined;
   for await (const slice of ordered.keys(allBlocks)) {
-    const keys: IndexedBlock[] = [];
+    const keys: StoredBlockKey[] = [];
     for (const bytes of slice) {
       const key = decodeStoredKey(bytes);
       if (key === undefined) throw damagedStore(ordered.location, "it holds a block under a malformed key");
@@ -99,7 +98,7 @@ async function loadBlockKeys(
         );
       }
       previous = key;
-      keys.push(indexedBlock(key, key.location));
+      keys.push(key);
       content.addBlock(withoutLocation(bytes));
     }
     blocks.index.replace(blocks.index.length, blocks.index.length, keys);

@@ -4,8 +4,7 @@
  * writes a mark, a summary of the whole content (mark.ts).
  *
  *   append, setState ─→ PendingUnits ──flush──→ DurableContent: BlockTable, StateTable, mark ─→ OrderedStore
- *   read ─→ PendingUnits, then BlockTable: index → cache → disk
- *   fetch ─→ ValueFetch: reads in the thread pool, so that `read` need not go to the disk
+ *   read ─→ PendingUnits, then BlockTable: index → cache → OrderedStore.getSync
  *
  * Writers take turns (write-turns.ts): a flush, one slice of a compaction, the opening of a snapshot or of a scan.
  * Reads see a batch all at once, after it is durable. Until then they still find the blocks that it deletes.
@@ -18,16 +17,7 @@ import { assert } from "../../base/assert.js";
 import type { Index, Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
-import { memoryShares } from "../../base/memory-shares.js";
-import type { Wait } from "../../base/steps.js";
-import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
-import type {
-  Fetch,
-  RevisionId,
-  RevisionRecord,
-  RevisionSlice,
-  ValueOrigin,
-} from "../../core/mvcc/contract.js";
+import type { RevisionId, RevisionRecord, RevisionSlice } from "../../core/mvcc/contract.js";
 import type {
   AppliedPosition,
   BlockTaker,
@@ -44,22 +34,20 @@ import { packBlocks, trailingBlocksToJoin } from "./block-packer.js";
 import type { BlockSplice } from "./block-table.js";
 import { ContentView } from "./content-view.js";
 import { DurableContent } from "./durable-content.js";
-import type { StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
 import { type PendingBatch, PendingUnits } from "./pending-units.js";
 import { RevisionColumns } from "./revision-columns.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
 import { StoreRewriter } from "./store-rewriter.js";
-import { Fetches, ValueFetch } from "./value-fetch.js";
 import { WriteTurns } from "./write-turns.js";
 
 export interface RevisionStoreOptions {
-  /** Bytes of blocks kept in memory for reads: memoryShares.blockCacheBytesMax. */
+  /** Bytes of blocks kept in memory for reads: limits.blockCacheBytesMax, less on a machine with little memory. */
   readonly blockCacheBytesMax: number;
 }
 
 export class LevelRevisionStore implements RevisionStore {
-  private readonly pending: PendingUnits = new PendingUnits(({ main, sub }) => this.read(main, sub));
+  private readonly pending = new PendingUnits();
   private readonly turns = new WriteTurns();
   /** The newest revision; 0.0 for an empty store. */
   private newestMain: Revision;
@@ -67,14 +55,12 @@ export class LevelRevisionStore implements RevisionStore {
   private flushing = false;
   private readonly rewriter: StoreRewriter;
   private readonly blockCheck: BlockCheck;
-  private readonly fetches: Fetches;
 
   private constructor(
     private readonly content: DurableContent,
-    newest: RevisionId | undefined,
     private readonly deps: RevisionStoreDeps,
   ) {
-    this.fetches = new Fetches(content.blocks, content.files, (main, sub) => this.pending.has(main, sub));
+    const newest = content.newestRevision();
     this.newestMain = newest?.main ?? 0;
     this.newestSub = newest?.sub ?? 0;
     const { turns } = this;
@@ -90,8 +76,7 @@ export class LevelRevisionStore implements RevisionStore {
     options: RevisionStoreOptions,
     deps: RevisionStoreDeps & { readonly ordered: OrderedStore },
   ): Promise<LevelRevisionStore> {
-    const content = await DurableContent.open(options, deps);
-    return new LevelRevisionStore(content, await content.newestRevision(), deps);
+    return new LevelRevisionStore(await DurableContent.open(options, deps), deps);
   }
 
   get durableApplied(): AppliedPosition {
@@ -103,7 +88,7 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   get cachedBytes(): number {
-    return this.content.blocks.cache.sizeBytes;
+    return this.content.blocks.cachedBytes;
   }
 
   get sizeBytes(): number {
@@ -120,56 +105,40 @@ export class LevelRevisionStore implements RevisionStore {
     return value;
   }
 
-  peek(main: Revision, sub: number): Uint8Array | undefined {
-    return this.pending.read(main, sub) ?? this.content.blocks.peek(main, sub);
+  sizeOf(main: Revision, sub: number): number {
+    return this.content.blocks.sizeOfLarge(main, sub) ?? this.read(main, sub).length;
   }
 
-  isInMemory(main: Revision, sub: number): boolean {
-    return this.pending.has(main, sub) || this.content.blocks.peek(main, sub) !== undefined;
+  get loadedBytes(): number {
+    return this.content.blocks.loadedBytes;
   }
 
-  sizeOf(main: Revision, sub: number): number | undefined {
-    return this.pending.read(main, sub)?.length ?? this.content.blocks.sizeOf(main, sub);
-  }
-
-  get cacheBytesMax(): number {
-    return this.content.blocks.cache.bytesMax;
-  }
-
-  fetch(): Fetch {
-    return new ValueFetch(this.fetches);
-  }
-
-  fetchHistory(fromMain: Revision, bytes: number, fromSub = 0): Wait | undefined {
-    return this.pending.hasAllFrom(fromMain) ? undefined : this.fetches.ofHistory(fromMain, fromSub, bytes);
-  }
-
-  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): void {
+  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean): void {
     // After each write, the watches read the newest revisions, which wait for their flush.
     if (this.pending.hasAllFrom(fromMain)) {
-      this.pending.walk(fromMain, visit, fromSub);
+      this.pending.walk(fromMain, visit);
       return;
     }
-    let last: RevisionId = { main: fromMain, sub: fromSub - 1 };
+    let last: RevisionId = { main: fromMain, sub: -1 };
     const visitNew = (record: RevisionRecord): boolean => {
       // After a batch was written and before it is released, both hold the same revisions.
       if (record.main < last.main || (record.main === last.main && record.sub <= last.sub)) return true;
       last = record;
       return visit(record);
     };
-    if (this.content.blocks.walk(fromMain, visitNew, fromSub)) this.pending.walk(fromMain, visitNew, fromSub);
+    if (this.content.blocks.walk(fromMain, visitNew)) this.pending.walk(fromMain, visitNew);
   }
 
   allocate(sizeBytes: number): Uint8Array {
     return this.pending.allocate(sizeBytes);
   }
 
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void {
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array): void {
     const ascends = main > this.newestMain || (main === this.newestMain && sub > this.newestSub);
     assert(ascends, "revisions are appended in ascending order");
     this.newestMain = main;
     this.newestSub = sub;
-    this.pending.append(main, sub, tombstone, keyValue, origin);
+    this.pending.append(main, sub, tombstone, keyValue);
   }
 
   getState(key: string): Uint8Array | undefined {
@@ -182,7 +151,7 @@ export class LevelRevisionStore implements RevisionStore {
     this.pending.setState(key, kept);
   }
 
-  listState(prefix: string): Iterable<readonly [key: string, value: Uint8Array]> {
+  listState(prefix: string): readonly (readonly [key: string, value: Uint8Array])[] {
     return this.content.state.list(prefix);
   }
 
@@ -224,13 +193,8 @@ export class LevelRevisionStore implements RevisionStore {
     }
   }
 
-  compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void> {
-    return this.rewriter.compact(upTo, alive, skipped);
-  }
-
-  noteDead(main: Revision, sub: number): void {
-    const indexed = this.content.blocks.index.holderOf(main, sub);
-    if (indexed !== undefined) indexed.liveRun = undefined;
+  compact(upTo: Revision, alive: RevisionAlive): Promise<void> {
+    return this.rewriter.compact(upTo, alive);
   }
 
   openSnapshot(): Promise<StoreSnapshot> {
@@ -262,14 +226,12 @@ export class LevelRevisionStore implements RevisionStore {
     return this.rewriter.defragment();
   }
 
-  async check(): Promise<void> {
-    await this.blockCheck.step();
-    await this.rewriter.reclaimSome();
+  check(): Promise<void> {
+    return this.blockCheck.step();
   }
 
   dropUnread(): void {
-    this.content.blocks.cache.dropUnread();
-    this.fetches.dropUnused();
+    this.content.blocks.dropUnread();
   }
 
   async close(): Promise<void> {
@@ -283,11 +245,10 @@ export class LevelRevisionStore implements RevisionStore {
 
   private async writeBatch(batch: PendingBatch): Promise<void> {
     await sleepAt("beforeStartDBTxn");
-    const written: StoredBlockKey[] = [];
-    const splices = await this.spliceOf(batch, written);
+    const splices = await this.spliceOf(batch);
     await sleepAt("afterStartDBTxn");
     await sleepAt("commitBeforePreCommitHook");
-    await this.content.commit({ applied: batch.applied, splices, written, state: batch.state }, async () => {
+    await this.content.commit({ applied: batch.applied, splices, state: batch.state }, async () => {
       await sleepAt("commitAfterPreCommitHook");
       await sleepAt("beforeCommit");
     });
@@ -295,14 +256,8 @@ export class LevelRevisionStore implements RevisionStore {
     this.pending.release(batch);
   }
 
-  /**
-   * Packs the batch's records into blocks, together with the small blocks before them. Yields between blocks. If the batch is too large for
-   * memory, most blocks go to their files at once, and into `written`.
-   */
-  private async spliceOf(
-    { recordCount, recordBytes }: PendingBatch,
-    written: StoredBlockKey[],
-  ): Promise<BlockSplice[]> {
+  /** Packs the batch's records into blocks, together with the small blocks before them. Yields between blocks. */
+  private async spliceOf({ recordCount, recordBytes }: PendingBatch): Promise<BlockSplice[]> {
     if (recordCount === 0) return [];
     const { blocks: durable } = this.content;
     const { index } = durable;
@@ -315,21 +270,14 @@ export class LevelRevisionStore implements RevisionStore {
     const from = index.length - joined;
     const revisions = new RevisionColumns();
     for (let at = from; at < index.length; at++) {
-      const block = await durable.load(at);
+      const block = durable.blockAt(at);
       durable.pin(at, block);
       revisions.appendAll(block.records());
     }
     revisions.appendFirst(this.pending.revisions, recordCount);
     const blocks: Block[] = [];
-    const isTooLarge = recordBytes > memoryShares.pendingRevisionBytesMax;
-    let bytes = 0;
     for (const block of packBlocks(revisions)) {
       blocks.push(block);
-      bytes += block.sizeBytes;
-      if (isTooLarge && bytes >= memoryShares.storeBatchBytesMax) {
-        for (const key of await this.content.writeAhead(blocks)) written.push(key);
-        bytes = 0;
-      }
       await this.deps.yieldTurn();
     }
     await sleepAt("afterWritebackBuf");

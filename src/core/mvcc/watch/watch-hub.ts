@@ -2,7 +2,7 @@
  * Sends committed changes to watches. A watch that keeps up is *live*: the hub finds it by the written keys
  * and sends it the events after each turn, several whole revisions in one answer. A watch that lags, or that
  * starts at a past revision, is served from history (catch-up.ts) until it has received everything. Then it
- * is live. A new watch whose keys have not changed since its start revision needs no history: the key index knows that.
+ * is live.
  *
  *   create(past) ──▶ catchUp ──received everything──▶ live ◀── create(now, future)
  *                    ▲     │                           │
@@ -20,13 +20,11 @@
 
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
-import { keyAlone } from "../../../base/key-interval.js";
 import { limits } from "../../../base/limits.js";
 import type { MvccStore } from "../store.js";
 import { CatchUp } from "./catch-up.js";
 import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
-import type { LongBatch } from "./long-events.js";
 import type { Watch, WatchGroup } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask } from "./watch-options.js";
@@ -34,7 +32,7 @@ import type { StreamHub } from "./watch-stream.js";
 import { type WatchOutlet, WatchStream } from "./watch-stream.js";
 
 export interface WatchHubDeps {
-  readonly source: () => Omit<WatchSource, "later">;
+  readonly source: () => WatchSource;
   /**
    * Called when `catchUp` has work to do. The call comes from inside other methods of the hub, so it must not
    * call the hub back directly.
@@ -58,13 +56,12 @@ export class WatchHub implements StreamHub {
 
   constructor(private readonly deps: WatchHubDeps) {
     this.behind = new CatchUp({
-      wake: () => deps.wake(),
       maySend: () => this.sendsLeft-- > 0,
       park: (watch) => this.move(watch, "parked"),
       promote: (watch) => this.move(watch, "live"),
-      endCompacted: (watch, compactRevision) => {
+      endCompacted: (watch, compactRevision, isOversized) => {
         this.move(watch, "ended");
-        watch.stream.sendCompacted(watch, compactRevision);
+        watch.stream.sendCompacted(watch, compactRevision, isOversized);
       },
     });
   }
@@ -120,9 +117,9 @@ export class WatchHub implements StreamHub {
     if (!source.readable || !this.hasWork) return;
     for (const stream of this.resumed) this.unparkSome(stream);
     this.sendsLeft = limits.watchSendsPerStep;
-    const isWaiting = this.behind.step(source) === "waiting";
+    this.behind.step(source);
     this.answerProgress();
-    if (isWaiting ? this.resumed.size > 0 : this.hasWork) this.deps.wake();
+    if (this.hasWork) this.deps.wake();
   }
 
   // The methods from here on are for the streams: `StreamHub` describes them.
@@ -132,10 +129,7 @@ export class WatchHub implements StreamHub {
   }
 
   begin(watch: Watch): void {
-    const source = this.current();
-    const { revision } = source.store;
-    if (watch.next <= revision && hasMissedNothing(source, watch)) watch.next = revision + 1;
-    this.move(watch, watch.next > revision ? "live" : "catchUp");
+    this.move(watch, watch.next > this.current().store.revision ? "live" : "catchUp");
   }
 
   end(watch: Watch): void {
@@ -157,11 +151,6 @@ export class WatchHub implements StreamHub {
     this.resumed.delete(stream);
   }
 
-  private readonly source = (): WatchSource => {
-    const { store, history, readable, eventBytesMax } = this.deps.source();
-    return { store, history, readable, eventBytesMax, later: this.source };
-  };
-
   private get hasWork(): boolean {
     return this.behind.size > 0 || this.resumed.size > 0;
   }
@@ -182,7 +171,7 @@ export class WatchHub implements StreamHub {
    * afterwards has received everything in the store.
    */
   private current(): WatchSource {
-    const source = this.source();
+    const source = this.deps.source();
     const { store } = source;
     if (store !== this.store) this.adopt(store);
     else if (store.revision > this.delivered) this.deliverCommitted(source);
@@ -196,7 +185,6 @@ export class WatchHub implements StreamHub {
    */
   private adopt(store: MvccStore): void {
     this.store = store;
-    store.watches = this.live;
     this.behind.forgetEvents();
     for (const stream of this.streams) {
       for (const watch of stream.watches.values()) {
@@ -226,14 +214,16 @@ export class WatchHub implements StreamHub {
     }
     this.sendsLeft = limits.watchSendsPerStep;
     for (let from = this.delivered + 1; from <= source.store.revision && this.live.size > 0; ) {
-      const { batches, to } = readSlice(source, this.live, from);
+      const { batches, oversized, to } = readSlice(source, this.live, from);
+      for (const { watches } of oversized)
+        for (const watch of [...watches]) if (watch.next <= from) this.fallBehind(watch, from);
       for (const [group, batch] of batches) this.send(group, batch);
       from = to + 1;
     }
     this.lastSends = limits.watchSendsPerStep - this.sendsLeft;
   }
 
-  private send(group: WatchGroup, batch: EventBatch | LongBatch): void {
+  private send(group: WatchGroup, batch: EventBatch): void {
     for (let at = group.watches.length - 1; at >= 0; at--) {
       const watch = group.watches[at]!;
       const { stream } = watch;
@@ -280,13 +270,4 @@ export class WatchHub implements StreamHub {
     for (const stream of this.awaitingProgress)
       if (stream.tryProgress()) this.awaitingProgress.delete(stream);
   }
-}
-
-/** Most watches that clients resume after a restart have missed nothing. Each would otherwise wait for a sweep through the history. */
-function hasMissedNothing({ store, readable }: WatchSource, { key, rangeEnd, next }: Watch): boolean {
-  if (!readable || store.watchableFrom(next) !== next || store.gaps.isBetween(next - 1, store.revision))
-    return false;
-  const keys =
-    rangeEnd === "" ? keyAlone(key) : { start: key, end: rangeEnd === "\0" ? undefined : rangeEnd };
-  return store.index.isUnchangedFrom(keys, next, limits.watchUnchangedKeysMax);
 }

@@ -2,9 +2,9 @@
 import { assert } from "../../../base/assert.js";
 import { concatBytes, emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/long-message.js";
+import type { MemoryAccount } from "../../../base/memory-budget.js";
 import { wireBytes, wireFixed64, wireVarint } from "../../../base/protowire.js";
 import { reusedMemory } from "../../../base/reused-memory.js";
-import type { Wait } from "../../../base/steps.js";
 
 /** A varint of this many bytes has 49 bits, which a number holds. */
 const numberBytesMax = 7;
@@ -21,10 +21,14 @@ export class PartReader {
   private readonly message: LongMessage | undefined;
   private isClosed = false;
 
-  constructor(encoded: readonly Uint8Array[] | LongMessage) {
+  /** Parts are charged to `account` until they are read. */
+  constructor(
+    encoded: readonly Uint8Array[] | LongMessage,
+    private readonly account: MemoryAccount,
+  ) {
     const isLong = encoded instanceof LongMessage;
     this.message = isLong ? encoded : undefined;
-    if (!isLong) this.parts = encoded;
+    this.hold(isLong ? [] : encoded);
     this.length = isLong ? encoded.bytes : partsBytes(encoded);
   }
 
@@ -61,26 +65,20 @@ export class PartReader {
     else this.bytes(wireType === wireBytes ? Number(this.varint()) : wireType === wireFixed64 ? 8 : 4);
   }
 
-  /** Ask between two fields. Returns what to wait for before the next one, which otherwise blocks on the disk. */
-  nextWait(): Wait | undefined {
-    const { message } = this;
-    if (message === undefined) return undefined;
-    while (this.offset === this.part.length && this.next === this.parts.length && this.at < this.length) {
-      if (message.waitsFor !== undefined) return message.waitsFor;
-      this.free();
-      this.parts = message.next();
-      this.next = 0;
-    }
-    return undefined;
-  }
-
   /** Frees what the message holds. Call it after the end, or when no more is read. */
   close(): void {
     if (this.isClosed) return;
     this.isClosed = true;
     this.free();
-    this.parts = [];
+    this.hold([]);
     this.message?.close();
+  }
+
+  /** Replaces the parts. */
+  private hold(parts: readonly Uint8Array[]): void {
+    for (const part of this.parts) this.account.releasePart(part);
+    this.parts = parts;
+    for (const part of parts) this.account.chargePart(part);
   }
 
   /** Frees the memory of the last part. */
@@ -109,7 +107,7 @@ export class PartReader {
     this.free();
     while (this.part.length === 0) {
       if (this.next === this.parts.length && this.message !== undefined) {
-        this.parts = this.message.next();
+        this.hold(this.message.next());
         this.next = 0;
         continue;
       }
