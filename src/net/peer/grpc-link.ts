@@ -2,7 +2,6 @@
 import type { Counter } from "../../base/etcd/metrics.js";
 import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
-import { dataBytes } from "../../core/raft/entry-page.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { encodeParts } from "../../core/raft/message-codec.js";
 import { askAt, askThrough, connectToAny } from "./ask.js";
@@ -10,9 +9,6 @@ import { type ConnectPeer, Lane, type PeerCall, type PeerChannel } from "./lane.
 import type { Link, LinkDeps } from "./link.js";
 import { introductionMetadata, type LaneName } from "./metadata.js";
 import { streamSnapshot } from "./snapshots.js";
-
-/** More would delay heartbeats, and for good where a peer cannot be called. */
-const shortProposalBytesMax = 64 * 1024;
 
 export interface GrpcLinkDeps extends LinkDeps {
   readonly connect: ConnectPeer;
@@ -77,7 +73,7 @@ export class GrpcLink implements Link {
 
   send(messages: readonly Message[]): void {
     for (const message of messages) {
-      const lane = this.laneFor(message);
+      const lane = this.lanes[laneOf(message)];
       if (lane.isOpen && lane.send(encodeParts(message))) continue;
       this.sendFailures.add();
       this.deps.events.unreachable();
@@ -117,16 +113,6 @@ export class GrpcLink implements Link {
   close(): void {
     this.lanes.short.close();
     this.lanes.long.close();
-  }
-
-  /**
-   * Nobody sends a lost proposal again, and those that have waited for a leader leave with its first heartbeat. The long lane may not be
-   * connected again by then, or only by a call that the peer has given up.
-   */
-  private laneFor(message: Message): Lane {
-    const { short, long } = this.lanes;
-    if (message.type !== "MsgProp" || long.channel !== undefined) return this.lanes[laneOf(message)];
-    return long.isOpen && dataBytes(message.entries) > shortProposalBytesMax ? long : short;
   }
 }
 

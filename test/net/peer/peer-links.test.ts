@@ -645,19 +645,6 @@ describe("members of quorate", () => {
     });
   });
 
-  test("a proposal arrives while only the connection for heartbeats stands", async () => {
-    const refuse: ConnectPeer = () => Promise.reject(new Error("no way to the peer yet"));
-    let dials = 0;
-    const connect: ConnectPeer = (url) => (++dials === 1 ? connectTo() : refuse)(url);
-    const [one, two] = [await member(1n, { connect }), await member(2n, { connect: refuse })];
-    two.meets(one);
-    one.meets(two);
-    await sendUntilReceived(one, two, heartbeat(1n, 2n, 0));
-    const entries = [{ type: EntryType.Normal, data: Uint8Array.of(1) }];
-    one.links.send([{ type: "MsgProp", from: 1n, to: 2n, term: 0, entries }, heartbeat(1n, 2n, 9)]);
-    expect((await nextNews(two)).type).toBe("MsgProp");
-  });
-
   test("a member that has just called gets the store at once, before the other end calls it", async () => {
     let isCallable = false;
     const connect: ConnectPeer = (url) =>
