@@ -21,6 +21,7 @@ import type { MemoryLog } from "../raft/log-store.js";
 import { isLocalTarget, type Message, noMember, type StorageAppendMessage } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
+import { ApplyBacklog } from "./apply-backlog.js";
 import { ApplyQueue } from "./apply-queue.js";
 import { addMessage, type CoreEvent, type Effects, noEffects, type ReadTicket } from "./events.js";
 import { ForwardedProposals } from "./forwarded-proposals.js";
@@ -61,6 +62,7 @@ export class MemberCore {
   private readonly reads: ReadTable;
   private readonly leases: LeaderLeases;
   private readonly committed: ApplyQueue;
+  private readonly backlog: ApplyBacklog;
   /**
    * Requests for votes wait until the candidate's own term and vote are durable. Otherwise the others' votes could make
    * it leader before that. After a crash it would not know the term, could win it a second time, and write other entries
@@ -103,6 +105,7 @@ export class MemberCore {
         this.leases.applied(term);
       },
     });
+    this.backlog = new ApplyBacklog(deps.raft.state.log);
     this.forwarded = new ForwardedProposals(deps.raft, () => this.state.membership.hasEtcd);
     this.logCompaction = new LogCompaction(options, deps.log, durableApplied.index);
   }
@@ -209,10 +212,11 @@ export class MemberCore {
         this.leases.tick(event.nowMs);
         return;
       case "propose":
-        if (!this.proposals.add(event.id, event.data)) this.refuse([event.id]);
+        this.proposals.add(event.id, event.data);
         return;
       case "proposeConfChange":
-        if (raft.proposeConfChange(event.change).kind !== "accepted") this.refuse([event.id]);
+        if (raft.proposeConfChange(event.change).kind !== "accepted")
+          this.effects.refused.push({ id: event.id, reason: "tooManyRequests" });
         return;
       case "abandon":
         this.proposals.abandon(event.ids);
@@ -225,7 +229,7 @@ export class MemberCore {
         this.leases.renew(event);
         return;
       case "message":
-        this.forwarded.receive(event.message);
+        if (this.backlog.admits(event.message, this.applied)) this.forwarded.receive(event.message);
         return;
       case "persisted":
         for (const response of event.responses) raft.step(response);
@@ -290,6 +294,7 @@ export class MemberCore {
     this.propose();
     this.leases.propose();
     this.askForReads();
+    const { uncommittedBytes } = raft.state.leadership;
     this.committed.beginTurn();
     for (let goesOn = true; goesOn; ) {
       goesOn = this.committed.apply(this.effects);
@@ -301,6 +306,8 @@ export class MemberCore {
     this.releaseReads();
     this.effects.renewals = this.leases.takeAnswers();
     this.effects.more = this.leases.wantsTurn || raft.hasReady() || this.committed.wantsTurn;
+    if (this.forwarded.holds || !this.proposals.empty)
+      this.effects.more ||= raft.state.leadership.uncommittedBytes < uncommittedBytes;
     this.effects.logCompactionDue = this.logCompaction.isDue(this.applied, this.state.membership);
     this.effects.trimDue = this.logCompaction.isGrown;
     const effects = this.effects;
@@ -329,15 +336,8 @@ export class MemberCore {
     if (this.forwarded.holds) this.forwarded.retry();
     if (this.proposals.empty) return;
     const { raft } = this.deps;
-    const outcome = raft.propose(this.proposals.data());
-    if (outcome.kind === "accepted")
+    if (raft.propose(this.proposals.data()).kind === "accepted")
       this.effects.proposed = { ids: this.proposals.clear(), term: raft.state.term };
-    else if (outcome.reason === "uncommittedBytes") this.refuse(this.proposals.clear());
-    // Without a leader, or while one hands over, the requests wait for the next leader.
-  }
-
-  private refuse(ids: readonly bigint[]): void {
-    for (const id of ids) this.effects.refused.push({ id, reason: "tooManyRequests" });
   }
 
   private askForReads(): void {

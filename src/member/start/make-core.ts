@@ -1,5 +1,7 @@
 /** Makes the core of a member, and its raft, from what was loaded. */
+
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { draw48Bits } from "../../base/prng.js";
 import { type CoreDeps, MemberCore } from "../../core/member/core.js";
 import { RaftNode } from "../../core/raft/node.js";
@@ -27,10 +29,10 @@ export function makeCore(
     readOnlyOption: "safe",
     appendMessageBytesMax: limits.appendMessageBytesMax,
     committedBytesMax: limits.applyBatchBytesMax,
-    unsyncedBytesMax: limits.unsyncedBytesMax,
-    uncommittedBytesMax: limits.uncommittedBytesMax,
+    unsyncedBytesMax: memoryShares.unsyncedBytesMax,
+    uncommittedBytesMax: memoryShares.uncommittedBytesMax,
     inflightMessagesMax: limits.inflightMessagesMax,
-    inflightBytesMax: limits.inflightBytesMax,
+    inflightBytesMax: memoryShares.inflightBytesMax,
     bindForwardedProposals: true,
     quietNotices: true,
     earlyCommit: true,

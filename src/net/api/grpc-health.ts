@@ -88,6 +88,7 @@ export function grpcHealthMethods(server: ServingStatus): readonly ServiceMethod
   };
   return [
     unary(HealthDefinition, "check", {
+      essential: true,
       ...row,
       handle: check,
     }),

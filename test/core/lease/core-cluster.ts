@@ -6,7 +6,7 @@
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import type { StoreError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
-import { limits } from "../../../src/base/limits.js";
+import { memoryShares } from "../../../src/base/memory-shares.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
@@ -107,12 +107,12 @@ export class TestMember {
       readOnlyOption: "safe",
       appendMessageBytesMax: 1 << 20,
       committedBytesMax: 1 << 20,
-      uncommittedBytesMax: 1 << 30,
+      uncommittedBytesMax: memoryShares.uncommittedBytesMax,
       inflightMessagesMax: 256,
       inflightBytesMax: 1 << 26,
       bindForwardedProposals: true,
       quietNotices: true,
-      unsyncedBytesMax: limits.unsyncedBytesMax,
+      unsyncedBytesMax: memoryShares.unsyncedBytesMax,
       earlyCommit: true,
       disableConfChangeValidation: false,
       random: seededRandom(id),

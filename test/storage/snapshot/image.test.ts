@@ -45,7 +45,7 @@ async function expectContent(store: LevelRevisionStore, last: number): Promise<v
   for (const { main, keyValue } of records) {
     expect(Buffer.compare(keyValue, bytesOf(main, 0, keyValue.length))).toBe(0);
   }
-  expect(store.listState("").map(([key]) => key)).toEqual(["member/1", "raft/confState"]);
+  expect([...store.listState("")].map(([key]) => key)).toEqual(["member/1", "raft/confState"]);
 }
 
 describe("an image", () => {

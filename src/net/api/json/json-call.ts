@@ -115,7 +115,10 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   }
 
   write(response: Response): boolean {
-    if (this.over) return false;
+    if (this.over) {
+      if (response instanceof LongMessage) response.close();
+      return false;
+    }
     if (!this.response.headersSent) this.setContentHeaders();
     return this.sender.send(this.options.textOf(response, streamLine));
   }

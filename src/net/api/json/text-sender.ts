@@ -7,7 +7,8 @@
  * for memory is sent in chunks there too.
  */
 import { limits } from "../../../base/limits.js";
-import { MemoryUse, Reservation, unlimitedAccount } from "../../../base/memory-budget.js";
+import { MemoryUse, Tally, unlimitedAccount } from "../../../base/memory-budget.js";
+import { Pressure } from "../../../base/memory-gauge.js";
 import { nextShare } from "../../../base/next-turn.js";
 import type { HttpResponse } from "../../../http2/server-contract.js";
 
@@ -28,7 +29,7 @@ export class TextSender {
   private last = Promise.resolve();
   /** Text that is made and not yet written. */
   private joinedCharacters = 0;
-  private readonly unsent: Reservation;
+  private readonly unsent: Tally;
 
   constructor(
     private readonly response: HttpResponse,
@@ -36,8 +37,8 @@ export class TextSender {
     private readonly failed: (error: unknown) => void,
     private readonly account = unlimitedAccount,
   ) {
-    this.unsent = new Reservation(account, MemoryUse.Answers);
-    response.on("drain", () => this.charge()).on("close", () => this.unsent.release());
+    this.unsent = new Tally(account, MemoryUse.Answers);
+    response.on("drain", () => this.count()).on("close", () => this.unsent.set(0));
   }
 
   /** Sends one of several texts. Its first chunk is made at once. Returns false if the client is behind. */
@@ -53,7 +54,7 @@ export class TextSender {
     if (text.isOver) {
       this.response.setHeader("Content-Length", first.length);
       this.response.end(first, encoding);
-      this.charge();
+      this.count();
       return;
     }
     this.last = this.sendLong(first, text, 0);
@@ -90,8 +91,8 @@ export class TextSender {
     let joined = first;
     for (let untilMs = 0; !text.isOver; joined += text.next()) {
       this.joinedCharacters = joined.length;
-      this.charge();
-      if (joined.length > joinedMax || !this.account.admits(0)) {
+      this.count();
+      if (joined.length > joinedMax || this.account.pressure !== Pressure.None) {
         this.write(joined);
         joined = "";
         await this.room();
@@ -113,13 +114,13 @@ export class TextSender {
     if (response.writableCorked > 0) response.uncork();
     const keepsUp = response.write(text, encoding);
     this.joinedCharacters = 0;
-    this.charge();
+    this.count();
     return keepsUp;
   }
 
-  private charge(): void {
+  private count(): void {
     const { destroyed, writableLength } = this.response;
-    this.unsent.force(destroyed ? 0 : this.joinedCharacters + writableLength);
+    this.unsent.set(destroyed ? 0 : this.joinedCharacters + writableLength);
   }
 
   private async room(): Promise<void> {
