@@ -66,16 +66,18 @@ function authorizationOf(headers: IncomingHttpHeaders): IncomingHttpHeaders {
 /** ws holds a message until it is complete, and does not tell how much it holds. So this counts what was read since the last one. */
 function countIncompleteMessages(webSocket: WebSocket, socket: Socket): void {
   const tally = new Tally(accountOf(socket), MemoryUse.Requests);
-  let readBytes = socket.bytesRead;
+  let bytes = 0;
   const ended = (): void => {
-    readBytes = socket.bytesRead;
+    bytes = 0;
     tally.set(0);
   };
   const skip = (payload: Buffer): void => {
-    readBytes = Math.min(readBytes + controlHeadBytes + payload.length, socket.bytesRead);
+    bytes = Math.max(0, bytes - controlHeadBytes - payload.length);
   };
   webSocket.on("message", ended).once("close", ended).on("ping", skip).on("pong", skip);
-  socket.on("data", () => webSocket.readyState === webSocket.OPEN && tally.set(socket.bytesRead - readBytes));
+  // ws reads the chunk between these two listeners.
+  socket.prependListener("data", (chunk: Buffer) => (bytes += chunk.length));
+  socket.on("data", () => webSocket.readyState === webSocket.OPEN && tally.set(bytes));
 }
 
 class WebSocketRequest extends Readable implements HttpRequest {
