@@ -8,6 +8,7 @@ import { type MemoryAccount, MemoryUse, Tally } from "../base/memory-budget.js";
 import { parseInSteps } from "../base/runtime/http1-steps.js";
 import { sharedInterval, sharedIntervalMs } from "../base/shared-interval.js";
 import { clientMemory } from "./client-memory.js";
+import { fairTimeout } from "./fair-timer.js";
 import { http2Limits } from "./limits.js";
 import { accountOf } from "./open-connections.js";
 
@@ -80,6 +81,19 @@ class Pipeline {
       if (requests.length > 0) setImmediate(() => requests[0]?.begin());
     });
     if (requests.push({ response, begin }) === 1) begin();
+    else if (!socket.allowHalfOpen) this.outlastClient();
+  }
+
+  /** A client may close its side after its last request. Those that wait still get their answers, unless a stream holds them up. */
+  private outlastClient(): void {
+    const { socket, requests } = this;
+    socket.allowHalfOpen = true;
+    const endIfStuck = (): void => {
+      const { length } = requests;
+      const look = () => (requests.length < length ? endIfStuck() : socket.end());
+      fairTimeout(http2Limits.closeLingerMs, look, false);
+    };
+    socket.once("end", endIfStuck);
   }
 
   private get isLong(): boolean {

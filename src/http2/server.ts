@@ -5,6 +5,7 @@ import { createServer as createNetServer, type Server, type Socket } from "node:
 import { TLSSocket } from "node:tls";
 import { AssertionError } from "../base/assert.js";
 import type { Logger } from "../base/logger.js";
+import { respectHalfOpen } from "../base/runtime/http1-steps.js";
 import { startHeaderTimeouts } from "../base/runtime/http1-timeouts.js";
 import { withSharedReads } from "../base/runtime/shared-reads.js";
 import { setTimeout } from "../base/timers.js";
@@ -74,6 +75,7 @@ export class GrpcServer {
     // Before the handler, which may answer at once.
     this.http1.prependListener("request", (_request, response) => this.noteAnswer(response));
     this.http1.on("connection", paceRequests);
+    respectHalfOpen(this.http1);
     watchIdleConnections(this.http1);
     offerWebSockets(this.http1, (error, socket) => this.closeAfter(error, socket));
     const refusal = `rejected connection on ${options.endpoint} endpoint`;

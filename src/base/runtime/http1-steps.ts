@@ -3,8 +3,10 @@
  * pipelined requests become 5 MB of objects, on each connection. And it does not report a head before its end.
  *
  * Undocumented: `http.Server` adds one listener for "data" to a socket, which parses. It reads past the stream until someone else
- * adds one. While it has set `_paused`, it must get no data, and it resumes the socket afterwards.
+ * adds one. While it has set `_paused`, it must get no data, and it resumes the socket afterwards. Unless
+ * `httpAllowHalfOpen` is set, it ends a socket as soon as the client has, also if requests have not been answered.
  */
+import type { Server } from "node:http";
 import type { Socket } from "node:net";
 
 const lineFeed = 0x0a;
@@ -33,6 +35,11 @@ export function parseInSteps(socket: Socket, mayParse: (bytes: number) => boolea
   };
   // As with `once`, removing `listener` removes this one. The server does so at an upgrade.
   socket.off("data", parse).on("data", Object.assign(step, { listener: parse }));
+}
+
+/** A socket with `allowHalfOpen` then ends after the last answer. The others end with their client's side. */
+export function respectHalfOpen(server: Server): void {
+  Object.assign(server, { httpAllowHalfOpen: true });
 }
 
 /** A step ends after an empty line, as each head does. */
