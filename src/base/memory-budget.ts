@@ -33,6 +33,8 @@ const lookIntervalMs = 25;
 /** As parts of the limit: clients that hold less together are not the cause of a shortage; so much is given up at once. */
 const causePart = 1 / 32;
 const evictedPart = 1 / 16;
+/** While memory is tight, work in progress may take this part of what is left until it is critical. */
+const tightSparePart = 1 / 16;
 
 export class MemoryBudget {
   refusals = 0;
@@ -52,7 +54,7 @@ export class MemoryBudget {
     this.limitBytes = Math.min(source.heapLimitBytes, source.containerBytes);
     this.passingBytesMax = Math.min(limits.passingBytesMax, this.limitBytes * limits.passingPart);
     this.gauge = new MemoryGauge(source, () => this.areClientsTheCause);
-    const roomBytes = (): number => Math.min(this.gauge.bytesBelow(Pressure.Tight), this.passingBytesMax);
+    const roomBytes = (): number => Math.min(this.spareBytes, this.passingBytesMax);
     this.turns = new MemoryTurns({ roomBytes, nowMs: source.nowMs });
   }
 
@@ -60,15 +62,24 @@ export class MemoryBudget {
     return this.bytesByUse.reduce((sum, bytes) => sum + bytes);
   }
 
-  get isCongested(): boolean {
+  /** Of the requests and answers that are on their way. */
+  get passingBytes(): number {
     const bytes = this.bytesByUse;
-    const passingBytes = bytes[MemoryUse.Requests]! + bytes[MemoryUse.Answers]! + bytes[MemoryUse.Reads]!;
-    return passingBytes > this.passingBytesMax || this.gauge.pressure !== Pressure.None;
+    return bytes[MemoryUse.Requests]! + bytes[MemoryUse.Answers]! + bytes[MemoryUse.Reads]!;
   }
 
-  /** True if the requests that have arrived take more than is left before memory is tight. */
+  get isCongested(): boolean {
+    return this.passingBytes > this.passingBytesMax || this.gauge.pressure !== Pressure.None;
+  }
+
+  /** True if the congestion leaves no spare memory for another answer. */
+  get isSaturated(): boolean {
+    return this.isCongested && this.passingBytes >= Math.min(this.spareBytes, this.passingBytesMax);
+  }
+
+  /** True if the requests that have arrived take all spare memory. */
   get isFlooded(): boolean {
-    return this.bytesByUse[MemoryUse.Requests]! >= this.gauge.bytesBelow(Pressure.Tight);
+    return this.bytesByUse[MemoryUse.Requests]! >= this.spareBytes;
   }
 
   /** That of the gauge, as far as clients are to answer for it. */
@@ -126,6 +137,13 @@ export class MemoryBudget {
     this.late.delete(account);
   }
 
+  /** For work in progress. Memory can stay tight for good, and writes that run one at a time share no sync of the disk. */
+  private get spareBytes(): number {
+    const { gauge } = this;
+    const tightBytes = tightSparePart * gauge.bytesBelow(Pressure.Critical);
+    return Math.max(gauge.bytesBelow(Pressure.Tight), tightBytes);
+  }
+
   private get areClientsTheCause(): boolean {
     return this.usedBytes > this.limitBytes * causePart;
   }
@@ -172,6 +190,10 @@ export class MemoryAccount {
 
   get isFlooded(): boolean {
     return this.budget?.isFlooded === true;
+  }
+
+  get isSaturated(): boolean {
+    return this.budget?.isSaturated === true;
   }
 
   get isBackedUp(): boolean {

@@ -138,6 +138,17 @@ test("large work takes turns by connection, and a job that hangs holds up the ot
   expect(begun.at(-1)).toBe("g3");
 });
 
+test("while memory stays tight, writes of some kilobytes still run side by side, and large ones alone", () => {
+  const { memory, budget, open } = heapOf100();
+  memory.live.outside = 155 * mib;
+  budget.look();
+  const account = open();
+  account.count(MemoryUse.Requests, 64 * 5_000);
+  expect([account.pressure, account.isFlooded]).toEqual([Pressure.Tight, false]);
+  for (let put = 0; put < 64; put++) expect(account.turn({}, 15_000)).toBeUndefined();
+  expect(account.turn({}, 3 * mib)).toBeDefined();
+});
+
 test("a small job does not wait for the large ones of many connections, and does not starve them", async () => {
   const { memory, open } = heapOf100();
   const { begun, ask, end } = jobs(memory);

@@ -152,8 +152,8 @@ test("during congestion, windows narrow: a stream that is read goes on, and a lo
   receiving.consume(small, 100_000);
   memory.live.heap = 0.75 * memory.heapLimitBytes;
   account.count(MemoryUse.Watches, 2 ** 20);
-  send(long, 50_000);
-  expect([windowOf(small), windowOf(long)]).toEqual([narrowWindowBytes, narrowWindowBytes - 50_000]);
+  send(long, 500_000);
+  expect([windowOf(small), windowOf(long)]).toEqual([narrowWindowBytes, narrowWindowBytes - 500_000]);
   receiving.admit(long);
   expect(windowOf(long)).toBe(streamWindowBytes);
   memory.live.heap = 0;

@@ -1,7 +1,7 @@
 /**
  * Reads of long ranges: in slices at one revision, with other work in between. An answer that is too long for memory is read
- * twice (mvcc/long-answer.ts), and so is every long answer during congestion. The list of a sorted range counts in the
- * account of its connection until the answer is sent.
+ * twice (mvcc/long-answer.ts), and so is every long answer when congestion leaves no spare memory. The list of a sorted range
+ * counts in the account of its connection until the answer is sent.
  */
 
 import { assert } from "../../base/assert.js";
@@ -59,22 +59,28 @@ export function rangeInSlices(
 ): Encoded | Promise<Answered<Encoded>> {
   const cursor = member.keys.openRange(request, caller);
   const header = member.header(cursor.revision);
-  const { isCongested } = call.account;
+  const { isSaturated } = call.account;
   const encoder = new RangeEncoder(header, pairFields.range);
-  const isDone = cursor.nextInto(encoder, undefined, isCongested ? limits.answerShortBytesMax : undefined);
-  const atOnceBytesMax = isCongested ? limits.answerShortBytesMax : Number.POSITIVE_INFINITY;
-  if (isDone && encoder.bytes <= atOnceBytesMax) return encoder.finish(cursor);
+  const isDone = cursor.nextInto(encoder, undefined, isSaturated ? limits.answerShortBytesMax : undefined);
   call.account.note(encoder.bytes);
+  if (isDone && (!isSaturated || encoder.bytes <= limits.answerShortBytesMax)) return encoder.finish(cursor);
   cursor.hold();
-  return longRange(cursor, isCongested ? undefined : encoder, { header, call });
+  return longRange(cursor, isSaturated ? undefined : encoder, { header, call, sliceBytes: encoder.bytes });
+}
+
+interface BegunRange extends Pick<RangeBy, "call"> {
+  readonly header: ResponseHeader;
+  /** Of the first slice. A single value may be larger than the steps in which an answer is sent. */
+  readonly sliceBytes: number;
 }
 
 /** Reads the rest of a range. `encoder` has the first slice, if the answer may be kept. */
 async function longRange(
   cursor: RangeCursor,
   encoder: RangeEncoder | undefined,
-  { header, call }: Pick<RangeBy, "call"> & { readonly header: ResponseHeader },
+  begun: BegunRange,
 ): Promise<LongAnswer> {
+  const { call } = begun;
   const list = new Tally(call.account, MemoryUse.Reads);
   const closed = (): void => {
     list.set(0);
@@ -84,7 +90,7 @@ async function longRange(
     list.set(cursor.listBytes);
     const parts =
       (encoder && (await keptParts(cursor, encoder, { call, list }))) ??
-      (await unreadParts(cursor.again(), { header, call, list }));
+      (await unreadParts(cursor.again(), { ...begun, list }));
     return new LongAnswer([...parts], closed);
   } catch (error) {
     closed();
@@ -117,11 +123,11 @@ async function keptParts(
 
 async function unreadParts(
   cursor: RangeCursor,
-  { header, call, list }: Reading & { readonly header: ResponseHeader },
+  { header, call, list, sliceBytes }: Reading & BegunRange,
 ): Promise<readonly AnswerPart[]> {
   const meter = new PairMeter();
   for (let done = false; !done; ) {
-    await nextTurnOf(call, cursor.listBytes);
+    await nextTurnOf(call, cursor.listBytes + sliceBytes);
     done = cursor.nextInto(meter, limits.sliceKeysMax, Number.POSITIVE_INFINITY);
     list.set(cursor.listBytes);
   }

@@ -134,6 +134,20 @@ test("an answer of a megabyte takes no memory while many clients do not read the
   expect(largestStep).toBeLessThan(2 * limits.answerStepBytes);
 });
 
+test("while memory stays tight, an answer is read only once as long as few others wait", async () => {
+  const { store } = freshStore();
+  store.put(put("k", "v".repeat(100_000)));
+  const { memory, budget, call } = callWithin(2 ** 30);
+  memory.live.heap = 0.75 * 2 ** 30;
+  budget.look();
+  const ask = () => rangeInSlices(memberOf(store), range("k"), { caller: patientClient, call });
+  expect(ask()).not.toBeInstanceOf(Promise);
+  budget.open(() => {}).count(MemoryUse.Answers, 10 * 2 ** 20);
+  const late = ask();
+  expect(late).toBeInstanceOf(Promise);
+  await received(late);
+});
+
 const byRevision = range("k", "l", { sortTarget: SortTarget.Mod, sortOrder: SortOrder.Descend });
 
 test("sorted reads for which there is no room take turns, and their memory is free after the answer", async () => {
