@@ -60,6 +60,10 @@ export abstract class ServedCall {
     this.over = true;
     countEnd(this.meter, code, this.startedMs);
     clearTimeout(this.timer);
+    this.endTurn();
+  }
+
+  protected endTurn(): void {
     if (this.takesTurns) clientMemory.turns.end(this);
   }
 

@@ -1,5 +1,6 @@
 /** A member with a small heap, and one greedy client in each test. If one fails, that client can end the member or starve the others. */
 import { once } from "node:events";
+import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { Crowd } from "../../cluster-test/greedy/crowd.js";
@@ -28,10 +29,9 @@ beforeAll(async () => {
   plan = await planCluster(1);
   const own = plan.members[0]!;
   const env = { NODE_OPTIONS: "--max-old-space-size=64" };
-  member = new RunningMember(
-    own,
-    new TestProcess(binary.path, memberArgs(binary, own, plan.members), { env }),
-  );
+  // Requests may take twice the election timeout.
+  const args = [...memberArgs(binary, own, plan.members), "--election-timeout=50000"];
+  member = new RunningMember(own, new TestProcess(binary.path, args, { env }));
   await member.healthy();
   modest = await User.connect(member.endpoint);
   for (let number = 0; number < 30; number++)
@@ -91,7 +91,7 @@ function gets(reads: boolean): Crowd {
 }
 
 /** A stream of watches, with the answers that have come and the status at its end. */
-async function watchStream() {
+async function watchStream(onAnswer = (): void => {}) {
   const channel = await openChannel(member.endpoint);
   closers.push(() => channel.close());
   const answers: pb.WatchResponse[] = [];
@@ -99,7 +99,10 @@ async function watchStream() {
   const ended = new Promise<RpcStatus>((resolve) => {
     onEnd = resolve;
   });
-  const onMessage = (bytes: Uint8Array) => answers.push(pb.WatchResponse.decode(bytes));
+  const onMessage = (bytes: Uint8Array): void => {
+    answers.push(pb.WatchResponse.decode(bytes));
+    onAnswer();
+  };
   const stream = channel.openStream("/etcdserverpb.Watch/Watch", {}, { onMessage, onDrain() {}, onEnd });
   const create = (fields: Partial<pb.WatchCreateRequest>) => {
     const value = newMessage(pb.WatchCreateRequest, fields);
@@ -109,30 +112,43 @@ async function watchStream() {
 }
 
 test("leaked watches wait, and then their stream ends for a retry; essential calls and other clients are served meanwhile", async () => {
-  const { channel, answers, ended, create } = await watchStream();
-  for (let count = 0; count < 8_000; count++) create({ key: Buffer.alloc(10_000, `${count} `) });
-  const call = (name: string, metadata = {}) =>
-    channel
-      .unary(`/etcdserverpb.KV/${name}`, Uint8Array.of(10, 1, 120), { metadata, timeoutMs: patienceMs })
-      .then(() => "", String);
-  await until(async () => (await call("Range")).includes("too many requests for the memory of this member"));
-  expect(await call("Put", { "client-api-version": "3.6" })).toContain("there is no connection available");
-  expect(await call("DeleteRange")).toBe("");
+  let count = 0;
+  const leak = (): void => create({ key: Buffer.alloc(10_000, `${count++} `) });
+  const { channel, answers, ended, create } = await watchStream(leak);
+  // A few at a time: a stream on which many requests wait is ended at once.
+  while (count < 4) leak();
+  const key = Uint8Array.of(10, 1, 120);
+  const call = (path: string, request: Uint8Array, metadata = {}) =>
+    channel.unary(path, request, { metadata, timeoutMs: patienceMs }).then(() => "", String);
   const essential = [
-    "KV/Compact",
-    "Maintenance/Status",
-    "Maintenance/Alarm",
-    "Lease/LeaseRevoke",
-    "Lease/LeaseKeepAlive",
+    "/etcdserverpb.KV/Compact",
+    "/etcdserverpb.Maintenance/Status",
+    "/etcdserverpb.Maintenance/Alarm",
+    "/etcdserverpb.Lease/LeaseRevoke",
+    "/etcdserverpb.Lease/LeaseKeepAlive",
+    "/grpc.health.v1.Health/Check",
   ];
-  for (const path of [...essential.map((name) => `/etcdserverpb.${name}`), "/grpc.health.v1.Health/Check"]) {
-    const outcome = await channel
-      .unary(path, new Uint8Array(), { metadata: {}, timeoutMs: patienceMs })
-      .then(() => "", String);
-    expect(outcome, path).toMatch(/^$|compacted|lease not found/);
-  }
-  expect((await member.get("/livez")).status).toBe(200);
-  await beModest(modest);
+  let hasEnded = false;
+  void ended.then(() => (hasEnded = true));
+  // Memory stays at the threshold, so each collection may end the refusals for a moment.
+  const [reads, writes] = [new Set<string>(), new Set<string>()];
+  await until(async () => {
+    const [read, write, deletion, ...others] = await Promise.all([
+      call("/etcdserverpb.KV/Range", key),
+      call("/etcdserverpb.KV/Put", key, { "client-api-version": "3.6" }),
+      call("/etcdserverpb.KV/DeleteRange", key),
+      ...essential.map((path) => call(path, new Uint8Array())),
+    ]);
+    reads.add(read!);
+    writes.add(write!);
+    expect(deletion).toBe("");
+    for (const outcome of others) expect(outcome).toMatch(/^$|compacted|lease not found/);
+    expect((await member.get("/livez")).status).toBe(200);
+    await beModest(modest);
+    return hasEnded;
+  });
+  expect([...reads].join()).toContain("too many requests for the memory of this member");
+  expect([...writes].join()).toContain("there is no connection available");
   expect(await ended).toMatchObject({ code: StatusCode.Unavailable });
   expect(answers.length).toBeGreaterThan(2_000);
   expect(answers.filter(({ canceled }) => canceled)).toEqual([]);
@@ -182,6 +198,14 @@ test("gets of more than the whole heap wait for clients that do not read, and ar
   await reading.ended;
   expect(reading.statuses).toEqual(new Map([["0", 100]]));
   expect(await metric("evictions_total")).toBe(evictions);
+});
+
+test("a JSON answer counts in full until its client has read it, so that hundreds of them take turns", async () => {
+  const session = connectHttp2(member.url("")).on("error", () => {});
+  closers.push(() => session.destroy());
+  const stream = session.request({ ":method": "POST", ":path": "/v3/kv/range" }).on("error", () => {});
+  await once(stream.end(JSON.stringify({ key: btoa("large/1") })), "response");
+  expect(await metric('used_bytes{use="answers"}')).toBeGreaterThan(1_000_000);
 });
 
 test("an HTTP/1.1 connection gets its next answer when it has read the last one", async () => {

@@ -67,6 +67,10 @@ export class AnswerText implements LongText {
     return this.levels.length === 0;
   }
 
+  get heldBytes(): number {
+    return this.reader.heldBytes;
+  }
+
   /** Returns about limits.jsonChunkCharacters. */
   next(): string {
     while (!this.isOver && this.text.length < limits.jsonChunkCharacters) this.step();

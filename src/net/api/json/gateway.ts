@@ -7,6 +7,7 @@
  */
 
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
+import { followed } from "../../../base/later.js";
 import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/long-message.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../../base/memory-budget.js";
@@ -136,7 +137,8 @@ async function run(
   // An empty body is a request with default values.
   const request = decode(first.done === true ? emptyBytes : first.value);
   if (method.kind === "unary") {
-    call.answer(await method.handle(request, call));
+    const handle = () => method.handle(request, call);
+    call.answer(await followed(handle, (_error, answer) => call.hold(answer)));
   } else {
     call.beginStream();
     await method.handle(request, call, call);

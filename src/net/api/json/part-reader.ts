@@ -27,6 +27,10 @@ export class PartReader {
     this.length = isLong ? encoded.bytes : partsBytes(encoded);
   }
 
+  get heldBytes(): number {
+    return partsBytes(this.parts);
+  }
+
   /** A tag, a length, or an unsigned 64-bit integer. */
   varint(): number | bigint {
     let value = 0;

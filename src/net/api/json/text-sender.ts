@@ -16,6 +16,8 @@ import type { HttpResponse } from "../../../http2/server-contract.js";
 export interface LongText {
   /** True after the last chunk. */
   readonly isOver: boolean;
+  /** Of the encoded message, as far as it is in memory. */
+  readonly heldBytes: number;
   next(): string;
   /** Frees what the text holds. Called after the last chunk, and when no more is sent. It may be called again. */
   end(): void;
@@ -29,6 +31,7 @@ export class TextSender {
   private last = Promise.resolve();
   /** Text that is made and not yet written. */
   private joinedCharacters = 0;
+  private encodedBytes = 0;
   private readonly unsent: Tally;
 
   constructor(
@@ -47,6 +50,12 @@ export class TextSender {
     if (text.isOver && this.waiting === 0) return this.write(first);
     this.last = this.sendLong(first, text, limits.jsonHeldCharactersMax);
     return false;
+  }
+
+  /** Counts an answer whose text is yet to be made. */
+  hold(encodedBytes: number): void {
+    this.encodedBytes = encodedBytes;
+    this.count();
   }
 
   sendOnly(text: LongText): void {
@@ -83,6 +92,7 @@ export class TextSender {
       this.response.end();
     }
     text.end();
+    this.hold(0);
     this.waiting--;
   }
 
@@ -91,7 +101,7 @@ export class TextSender {
     let joined = first;
     for (let untilMs = 0; !text.isOver; joined += text.next()) {
       this.joinedCharacters = joined.length;
-      this.count();
+      this.hold(text.heldBytes);
       if (joined.length > joinedMax || this.account.pressure !== Pressure.None) {
         this.write(joined);
         joined = "";
@@ -120,7 +130,7 @@ export class TextSender {
 
   private count(): void {
     const { destroyed, writableLength } = this.response;
-    this.unsent.set(destroyed ? 0 : this.joinedCharacters + writableLength);
+    this.unsent.set(destroyed ? 0 : this.encodedBytes + this.joinedCharacters + writableLength);
   }
 
   private async room(): Promise<void> {
