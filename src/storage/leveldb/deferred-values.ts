@@ -31,8 +31,8 @@ export class DeferredPut implements ValueMemory {
 
   constructor(
     keyValue: Uint8Array,
-    /** Is not deferred itself. */
-    readonly origin: RevisionId,
+    /** The revision before this one, even if that is deferred too: a compaction may drop any older one. */
+    private readonly origin: RevisionId,
     private readonly read: (revision: RevisionId) => Uint8Array,
   ) {
     this.withoutValue = copyBytes(encodeKeyValue({ ...decodeKeyValue(keyValue), value: emptyBytes }));

@@ -141,16 +141,9 @@ export class PendingUnits {
 
   private defer(keyValue: Uint8Array, origin: ValueOrigin): readonly [memory: ValueMemory, start: number] {
     const { revisions } = this;
-    const memoryAt = (position: number) => (position < 0 ? undefined : revisions.memoryAt(position));
     this.pages.interrupt();
-    if (typeof origin !== "string") {
-      const before = memoryAt(revisions.find(origin.main, origin.sub));
-      return [
-        new DeferredPut(keyValue, before instanceof DeferredPut ? before.origin : origin, this.readAny),
-        0,
-      ];
-    }
-    const last = memoryAt(revisions.length - 1);
+    if (typeof origin !== "string") return [new DeferredPut(keyValue, origin, this.readAny), 0];
+    const last = revisions.length === 0 ? undefined : revisions.memoryAt(revisions.length - 1);
     const tombstones = last instanceof DeferredTombstones && !last.isFull ? last : new DeferredTombstones();
     return [tombstones, tombstones.keys.push(origin) - 1];
   }

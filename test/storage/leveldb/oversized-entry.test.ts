@@ -4,6 +4,7 @@ import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
 import { reusedMemory } from "../../../src/base/reused-memory.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
+import { storedValue } from "../../../src/core/mvcc/key-value.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
 import { del, freshStore, MemoryLeases, put } from "../../core/mvcc/fakes.js";
 import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
@@ -92,3 +93,19 @@ test.each<[string, Write, Write]>([
     });
   },
 );
+
+test("a waiting put keeps its value when a compaction drops the revision that first had it", async () => {
+  await withDirectory(async (directory) => {
+    const log = await openIn(directory);
+    const store = new StoreAtOnce({ log, leases: new MemoryLeases() });
+    Object.assign(memoryShares, { pendingRevisionBytesMax: 0 });
+    store.put(put("key", "value"));
+    store.put(put("key", "", { ignoreValue: true }));
+    log.seal({ index: 1, term: 1 });
+    store.put(put("key", "", { ignoreValue: true }));
+    await log.flush();
+    await log.compact(3, ({ main }) => main === 3);
+    expect(bytesToLatin1(storedValue(log.read(4, 0)))).toBe("value");
+    await log.close();
+  });
+});
