@@ -11,7 +11,7 @@ import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import { processMemory } from "../../base/process-memory.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
-import type { FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
+import type { DnsWorkerData, FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
 import { dnsLimits } from "./limits.js";
 import { RecordFeed } from "./record-feed.js";
 import { changeBytes, type FeedMessage } from "./records.js";
@@ -47,7 +47,7 @@ export class DnsThread {
   /** Resolves when the ports are open. Rejects with the socket's error if one cannot be opened. */
   async start(): Promise<void> {
     const worker = new Worker(join(dirname(import.meta.filename), "dns-worker.js"), {
-      workerData: this.config,
+      workerData: { ...this.config, containerBytes: processMemory.containerBytes } satisfies DnsWorkerData,
       resourceLimits: { maxOldGenerationSizeMb: dnsLimits.heapMibMax },
     });
     // The thread alone does not keep the process alive.

@@ -3,9 +3,8 @@ import type { LeaseId } from "../../base/brand.js";
 import type { ServiceRecord } from "./service-record.js";
 
 export interface StoredRecord {
+  /** Can be written as a name (`nameOfKey`). */
   readonly key: string;
-  /** The name that belongs to the key. */
-  readonly name: string;
   readonly lease: LeaseId;
   readonly record: ServiceRecord;
 }
@@ -21,11 +20,11 @@ export type Entry = StoredRecord | BadRecord;
 /** Entries in a block after it was split; it has at most twice as many. Moving that many takes about a microsecond. */
 const blockEntries = 512;
 
-/** About its memory: its objects, its key twice, and its texts. */
+/** About its memory: its objects, its key, and its texts. */
 function bytesOf(entry: Entry | undefined): number {
   if (entry === undefined) return 0;
   const { host = "", text = "", group = "" } = "record" in entry ? entry.record : {};
-  return 250 + 2 * entry.key.length + host.length + text.length + group.length;
+  return 200 + entry.key.length + host.length + text.length + group.length;
 }
 
 /** Sorted blocks of sorted entries, so that a change moves the entries of one block only. No block is empty. */

@@ -85,10 +85,10 @@ export class Records {
 
   private read({ key, value, lease }: RecordChange): Entry | undefined {
     if (value === undefined) return undefined;
-    const name = nameOfKey(this.options.prefix, key);
-    if (name === undefined) return { key, problem: "the key cannot be written as a name" };
+    if (nameOfKey(this.options.prefix, key) === undefined)
+      return { key, problem: "the key cannot be written as a name" };
     const record = parseServiceRecord(value);
-    return typeof record === "string" ? { key, problem: record } : { key, name, lease, record };
+    return typeof record === "string" ? { key, problem: record } : { key, lease, record };
   }
 
   private isInZone(key: string): boolean {
