@@ -182,6 +182,7 @@ export class StoreKeeper {
     });
     while (this.flushing !== undefined) await this.flushing;
     await this.current.close();
+    this.current.freeState();
     this.deps.core.state.mvcc.index.close();
     await sleepAt("applyBeforeOpenSnapshot");
     this.current = await snapshot.install();

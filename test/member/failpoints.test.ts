@@ -167,7 +167,10 @@ test("beforePublishing: at each start, before the member sends any request", asy
 test("applyAfterOpenSnapshot: the image is installed as the store, and the state in memory is still the old one", async () => {
   const order: string[] = [];
   record(order, "applyBeforeOpenSnapshot", "applyAfterOpenSnapshot");
-  const old = { close: async () => void order.push("old store closed") } as unknown as RevisionStore;
+  const old = {
+    close: async () => void order.push("old store closed"),
+    freeState: () => {},
+  } as unknown as RevisionStore;
   const installed = { durableApplied: { index: 9, term: 2 } } as RevisionStore;
   const cluster = ledCluster();
   const { core } = cluster.leader;

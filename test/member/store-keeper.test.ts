@@ -168,6 +168,7 @@ test("`etcdctl defrag` at a member that is receiving another store defragments t
     pendingBytes: 0,
     durableApplied: { index: 9, term: 1 },
     close: async () => {},
+    freeState: () => {},
     defragment: async () => {
       defragmented.push(name);
     },

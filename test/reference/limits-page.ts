@@ -248,7 +248,9 @@ Go's clientv3 gets \`there is no connection available\` instead, after which it 
 - What Node.js has read ahead on an HTTP/1.1 connection that waits: up to 192 KiB each.
 - The socket buffers of the kernel, which cgroup v2 counts for the container.
 - Data that another member with more memory has accepted. Give all members the same.
-- The DNS records, which are in memory twice while a member reads them all again, as after a snapshot.
+- Leases with their keys, users and roles while a member loads a snapshot, and DNS records while it reads them all again. The old ones
+  stay in memory until then. A full member may exit at that point, and starts again with the new data.
+- The same records during the full resync of a standby, and in a snapshot from an etcd member. The heap needs room for the old and the new ones.
 - The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
   "ineffective mark-compacts", but only when its heap is full.
 

@@ -119,4 +119,6 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   /** Gives a new database the large values of this store, without copying them. */
   shareBlocks(target: BlockTaker): Promise<void>;
   close(): Promise<void>;
+  /** After `close`: drops the state records from memory, because they may not fit beside those of a snapshot. */
+  freeState(): void;
 }

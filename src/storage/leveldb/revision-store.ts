@@ -241,6 +241,11 @@ export class LevelRevisionStore implements RevisionStore {
     await this.content.ordered.close();
   }
 
+  freeState(): void {
+    assert(this.turns.isStopped, "only a closed store loses its state records");
+    this.content.state.free();
+  }
+
   private sinceMs(startedMs: number): number {
     return this.deps.clock.monotonicMs() - startedMs;
   }

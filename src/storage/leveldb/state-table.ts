@@ -63,6 +63,10 @@ export class StateTable {
     return found;
   }
 
+  free(): void {
+    this.records.clear();
+  }
+
   /** The checksum of the record in LevelDB; undefined if it is not there. */
   durableChecksum(key: string): number | undefined {
     const checksum = this.records.get(key)?.durableChecksum;
