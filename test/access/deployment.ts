@@ -13,14 +13,17 @@ import { silentLogger } from "../../src/base/logger.js";
 import { connect, type QuorateClient } from "../../src/client/index.js";
 import { flagTexts } from "../../src/embedded/flag-texts.js";
 import type { ServerFlags } from "../../src/embedded/testing.js";
+import { standbyLimits } from "../../src/replication/standby/limits.js";
 import { type RunningServer, startServer } from "../../src/server/compose.js";
 import { prepareDataDir } from "../../src/server/data-dir/data-dir.js";
 import { loadConfig } from "../../src/server/flags/load-config.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { startProxy } from "../extensions/proxy/start-proxy.js";
 import { takeOverHealth } from "../net/api/routing/degrade.js";
+import { replaceValue } from "../sim/replace-method.js";
 import { type Authority, makeAuthority } from "../support/certificates.js";
 import { postJson } from "../support/http-post.js";
+import { patienceMs } from "../support/patience.js";
 import { freePorts } from "../support/ports.js";
 import { makeTempDir } from "../support/temp-dir.js";
 import { fillStore, password } from "./calls.js";
@@ -156,6 +159,9 @@ function stateOf({ member }: RunningServer) {
 
 /** `atEnd` gets all that must be closed, also if a later step fails. */
 export async function deploy(atEnd: (close: () => unknown) => void) {
+  // A pause of the machine must not fence the primary, nor make the standby answer for it.
+  for (const limit of ["frozenMsMax", "primaryAnswerMsMax", "forwardConnectMsMax"] as const)
+    atEnd(replaceValue(standbyLimits, limit, patienceMs));
   const directory = await makeTempDir("access");
   atEnd(directory.remove);
   const files = issueAll(directory.path);
