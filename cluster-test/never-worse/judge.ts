@@ -43,6 +43,8 @@ export interface Difference {
   readonly subject: Subject | "calls";
   readonly control: Control;
   readonly detail: string;
+  /** True for a lost lease, and for a lock that its client has lost together with a lease. */
+  readonly isExpiry: boolean;
   /** It counts if so many runs in a row show it. */
   readonly runsNeeded: number;
 }
@@ -71,12 +73,13 @@ function compare(ours: Outcome, theirs: Outcome): readonly Omit<Difference, "cli
     .map(([subject, detail]) => ({
       subject,
       detail,
+      isExpiry: (subject === "lease" || subject === "lock") && ours.losses.has("lease"),
       runsNeeded: ours.isBalanced ? chanceRunsNeeded : runsNeeded,
     }));
   const [here, there] = [ours.failures.length, theirs.failures.length];
   if (here < there + moreFailuresMin || here <= there * failureRatioMin) return lost;
   const detail = `${here} of ${ours.calls} failed, there ${there}: ${commonest(ours.failures)}`;
-  return [{ subject: "calls", detail, runsNeeded }, ...lost];
+  return [{ subject: "calls", detail, isExpiry: false, runsNeeded }, ...lost];
 }
 
 function commonest(texts: readonly string[]): string {
@@ -101,10 +104,9 @@ interface JudgeOptions {
  * The one difference that does not count. A leader of etcd that has lost its quorum acknowledges keep-alives until it steps down, also
  * for a lease that its successor has revoked. Ours never does, so a client that waits there gives up its lease one interval earlier.
  */
-function isIntended({ client, subject, control }: Difference, { fault, lastsMs }: Disturbance): boolean {
+function isIntended({ client, isExpiry, control }: Difference, { fault, lastsMs }: Disturbance): boolean {
   const needsLateRenewal = fault.isolatesLeader === true && lastsMs > (1_000 * ttlSeconds) / 2;
-  const isLease = subject === "lease" || subject === "lock";
-  return needsLateRenewal && isLease && control === "etcd" && client.endsWith("@leader");
+  return needsLateRenewal && isExpiry && control === "etcd" && client.endsWith("@leader");
 }
 
 /**

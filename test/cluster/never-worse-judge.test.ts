@@ -68,6 +68,15 @@ describe("one run", () => {
     expect(differences.map(({ control }) => control)).toEqual(counted);
   });
 
+  test.each<[Subject[], string[]]>([
+    [["lock", "lease"], []],
+    [["lock"], ["lock"]],
+  ])("of %j at a leader that is cut off, %j count against etcd", async (lost, counted) => {
+    const runs = Array(3).fill(runOf(outcome(0, lost), outcome(0, lost), fine));
+    const { differences } = await judged(runs, { client: "go@leader", fault: "cut-off-leader" });
+    expect(differences.map(({ subject }) => subject)).toEqual(counted);
+  });
+
   test("neither fewer failed calls nor another loss in the control make up for a loss", async () => {
     expect(await found(runOf(lostLease, outcome(90, ["lock"])))).toEqual([
       "lease, no mitigation",
