@@ -190,6 +190,7 @@ export class Connection implements ReceivingEnd {
   }
 
   pingAnswered(payloadHigh: number): void {
+    this.keepalive.notePingAnswered();
     if (payloadHigh === drainPing) this.nameLastStream();
   }
 
@@ -231,27 +232,33 @@ export class Connection implements ReceivingEnd {
     this.receiving.sweep(nowMs);
     const action = this.keepalive.sweep(nowMs);
     if (action === "ping") this.writePing(0, 0, 0);
-    else if (action === "close") this.fail(new ConnectionError(ErrorCode.NoError, "keepalive ping failed"));
+    else if (action === "close") this.timeOut();
+  }
+
+  private timeOut(): void {
+    const lingerMs = this.options.keepalive.acrossCuts?.lingerMs;
+    if (lingerMs !== undefined) this.socket.unref();
+    this.fail(new ConnectionError(ErrorCode.NoError, "keepalive ping failed"), lingerMs);
   }
 
   /** Sends GOAWAY with the code of `error` and closes the connection. */
-  fail(error: ConnectionError): void {
+  fail(error: ConnectionError, lingerMs?: number): void {
     if (this.closed) return;
     this.writeGoAway(this.inbound.streamIds.lastPeer, error.code, error.message);
     this.output.flush();
     this.socket.end();
-    this.destroy(error.message);
+    this.destroy(error.message, lingerMs);
   }
 
   /** Closes the connection now, without GOAWAY. */
-  destroy(reason: string): void {
+  destroy(reason: string, lingerMs?: number): void {
     if (this.closed) return;
     this.phase = "closed";
     this.inbound.stop();
     this.reads.stall(false);
     this.output.discard();
     this.cancelStreams([...this.streams.values()]);
-    lingerThenDestroy(this.socket);
+    lingerThenDestroy(this.socket, lingerMs);
     this.owner.closedConnection(reason);
   }
 

@@ -81,6 +81,11 @@ export class PeerLinks implements Links {
     for (const [to, batch] of batches) this.network.send(this.process, to, batch, this.route(to).current);
   }
 
+  /** The simulated network has no connections that could be missing. */
+  carriesEntries(): boolean {
+    return true;
+  }
+
   async sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean> {
     if (!this.process.alive) return false;
     const chunks: Uint8Array[] = [];

@@ -13,7 +13,7 @@ export function makeCore(
   options: AssembleOptions & MemberIdentity,
   { store, random, logger, observer }: MemberPorts,
   { memoryLog, state }: Loaded,
-  { mayApply, awaited }: Pick<CoreDeps, "mayApply" | "awaited">,
+  asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries">,
 ): MemberCore {
   const { electionTicks } = options;
   const raft = new RaftNode({
@@ -54,8 +54,7 @@ export function makeCore(
       log: memoryLog,
       state,
       applyObserver: observer.apply,
-      mayApply,
-      awaited,
+      ...asked,
     },
   );
   return core;

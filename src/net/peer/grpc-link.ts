@@ -40,6 +40,10 @@ export class GrpcLink implements Link {
     return this.lanes.short.isCalled || this.lanes.long.isCalled;
   }
 
+  get carriesEntries(): boolean {
+    return this.lanes.long.isReliable;
+  }
+
   /** As `PeerState.isUncallable`. */
   get isUncallable(): boolean {
     return this.active && this.lanes.short.channel === undefined;

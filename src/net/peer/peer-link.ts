@@ -87,6 +87,8 @@ export class PeerLink<Other extends Link> {
       ...deps,
       peer: peer.id,
       direct: () => this.link,
+      // The other protocol makes a request for a message that has no stream.
+      carriesEntries: () => this.other !== undefined || this.grpc.carriesEntries,
       activeMs: () => this.activeMs,
       unreachable: deps.events.unreachable,
     });

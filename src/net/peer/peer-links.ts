@@ -165,6 +165,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     for (const [id, group] of byPeer) this.links.get(id)?.send(group);
   }
 
+  carriesEntries(id: MemberId): boolean {
+    return id === this.options.memberId || this.links.get(id)?.routed.carriesEntries === true;
+  }
+
   sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean> {
     const { logger } = this.deps;
     const fields = { "remote-peer-id": message.to.toString(16), bytes: snapshot.sizeBytes };

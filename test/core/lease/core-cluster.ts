@@ -28,6 +28,7 @@ import { RaftNode } from "../../../src/core/raft/node.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { ApplyPause } from "../../../src/member/failpoints.js";
 import { foundingLog } from "../../../src/member/start/bootstrap.js";
+import { laneOf } from "../../../src/net/peer/grpc-link.js";
 import { MemoryLog as Revisions } from "../mvcc/fakes.js";
 import { StoreAtOnce } from "../mvcc/store-at-once.js";
 
@@ -75,6 +76,8 @@ export class TestMember {
   paused = false;
   /** Messages from and to it are lost. */
   cutOff = false;
+  /** False: its messages with entries are lost, and it knows that. */
+  carriesEntries = true;
 
   constructor(
     readonly id: bigint,
@@ -134,6 +137,7 @@ export class TestMember {
         applyObserver: { begin() {}, applied() {} },
         mayApply: this.applyPause.mayApply,
         awaited: () => true,
+        carriesEntries: (peer) => peer === id || this.carriesEntries,
       },
     );
   }
@@ -156,7 +160,7 @@ export class TestMember {
     for (const { ticket, outcome } of effects.renewals) this.renewals.set(ticket, outcome);
     for (const ticket of effects.reads) this.reads.add(ticket);
     this.observe(effects);
-    return sent;
+    return this.carriesEntries ? sent : sent.filter((message) => laneOf(message) === "short");
   }
 }
 

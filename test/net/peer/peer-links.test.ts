@@ -11,6 +11,7 @@ import type { Clock } from "../../../src/core/ports/clock.js";
 import type { StoreSnapshot } from "../../../src/core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../../src/core/raft/message.js";
 import { type Entry, EntryType, emptyConfState } from "../../../src/core/raft/types.js";
+import type { GrpcChannel } from "../../../src/http2/client.js";
 import { answerTo, type OpenRequest } from "../../../src/net/etcd-peer/exchange.js";
 import { introductionHeaders } from "../../../src/net/etcd-peer/protocol.js";
 import { Refusal } from "../../../src/net/peer/admission.js";
@@ -19,6 +20,7 @@ import type { ConnectPeer } from "../../../src/net/peer/lane.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { openEtcdSnapshot } from "../../../src/storage/etcd/send-etcd-snapshot.js";
 import { openRequest } from "../../support/open-request.js";
+import { patienceMs } from "../../support/patience.js";
 import {
   asEtcd,
   clusterId,
@@ -643,6 +645,46 @@ describe("members of quorate", () => {
       ...{ syncMs: 2, cpuWaitMs: undefined, applied: 7 },
       ...{ hasLeader: true, degradation: "slowDisk", wasDegraded: true },
     });
+  });
+
+  test("trust the peer's connection with entries only some time after their own has broken", async () => {
+    let [isCut, nowMs] = [false, 0];
+    const channels: GrpcChannel[] = [];
+    const connect: ConnectPeer = async (url) => {
+      if (isCut) throw new Error("no way to the peer");
+      const channel = await connectTo()(url, patienceMs);
+      channels.push(channel);
+      return channel;
+    };
+    const clock: Clock = { ...nodeClock, monotonicMs: () => nowMs };
+    const [one, two] = [
+      await member(1n, { connect, clock, relays: true }),
+      await member(2n, { relays: true }),
+    ];
+    expect([1n, 2n].map((id) => one.links.carriesEntries(id))).toEqual([true, false]);
+    one.meets(two);
+    two.meets(one);
+    const stands = ({ links }: Member, id: MemberId) => links.relayChannel(id, "long") !== undefined;
+    await expect.poll(() => stands(one, 2n) && stands(two, 1n)).toBe(true);
+    expect(one.links.carriesEntries(2n)).toBe(true);
+    isCut = true;
+    for (const channel of channels) channel.close();
+    await expect.poll(() => one.links.carriesEntries(2n)).toBe(false);
+    nowMs += limits.peerSilentMsMax + 1;
+    expect(one.links.carriesEntries(2n)).toBe(true);
+  });
+
+  test("go on reading the call that a peer has replaced, but no older one", async () => {
+    const one = await member(1n);
+    one.links.setPeers([{ id: 2n, urls: [] }]);
+    const dismissed: number[] = [];
+    for (const number of [1, 2, 3]) {
+      const call = { send: () => false, dismiss: () => void dismissed.push(number) };
+      one.links.attach({ id: 2n, urls: [] }, "long", call);
+    }
+    expect(dismissed).toEqual([1]);
+    await one.links.close();
+    expect(dismissed.sort()).toEqual([1, 2, 3]);
   });
 
   test("a member that has just called gets the store at once, before the other end calls it", async () => {
