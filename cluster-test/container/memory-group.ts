@@ -4,7 +4,7 @@ import { existsSync, rmdirSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { TestProcess } from "../../test/support/child-process.js";
-import type { Missing } from "../../test/support/server-binary.js";
+import { type Missing, repositoryRoot } from "../../test/support/server-binary.js";
 
 const root = "/sys/fs/cgroup";
 
@@ -48,6 +48,7 @@ export class MemoryGroup {
       await writeFile(join(path, version.limit), String(bytes), { flag: "r+" });
       const swapLimit = join(path, version.swapLimit);
       if (existsSync(swapLimit)) await writeFile(swapLimit, String(version.swapValue(bytes)));
+      await group.checkSeen(limitMib);
       return group;
     } catch (error) {
       group?.remove();
@@ -59,6 +60,15 @@ export class MemoryGroup {
   start(command: string, args: readonly string[]): TestProcess {
     const script = 'echo $$ >"$0/cgroup.procs" && exec "$@"';
     return new TestProcess("sh", ["-c", script, this.path, command, ...args], { env: { NODE_OPTIONS: "" } });
+  }
+
+  /** A group may exist, and yet take no process, or be hidden from it. */
+  private async checkSeen(limitMib: number): Promise<void> {
+    const script = '. "$0" && echo "$NODE_OPTIONS"';
+    const probe = this.start("sh", ["-c", script, join(repositoryRoot, "bin/limit-heap")]);
+    await probe.exited;
+    const heapMib = Number(/=(\d+)/.exec(probe.stdout.text)?.[1]);
+    if (!(heapMib < limitMib)) throw new Error(`a process does not see the limit. ${probe.stderr.text}`);
   }
 
   async anonymousMib(): Promise<number> {
