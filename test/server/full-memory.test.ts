@@ -92,7 +92,7 @@ test("a member with a full heap refuses keys, starts again, and goes on when the
 test("leaked leases are refused before they fill the heap, and then users too, but not the writes of another client", async () => {
   await start();
   const greedy = await User.connect(member.endpoint);
-  const leak = inParallel(500_000, 500, () => greedy.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n }));
+  const leak = inParallel(500_000, 200, () => greedy.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n }));
   await expect(leak).rejects.toThrow("nearly full");
   const user = { name: "a", options: { noPassword: true } };
   await expect(greedy.call(pb.AuthDefinition, "userAdd", user)).rejects.toThrow("nearly full");

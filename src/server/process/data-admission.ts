@@ -36,6 +36,8 @@ const deletedKeyBytes = 75;
 const newKeyBytes = 500;
 /** New keys that may fill this part of the limit never cause a look by themselves: each may need a collection. */
 const smallestPart = 1 / 32;
+/** The same with many leases, users and roles. The limits of two `dataKinds` lie a 25th apart, and one step must not pass both. */
+const smallestRecordsPart = 1 / 128;
 /** Arrays that grow become half longer than needed. This is also the room for clients. */
 const growthFactor = 1.5;
 /** What a copy in another thread counts for. Its heap needs room for garbage, and its values also pass through the caches of the store. */
@@ -91,7 +93,7 @@ export class DataAdmission {
       this.looksToCollection = 0;
       this.look();
     }
-    if (kind !== "keys" && this.data.recordBytes() < fewRecordsPart * this.limitBytes) return undefined;
+    if (kind !== "keys" && !this.hasManyRecords) return undefined;
     return dataKinds.indexOf(kind) < this.refusedKinds ? this.reason : containerShortage();
   }
 
@@ -112,6 +114,10 @@ export class DataAdmission {
   private get growth(): number {
     const { keys, addedKeyBytes, recordBytes } = this.data;
     return keys() + (addedKeyBytes() + recordBytes()) / newKeyBytes;
+  }
+
+  private get hasManyRecords(): boolean {
+    return this.data.recordBytes() >= fewRecordsPart * this.limitBytes;
   }
 
   private look(): void {
@@ -171,7 +177,8 @@ export class DataAdmission {
     this.refusedKinds = refused;
     const areKeysRefused = refused === dataKinds.length;
     const freeBytes = this.limitBytes - this.neededBytes(aliveBytes, refused);
-    const newKeys = Math.max(freeBytes / 2, this.limitBytes * smallestPart) / newKeyBytes;
+    const stepPart = this.hasManyRecords ? smallestRecordsPart : smallestPart;
+    const newKeys = Math.max(freeBytes / 2, this.limitBytes * stepPart) / newKeyBytes;
     this.keysAtNextLook = areKeysRefused ? Number.POSITIVE_INFINITY : this.growth + newKeys;
     if (refused === before) return;
     const keys = this.data.keys();
@@ -182,7 +189,7 @@ export class DataAdmission {
     if (areKeysRefused) this.logger.warn(caller, `${full}; refusing requests that add data`, fields);
     else if (before === dataKinds.length)
       this.logger.info(caller, "there is free memory again; accepting requests that add data", fields);
-    else if (before === 0 && this.data.recordBytes() >= fewRecordsPart * this.limitBytes)
+    else if (before === 0 && this.hasManyRecords)
       this.logger.warn(caller, `${full}; refusing connections that add many`, fields);
   }
 }
