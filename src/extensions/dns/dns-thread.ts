@@ -10,6 +10,7 @@ import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import { processMemory } from "../../base/process-memory.js";
 import { ownServer } from "../../core/auth/caller.js";
+import { clientMemory } from "../../http2/client-memory.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 import type { DnsWorkerData, FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
 import { dnsLimits } from "./limits.js";
@@ -112,7 +113,10 @@ export class DnsThread {
 
   private send(message: FeedMessage): Promise<void> {
     this.post(message);
-    if (message.kind === "changes") this.waitingBytes += changeBytes(message.changes);
+    const bytes = message.kind === "changes" ? changeBytes(message.changes) : 0;
+    this.waitingBytes += bytes;
+    // Reading the records leaves dead buffers, and at a start no client causes a measurement.
+    clientMemory.note(bytes);
     if (this.waitingBytes <= dnsLimits.waitingBytesMax || this.stopped) return Promise.resolve();
     return new Promise((resolve) => {
       this.hasRoom = resolve;

@@ -24,7 +24,7 @@ const blockEntries = 512;
 function bytesOf(entry: Entry | undefined): number {
   if (entry === undefined) return 0;
   const { host = "", text = "", group = "" } = "record" in entry ? entry.record : {};
-  return 200 + entry.key.length + host.length + text.length + group.length;
+  return 165 + entry.key.length + host.length + text.length + group.length;
 }
 
 /** Sorted blocks of sorted entries, so that a change moves the entries of one block only. No block is empty. */

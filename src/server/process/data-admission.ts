@@ -40,8 +40,6 @@ const smallestPart = 1 / 32;
 const smallestRecordsPart = 1 / 128;
 /** Arrays that grow become half longer than needed. This is also the room for clients. */
 const growthFactor = 1.5;
-/** What a copy in another thread counts for. Its heap needs room for garbage, and its values also pass through the caches of the store. */
-const copyFactor = 1.3;
 /**
  * The first of `dataKinds` stays below the first part, and the last below the second. Up to the third, what clients hold stops no write:
  * from there on, their connections are closed instead.
@@ -166,8 +164,8 @@ export class DataAdmission {
     const dataPart = this.owner === "member" ? tightPart + lateness * (fullPart - tightPart) : fullPart;
     const grownBytes = dataBytes + Math.max((growthFactor - 1) * growingBytes, reserveBytes) - sparedBytes;
     const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
-    // The limit of a member's heap stands for its container, which other threads share.
-    const copiedBytes = this.owner === "member" ? copyFactor * processMemory.copiedBytes : 0;
+    // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
+    const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
     return Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys + copiedBytes;
   }
 
