@@ -5,6 +5,7 @@ import { routesOf } from "../../cluster-test/degradations.js";
 import { Links, memberRelaysOption } from "../../cluster-test/mix/links.js";
 import { Victims } from "../../cluster-test/victims.js";
 import { clientEndpoint } from "../support/cluster.js";
+import type { LineLog } from "../support/line-log.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
 /** The members' clocks run five times as fast, so a turn takes three seconds for them. */
@@ -34,19 +35,23 @@ test("five members with TLS connect and elect a leader, although each turn of th
   });
   try {
     const all = [...victims.endpoints.keys()];
-    /** Resolves when each member has logged `count` more lines with this text. */
-    const logged = (text: string, count: number): Promise<unknown> =>
+    const logs = all.map((at) => victims.process(at).stderr);
+    const count = ({ lines }: LineLog, text: string): number =>
+      lines.filter((line) => line.includes(text)).length;
+    // At the cut, a link may not stand yet, or a member may be between two leaders. So no number of new lines is awaited here.
+    const isAlone = (log: LineLog): boolean =>
+      count(log, "peer became active") === count(log, "peer became inactive") &&
+      count(log, "elected leader") === count(log, "lost leader");
+    const heal = links.cut(all.flatMap((at) => routesOf(victims, at)));
+    await Promise.all(logs.map((log) => log.waitFor("losing all peers", () => isAlone(log))));
+    /** Resolves when each member has logged `more` further lines with this text. */
+    const logged = (text: string, more: number): Promise<unknown> =>
       Promise.all(
-        all.map((at) => {
-          const { stderr } = victims.process(at);
-          const seen = (): number => stderr.lines.filter((line) => line.includes(text)).length;
-          const wanted = seen() + count;
-          return stderr.waitFor(text, () => seen() >= wanted);
+        logs.map((log) => {
+          const wanted = count(log, text) + more;
+          return log.waitFor(text, () => count(log, text) >= wanted);
         }),
       );
-    const disconnected = Promise.all([logged("peer became inactive", 4), logged("lost leader", 1)]);
-    const heal = links.cut(all.flatMap((at) => routesOf(victims, at)));
-    await disconnected;
     const recovered = Promise.all([logged("peer became active", 4), logged("elected leader", 1)]);
     for (const at of all) victims.signal(at, "SIGWINCH");
     links.resetConnections();
