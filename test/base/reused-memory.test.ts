@@ -1,4 +1,4 @@
-/** If two owners had the same piece, the value of one client would change into that of another. */
+/** If two owners had the same buffer, the value of one client would change into that of another. */
 
 import { expect, test } from "vitest";
 import { memoryShares } from "../../src/base/memory-shares.js";
@@ -18,7 +18,7 @@ test("memory that was given back serves the next request of about the same size,
   expect(third.buffer).not.toBe(other.buffer);
 });
 
-test("a piece that is given back twice stops the process", () => {
+test("a buffer that is given back twice stops the process", () => {
   const memory = new ReusedMemory();
   const piece = memory.take(100_000);
   memory.giveBack(piece);

@@ -128,7 +128,7 @@ describe("the budget of a connection", () => {
   });
 });
 
-test("during congestion, windows narrow: a stream that is read goes on, and a long request waits until it is let in", () => {
+test("during congestion, windows narrow: a stream that is read continues, and a long request waits until it is let in", () => {
   const { streamWindowBytes, narrowWindowBytes } = http2Limits;
   const memory = new FakeMemory(16 * 2 ** 20);
   const { account } = memory.call();

@@ -88,7 +88,7 @@ describe("without TLS", () => {
     });
   });
 
-  test("HTTP/1.1 is understood if it arrives in tiny pieces", async () => {
+  test("HTTP/1.1 is understood if it arrives in tiny chunks", async () => {
     const peer = await RawPeer.connect(server.port);
     let text = "";
     peer.socket.on("data", (chunk: Buffer) => {

@@ -1,6 +1,6 @@
 /**
  * When the log is cut, and which entries stay. If the log is cut too late, it fills the disk and a start takes long. If too
- * few entries stay, a follower that receives an image never catches up.
+ * few entries stay, a follower that receives a snapshot never catches up.
  */
 
 import { describe, expect, it } from "vitest";

@@ -111,7 +111,7 @@ describe("a write is applied once", () => {
     expectAppliedOnce(cluster, answers);
   });
 
-  test("if it came to a leader while that tried to hand over to a member that does not answer", () => {
+  test("if it came to a leader while that tried to transfer its leadership to a member that does not answer", () => {
     const { cluster, leader, follower } = ledByFirst();
     const heir = cluster.members[2]!;
     heir.cutOff = true;

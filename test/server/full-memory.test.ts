@@ -59,7 +59,7 @@ async function fill(prefix: string): Promise<number> {
   throw new Error("the member took more keys than its heap holds");
 }
 
-test("a member with a full heap refuses keys, starts again, and goes on when the keys are deleted", async () => {
+test("a member with a full heap refuses keys, starts again, and continues when the keys are deleted", async () => {
   await start();
   const count = await fill("a");
   expect(count).toBeGreaterThan(50_000);

@@ -305,7 +305,7 @@ describe("rotation", () => {
     }
   });
 
-  test("goes on in the same file if the old one cannot be renamed", async () => {
+  test("continues in the same file if the old one cannot be renamed", async () => {
     const folder = join(directory.path, "gone");
     mkdirSync(folder);
     const file = openLogOutput(join(folder, "a.log"), rotation);

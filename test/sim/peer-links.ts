@@ -1,5 +1,5 @@
 /**
- * The links of one process to its peers: encoded messages and streamed images over the simulated network. All messages of
+ * The links of one process to its peers: encoded messages and streamed snapshots over the simulated network. All messages of
  * one turn to one peer are sent together, like in a real frame.
  */
 

@@ -220,7 +220,7 @@ export class LeaderLeases {
     return this.mayPropose() && this.table.countdowns.hasWork(this.confirmedMs);
   }
 
-  /** Before leadership is handed over: writes the time left of each lease into the log, for the next leader. */
+  /** Before a leadership transfer: writes the time left of each lease into the log, for the next leader. */
   handOver(): void {
     if (!this.mayPropose()) return;
     this.table.countdowns.checkpointAll(this.table.all());

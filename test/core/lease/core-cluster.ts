@@ -72,7 +72,7 @@ export class TestMember {
   observe = (_effects: Effects): void => {};
   readonly reads = new Set<number>();
   readonly inbox: Message[] = [];
-  /** A paused member handles no message and takes no turn, while the clock goes on. */
+  /** A paused member handles no message and takes no turn, while the clock continues. */
   paused = false;
   /** Messages from and to it are lost. */
   cutOff = false;

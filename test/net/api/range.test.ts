@@ -1,4 +1,4 @@
-/** If this fails, the server goes on reading long ranges for clients that have cancelled them. */
+/** If this fails, the server keeps reading long ranges for clients that have cancelled them. */
 
 import { afterEach, expect, test } from "vitest";
 import { latin1ToBytes } from "../../../src/base/bytes.js";

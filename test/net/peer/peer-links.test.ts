@@ -540,13 +540,13 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
     const asked = one.links.ask(2n, "renewLeases", [7n], 60_000);
     await isAsked;
     for (const way of ways) way.fail();
-    // The streams notice it first. The question alone would wait for its time limit.
+    // The streams notice it first. The RPC alone would wait for its time limit.
     await expect(asked).rejects.toThrow(protocol === "grpc" ? "the connection was lost" : "the peer is gone");
     await expect.poll(() => one.links.about(2n).isActive || two.links.about(1n).isActive).toBe(false);
     for (const way of ways) way.close();
   });
 
-  test("a network that breaks one way is noticed, and messages go on over the calls of the other end", async () => {
+  test("a network that breaks one way is noticed, and messages continue over the calls of the other end", async () => {
     const way = await unreliableWay(() => two);
     const ends = { silenceFactor: 0.1, connect: connectTo(0.1) };
     const open: OpenRequest = (url, head, use) =>
@@ -566,7 +566,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
   });
 
   describe("snapshots", () => {
-    test("a store image arrives unchanged, with its message, and is counted", async () => {
+    test("a snapshot arrives unchanged, with its message, and is counted", async () => {
       const [from, to] = await pair();
       let closed = false;
       const whole = storeImage(
@@ -590,8 +590,8 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       expect(to.registry.counter("etcd_network_snapshot_receive_success", "1").value).toBe(1);
     });
 
-    // Raft sends nothing else to a follower until the transport has reported whether the image arrived.
-    test("an image is reported as failed if its receiver stops in the middle", async () => {
+    // Raft sends nothing else to a follower until the transport has reported whether the snapshot arrived.
+    test("a snapshot is reported as failed if its receiver stops in the middle", async () => {
       const [from, to] = await pair();
       let begun = (): void => {};
       const sending = new Promise<void>((resolve) => {
@@ -611,7 +611,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       expect(await sent).toBe(false);
     });
 
-    test("an incomplete image is reported as failed, and the receiver does not install it", async () => {
+    test("an incomplete snapshot is reported as failed, and the receiver does not install it", async () => {
       const [from, to] = await pair();
       const broken = storeImage(
         // biome-ignore lint/correctness/useYield: it ends in the middle
@@ -674,7 +674,7 @@ describe("members of quorate", () => {
     expect(one.links.carriesEntries(2n)).toBe(true);
   });
 
-  test("go on reading the call that a peer has replaced, but no older one", async () => {
+  test("keep reading the call that a peer has replaced, but no older one", async () => {
     const one = await member(1n);
     one.links.setPeers([{ id: 2n, urls: [] }]);
     const dismissed: number[] = [];
