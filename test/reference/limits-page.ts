@@ -219,7 +219,7 @@ container, down to 256 MiB. An embedded member measures the whole program. Work 
 Work also takes turns while requests and answers on their way exceed ${percent(member.passingPart)} of the heap's limit, or ${size(member.passingBytesMax)}. Memory is full or
 critical only if a garbage collection confirms it, and if clients hold at least a 32nd of that limit.
 
-A refused call had no effect. It gets Unavailable (JSON: status 503), after which etcd's clients repeat reads and open watches again:
+A refused call had no effect. It gets Unavailable (JSON: status 503), after which Go's clients repeat reads and open watches again. Python's pass the error on:
 
 \`\`\`
 etcdserver: too many requests for the memory of this member: this connection holds about 34.0 MiB
