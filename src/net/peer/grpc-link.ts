@@ -16,6 +16,8 @@ export interface GrpcLinkDeps extends LinkDeps {
   readonly otherProtocol: () => void;
   /** A connection that this member had opened has ended. */
   readonly broke: () => void;
+  /** As `PeerSilence.wasRecent`. */
+  readonly wasSilent: () => boolean;
 }
 
 export class GrpcLink implements Link {

@@ -52,6 +52,8 @@ export interface LaneDeps extends LinkDeps {
   readonly otherProtocol: () => void;
   /** The call of this member has ended after it was accepted. */
   readonly broke: () => void;
+  /** As `PeerSilence.wasRecent`. */
+  readonly wasSilent: () => boolean;
   readonly sent: Counter;
   readonly received: Counter;
 }
@@ -72,7 +74,7 @@ export class Lane {
   /** The peer's call before that. It is still read, because messages that a cut has delayed come after the new call. */
   private replaced: PeerCall | undefined;
   private readonly redial: Redial;
-  /** When the own call broke, if the peer has not called since. */
+  /** When the own call broke in a silence of the peer, if that has not called since. */
   private brokeMs: number | undefined;
   private isClosed = false;
 
@@ -88,7 +90,7 @@ export class Lane {
     return this.theirs !== undefined || this.own?.isAccepted === true;
   }
 
-  /** As `isOpen`, for a message that nobody repeats. What broke the own call has probably broken the peer's too, which shows only when that has timed out. */
+  /** As `isOpen`, for a message that nobody repeats. A cut that broke the own call has probably broken the peer's too, which shows only when that has timed out. */
   get isReliable(): boolean {
     if (this.own?.isAccepted === true) return !this.own.channel.isOverdue;
     const { theirs, brokeMs, deps } = this;
@@ -123,8 +125,11 @@ export class Lane {
 
   /** The call of the peer has ended. */
   detach(call: PeerCall): void {
-    if (this.theirs === call) this.theirs = undefined;
     if (this.replaced === call) this.replaced = undefined;
+    if (this.theirs !== call) return;
+    this.theirs = undefined;
+    // The call that has ended may have been the older one, delayed by a cut. Then the peer must call again to get replies.
+    this.replaced?.dismiss();
   }
 
   wake(): void {
@@ -203,7 +208,7 @@ export class Lane {
     own.channel.drain();
     this.failed(own.url, status.code === StatusCode.Ok ? new Error("the peer has ended the call") : status);
     if (!own.isAccepted) return;
-    this.brokeMs = this.deps.clock.monotonicMs();
+    if (this.deps.wasSilent()) this.brokeMs = this.deps.clock.monotonicMs();
     this.deps.events.unreachable();
     this.deps.broke();
   }

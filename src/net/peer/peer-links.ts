@@ -118,7 +118,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   }
 
   received(peer: MemberId, message: Message): void {
-    this.links.get(peer)?.routed.route.received(message);
+    this.links.get(peer)?.received(message);
   }
 
   get relays(): boolean {

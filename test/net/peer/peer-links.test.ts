@@ -647,7 +647,11 @@ describe("members of quorate", () => {
     });
   });
 
-  test("trust the peer's connection with entries only some time after their own has broken", async () => {
+  test.each([
+    ["is silent", [], 0, false],
+    ["was silent until lately", [0, 1_000, 2_000, 5_500, 6_000], 6_000, false],
+    ["has been heard all the time", [0, 1_000, 2_000, 3_000, 4_000, 5_000, 6_000], 6_000, true],
+  ])("whose connection breaks while the peer %s", async (_, heardAtMs, breaksMs, trustsTheirsAtOnce) => {
     let [isCut, nowMs] = [false, 0];
     const channels: GrpcChannel[] = [];
     const connect: ConnectPeer = async (url) => {
@@ -667,9 +671,11 @@ describe("members of quorate", () => {
     const stands = ({ links }: Member, id: MemberId) => links.relayChannel(id, "long") !== undefined;
     await expect.poll(() => stands(one, 2n) && stands(two, 1n)).toBe(true);
     expect(one.links.carriesEntries(2n)).toBe(true);
-    isCut = true;
+    for (nowMs of heardAtMs) one.links.received(2n, heartbeat(2n, 1n, 0));
+    [isCut, nowMs] = [true, breaksMs];
     for (const channel of channels) channel.close();
-    await expect.poll(() => one.links.carriesEntries(2n)).toBe(false);
+    await expect.poll(() => stands(one, 2n)).toBe(false);
+    expect(one.links.carriesEntries(2n)).toBe(trustsTheirsAtOnce);
     nowMs += limits.peerSilentMsMax + 1;
     expect(one.links.carriesEntries(2n)).toBe(true);
   });
@@ -685,6 +691,20 @@ describe("members of quorate", () => {
     expect(dismissed).toEqual([1]);
     await one.links.close();
     expect(dismissed.sort()).toEqual([1, 2, 3]);
+  });
+
+  test("make a peer call again whose call was replaced by one that has ended", async () => {
+    const one = await member(1n);
+    const peer = { id: 2n, urls: [] };
+    one.links.setPeers([peer]);
+    const dismissed: string[] = [];
+    const calls = ["live", "delayed"].map((name) => ({
+      send: () => false,
+      dismiss: () => void dismissed.push(name),
+    }));
+    for (const call of calls) one.links.attach(peer, "long", call);
+    one.links.detach(peer, "long", calls[1]!);
+    expect(dismissed).toEqual(["live"]);
   });
 
   test("a member that has just called gets the store at once, before the other end calls it", async () => {
