@@ -39,12 +39,7 @@ export class FlowWindows {
   /** Counts bytes as consumed. Returns the increment to announce now, or 0. */
   noteConsumed(bytes: number): number {
     this.receiveDueBytes += bytes;
-    return this.receiveDueBytes * 2 < this.receiveFullBytes ? 0 : this.takeDue(0);
-  }
-
-  /** Returns the increment for all that is consumed, and for `extraBytes` by which the window grows. */
-  takeDue(extraBytes: number): number {
-    this.receiveDueBytes += extraBytes;
+    if (this.receiveDueBytes * 2 < this.receiveFullBytes) return 0;
     const increment = this.receiveDueBytes;
     this.receiveDueBytes = 0;
     this.receiveLeftBytes += increment;

@@ -1,8 +1,7 @@
 /** What calls by gRPC and calls as JSON have in common: their deadline, their cancellation and their end. */
-import type { MemoryAccount } from "../base/memory-budget.js";
+import { type MemoryAccount, MemoryUse } from "../base/memory-budget.js";
 import { setTimeout } from "../base/timers.js";
 import { type CallMeter, countEnd, startTimeMs } from "./call-meter.js";
-import { clientMemory } from "./client-memory.js";
 import { deadlineExceeded } from "./grpc-status.js";
 import { http2Limits } from "./limits.js";
 import { RpcStatus, StatusCode } from "./rpc.js";
@@ -14,8 +13,7 @@ export abstract class ServedCall {
   private cancelListeners: (() => void)[] | undefined;
   private timer: NodeJS.Timeout | undefined;
   private readonly startedMs: number;
-  /** It has asked for a turn. */
-  protected takesTurns = false;
+  private reservedBytes = 0;
 
   constructor(private readonly meter: CallMeter) {
     this.startedMs = startTimeMs(meter);
@@ -34,10 +32,10 @@ export abstract class ServedCall {
     }
   }
 
-  turn(bytes: number, account = this.account): Promise<void> | undefined {
-    if (this.over) return undefined;
-    this.takesTurns = true;
-    return account.turn(this, bytes);
+  reserve(bytes: number): void {
+    if (this.over) return;
+    this.account.take(MemoryUse.Requests, bytes);
+    this.reservedBytes += bytes;
   }
 
   /** Ends the call from the server's side. The handler is cancelled, as if the client had cancelled the call. */
@@ -60,11 +58,8 @@ export abstract class ServedCall {
     this.over = true;
     countEnd(this.meter, code, this.startedMs);
     clearTimeout(this.timer);
-    this.endTurn();
-  }
-
-  protected endTurn(): void {
-    if (this.takesTurns) clientMemory.turns.end(this);
+    if (this.reservedBytes > 0) this.account.release(MemoryUse.Requests, this.reservedBytes);
+    this.reservedBytes = 0;
   }
 
   /** Also for a call whose client has gone. */

@@ -1,7 +1,6 @@
 /** The way of requests to the handler of a stream, and the back-pressure in both directions. */
 
 import { describe, expect, test } from "vitest";
-import { MemoryUse, unlimitedAccount } from "../../src/base/memory-budget.js";
 import { callMeter } from "../../src/http2/call-meter.js";
 import type { Connection } from "../../src/http2/connection.js";
 import { messagePrefix } from "../../src/http2/grpc-framing.js";
@@ -12,10 +11,9 @@ import type { RequestHead } from "../../src/http2/request-head.js";
 import { type BidiMethod, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { cancelledStatus } from "../../src/http2/served-call.js";
 import { Stream } from "../../src/http2/stream.js";
-import { FakeMemory } from "../support/fake-memory.js";
 
 /** A call whose client has room or not. Its handler runs until the test ends. */
-function call(account = unlimitedAccount) {
+function call() {
   const sent: string[] = [];
   /** Requests that the handler has taken, as the client hears it. */
   const client = { hasRoom: false, consumed: 0 };
@@ -26,7 +24,6 @@ function call(account = unlimitedAccount) {
     return client.hasRoom;
   };
   const connection = {
-    account,
     sender: { head: () => {}, data },
     receiving: { consume: () => client.consumed++, grantEarly: () => {} },
   } as unknown as Connection;
@@ -71,14 +68,6 @@ function call(account = unlimitedAccount) {
 }
 
 describe("requests", () => {
-  test("during congestion only one is decoded ahead, and the others wait as bytes", () => {
-    const { account } = new FakeMemory(2 ** 20).call();
-    account.count(MemoryUse.Answers, 2 ** 19);
-    const { send, decoded } = call(account);
-    send("a", "b", "c");
-    expect(decoded.count).toBe(1);
-  });
-
   test("count as consumed only when the handler takes them, so that the client cannot overtake it", async () => {
     const { opened, client, send, end } = call();
     const seen: string[] = [];

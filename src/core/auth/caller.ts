@@ -29,7 +29,6 @@ export interface Caller {
 
 export interface OneStepCall {
   readonly way: "grpc" | "json";
-  readonly cancelled: boolean;
   metadata(key: string): string | undefined;
 }
 

@@ -37,14 +37,8 @@ export interface RevisionLog {
    * Appends the next revision. `read` finds it at once. It becomes durable later; until then the Raft log has
    * it. The value is copied, unless it lies in the memory that `allocate` has just returned.
    */
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void;
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array): void;
 }
-
-/**
- * Where the bytes of a revision come from, if not from its request: the key (latin1) of a tombstone, or the revision whose value a put
- * keeps. A request of a few bytes can write any amount of these, so a log that is full keeps the origin instead of the bytes.
- */
-export type ValueOrigin = string | RevisionId;
 
 /** One stored revision, as a walk over the store returns it. */
 export interface RevisionRecord {
@@ -79,9 +73,9 @@ export interface RevisionHistory {
   /**
    * Visits the revisions from main revision `fromMain` on, in ascending order and synchronously, until
    * `visit` returns false. Revisions that a compaction dropped are missing. The values are shared: never
-   * write to them. A block that fails its checksum is a DamageError. `fromSub` skips the writes of `fromMain` before it.
+   * write to them. A block that fails its checksum is a DamageError.
    */
-  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub?: number): void;
+  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean): void;
 }
 
 /**

@@ -93,8 +93,7 @@ export class Transaction {
       value: request.ignoreValue && before !== undefined ? storedValue(before) : request.value,
       lease,
     };
-    if (request.ignoreValue) log.append(main, sub, false, encodeKeyValue(pair), previous);
-    else log.append(main, sub, false, encodeKeyValue(pair, log));
+    log.append(main, sub, false, encodeKeyValue(pair, log));
     leased.move(key, lease);
     this.operations++;
     this.source.counts.puts++;
@@ -202,7 +201,7 @@ export class Transaction {
     const main = this.baseRevision + 1;
     const sub = this.writes++;
     index.tombstone(key, main, sub);
-    log.append(main, sub, true, encodeTombstone(latin1ToBytes(key)), key);
+    log.append(main, sub, true, encodeTombstone(latin1ToBytes(key)));
     leased.move(key, 0n);
   }
 }

@@ -169,8 +169,7 @@ export class MemoryLog {
     this.handedOutIndex = Math.max(this.handedOutIndex, index);
   }
 
-  /** As `dataBytes`, with the objects of entries that are not packed. */
-  memoryBytes(after: Index, last: Index): number {
+  private memoryBytes(after: Index, last: Index): number {
     return this.dataBytes(after, last) + (last - after) * limits.unsyncedEntryOverheadBytes;
   }
 

@@ -1,7 +1,5 @@
 /** Makes the core of a member, and its raft, from what was loaded. */
-
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import { draw48Bits } from "../../base/prng.js";
 import { type CoreDeps, MemberCore } from "../../core/member/core.js";
 import { RaftNode } from "../../core/raft/node.js";
@@ -13,7 +11,7 @@ export function makeCore(
   options: AssembleOptions & MemberIdentity,
   { store, random, logger, observer }: MemberPorts,
   { memoryLog, state }: Loaded,
-  asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries">,
+  { mayApply, awaited }: Pick<CoreDeps, "mayApply" | "awaited">,
 ): MemberCore {
   const { electionTicks } = options;
   const raft = new RaftNode({
@@ -29,10 +27,10 @@ export function makeCore(
     readOnlyOption: "safe",
     appendMessageBytesMax: limits.appendMessageBytesMax,
     committedBytesMax: limits.applyBatchBytesMax,
-    unsyncedBytesMax: memoryShares.unsyncedBytesMax,
-    uncommittedBytesMax: memoryShares.uncommittedBytesMax,
+    unsyncedBytesMax: limits.unsyncedBytesMax,
+    uncommittedBytesMax: limits.uncommittedBytesMax,
     inflightMessagesMax: limits.inflightMessagesMax,
-    inflightBytesMax: memoryShares.inflightBytesMax,
+    inflightBytesMax: limits.inflightBytesMax,
     bindForwardedProposals: true,
     quietNotices: true,
     earlyCommit: true,
@@ -54,7 +52,8 @@ export function makeCore(
       log: memoryLog,
       state,
       applyObserver: observer.apply,
-      ...asked,
+      mayApply,
+      awaited,
     },
   );
   return core;

@@ -7,7 +7,6 @@ import type { Sessions } from "../../core/auth/sessions.js";
 import { LeaseTable } from "../../core/lease/lease-table.js";
 import {
   decodeNumber,
-  finishedCompactionKey,
   ReplicatedState,
   revisionKey,
   scheduledCompactionKey,
@@ -34,10 +33,8 @@ export async function restoreState(
   const startedMs = clock.monotonicMs();
   let saidMs = startedMs;
   let count = 0;
-  const compactedRevision = decodeNumber(store.getState(scheduledCompactionKey), -1);
-  const isFinished = decodeNumber(store.getState(finishedCompactionKey), -1) >= compactedRevision;
   for await (const slice of store.heads()) {
-    mvcc.restoreSlice(slice, isFinished ? undefined : compactedRevision);
+    mvcc.restoreSlice(slice);
     count += slice.count;
     // The next slices may be there already.
     if (count % revisionsPerTurn < slice.count) await nextTurn();
@@ -50,7 +47,7 @@ export async function restoreState(
   await inSteps(
     mvcc.finishRestoreInSteps({
       revision: decodeNumber(store.getState(revisionKey), 1),
-      compactedRevision,
+      compactedRevision: decodeNumber(store.getState(scheduledCompactionKey), -1),
     }),
   );
   logger.info(caller, "restored the key index", {

@@ -1,14 +1,14 @@
 /**
  * Reads of long ranges: in slices at one revision, with other work in between. An answer that is too long for memory is read
- * twice (mvcc/long-answer.ts), and so is every long answer when congestion leaves no spare memory. The list of a sorted range
- * counts in the account of its connection until the answer is sent.
+ * twice (mvcc/long-answer.ts), and so is every long answer while the memory budget is congested. The list of a sorted range is charged
+ * to the budget until the answer is sent.
  */
 
 import { assert } from "../../base/assert.js";
 import { partsBytes } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
-import { MemoryUse, Tally } from "../../base/memory-budget.js";
+import { MemoryUse, Reservation } from "../../base/memory-budget.js";
 import { inParts } from "../../base/next-turn.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
 import type { Steps } from "../../base/steps.js";
@@ -31,19 +31,26 @@ import type { RangeRequest } from "../../core/mvcc/requests.js";
 import type { DeleteRangeResult, TxnResult } from "../../core/mvcc/results.js";
 import { TxnReading } from "../../core/mvcc/txn-reading.js";
 import { type AnswerPart, UnreadPairs } from "../../core/mvcc/unread-pairs.js";
-import { type Answered, type ResponseSink, RpcStatus, StatusCode } from "../../http2/rpc.js";
+import {
+  type Answered,
+  type CallContext,
+  type ResponseSink,
+  RpcStatus,
+  StatusCode,
+} from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { type CallRow, reading } from "./call-row.js";
-import { nextTurnOf, resultFor, type Wanted } from "./long-work.js";
+import { nextTurnOf, resultFor } from "./long-work.js";
 import type { ReadTimes } from "./read-times.js";
 import { keepBytes, type Received } from "./received.js";
+import { heapCopiesBytes } from "./request-memory.js";
 import type { ServerStreamService } from "./service.js";
 
 type Encoded = readonly Uint8Array[];
 
 export interface RangeBy {
   readonly caller: Caller;
-  readonly call: Wanted;
+  readonly call: Pick<CallContext, "cancelled" | "account" | "reserve">;
 }
 
 interface BegunTxn {
@@ -59,39 +66,33 @@ export function rangeInSlices(
 ): Encoded | Promise<Answered<Encoded>> {
   const cursor = member.keys.openRange(request, caller);
   const header = member.header(cursor.revision);
-  const { isSaturated } = call.account;
+  const { isCongested } = call.account.budget;
   const encoder = new RangeEncoder(header, pairFields.range);
-  const isDone = cursor.nextInto(encoder, undefined, isSaturated ? limits.answerShortBytesMax : undefined);
-  call.account.note(encoder.bytes);
-  if (isDone && (!isSaturated || encoder.bytes <= limits.answerShortBytesMax)) return encoder.finish(cursor);
+  const isDone = cursor.nextInto(encoder, undefined, isCongested ? limits.answerShortBytesMax : undefined);
+  const atOnceBytesMax = isCongested ? limits.answerShortBytesMax : Number.POSITIVE_INFINITY;
+  if (isDone && encoder.bytes <= atOnceBytesMax) return encoder.finish(cursor);
+  call.reserve(heapCopiesBytes(request.key, request.rangeEnd));
   cursor.hold();
-  return longRange(cursor, isSaturated ? undefined : encoder, { header, call, sliceBytes: encoder.bytes });
-}
-
-interface BegunRange extends Pick<RangeBy, "call"> {
-  readonly header: ResponseHeader;
-  /** Of the first slice. A single value may be larger than the steps in which an answer is sent. */
-  readonly sliceBytes: number;
+  return longRange(cursor, isCongested ? undefined : encoder, { header, call });
 }
 
 /** Reads the rest of a range. `encoder` has the first slice, if the answer may be kept. */
 async function longRange(
   cursor: RangeCursor,
   encoder: RangeEncoder | undefined,
-  begun: BegunRange,
+  { header, call }: Pick<RangeBy, "call"> & { readonly header: ResponseHeader },
 ): Promise<LongAnswer> {
-  const { call } = begun;
-  const list = new Tally(call.account, MemoryUse.Reads);
+  const list = new Reservation(call.account, MemoryUse.Sorts);
   const closed = (): void => {
-    list.set(0);
+    list.release();
     cursor.release();
   };
   try {
-    list.set(cursor.listBytes);
+    list.resize(cursor.listBytes);
     const parts =
       (encoder && (await keptParts(cursor, encoder, { call, list }))) ??
-      (await unreadParts(cursor.again(), { ...begun, list }));
-    return new LongAnswer([...parts], closed);
+      (await unreadParts(cursor.again(), { header, call, list }));
+    return new LongAnswer([...parts], { account: call.account, closed });
   } catch (error) {
     closed();
     throw error;
@@ -99,7 +100,7 @@ async function longRange(
 }
 
 interface Reading extends Pick<RangeBy, "call"> {
-  readonly list: Tally;
+  readonly list: Reservation;
 }
 
 /** Returns undefined if the answer is too long for the memory that is free. */
@@ -108,28 +109,33 @@ async function keptParts(
   encoder: RangeEncoder,
   { call, list }: Reading,
 ): Promise<readonly AnswerPart[] | undefined> {
-  for (let done = false; !done; ) {
-    if (encoder.bytes > limits.answerKeptBytesMax || call.account.isCongested) {
-      encoder.takeParts();
-      return undefined;
+  const kept = new Reservation(call.account, MemoryUse.Answers);
+  try {
+    for (let done = false; !done; ) {
+      if (encoder.bytes > limits.answerKeptBytesMax || call.account.budget.isCongested) {
+        encoder.takeParts();
+        return undefined;
+      }
+      kept.force(encoder.bytes);
+      await nextTurnOf(call);
+      done = cursor.nextInto(encoder);
+      list.resize(cursor.listBytes);
     }
-    list.set(cursor.listBytes + encoder.bytes);
-    await nextTurnOf(call, cursor.listBytes + encoder.bytes);
-    done = cursor.nextInto(encoder);
+    return encoder.finish(cursor);
+  } finally {
+    kept.release();
   }
-  list.set(cursor.listBytes + encoder.bytes);
-  return encoder.finish(cursor);
 }
 
 async function unreadParts(
   cursor: RangeCursor,
-  { header, call, list, sliceBytes }: Reading & BegunRange,
+  { header, call, list }: Reading & { readonly header: ResponseHeader },
 ): Promise<readonly AnswerPart[]> {
   const meter = new PairMeter();
   for (let done = false; !done; ) {
-    await nextTurnOf(call, cursor.listBytes + sliceBytes);
+    await nextTurnOf(call);
     done = cursor.nextInto(meter, limits.sliceKeysMax, Number.POSITIVE_INFINITY);
-    list.set(cursor.listBytes);
+    list.resize(cursor.listBytes);
   }
   const pairs = new UnreadPairs(cursor.again(), meter.bytes, pairFields.range);
   return [...encodeHeaderOnly(header), pairs, encodeRangeEnd(cursor)];
@@ -184,18 +190,18 @@ async function answerLater(
   call: RangeBy["call"],
   encode: (result: TxnResult) => Promise<readonly AnswerPart[]>,
 ): Promise<LongAnswer> {
-  const list = new Tally(call.account, MemoryUse.Reads);
+  const list = new Reservation(call.account, MemoryUse.Sorts);
   const closed = (): void => {
-    list.set(0);
+    list.release();
     reading.release();
   };
   try {
     for (let done = false; !done; ) {
-      await nextTurnOf(call, reading.listBytes);
+      await nextTurnOf(call);
       done = reading.measure();
-      list.set(reading.listBytes);
+      list.resize(reading.listBytes);
     }
-    return new LongAnswer([...(await encode(reading.result()))], closed);
+    return new LongAnswer([...(await encode(reading.result()))], { account: call.account, closed });
   } catch (error) {
     closed();
     throw error;
@@ -260,21 +266,22 @@ async function streamRange(
     return { cursor, done: cursor.nextInto(encoder, keysMax) };
   });
   const { cursor } = first;
+  call.reserve(heapCopiesBytes(request.key, request.rangeEnd));
   // A sort target without an order is accepted, as in etcd, and sorts.
-  const list = new Tally(call.account, MemoryUse.Reads);
+  const list = new Reservation(call.account, MemoryUse.Sorts);
   cursor.hold();
   try {
     for (let { done } = first; !done; done = times.local("Range", () => cursor.nextInto(encoder, keysMax))) {
-      list.set(cursor.listBytes);
+      list.resize(cursor.listBytes);
       const parts = encoder.takeParts();
       // A slice that found only deleted keys has no pairs.
       if (parts.length > 0 && !sink.write(wrap(parts))) await sink.drained();
-      await nextTurnOf(call, cursor.listBytes);
+      await nextTurnOf(call);
       keysMax = Math.min(2 * keysMax, limits.sliceKeysMax);
       await sleepAt("beforeRangeStreamChunk");
     }
   } finally {
-    list.set(0);
+    list.release();
     cursor.release();
   }
   const header = { ...member.header(), revision: cursor.revision };

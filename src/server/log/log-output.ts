@@ -1,7 +1,6 @@
 /** The outputs of the log: a standard stream or a file. Files can be rotated by size. */
-
 import { constants, fstatSync, openSync, writeSync } from "node:fs";
-import { memoryShares } from "../../base/memory-shares.js";
+import { limits } from "../../base/limits.js";
 import { setTimeout } from "../../base/timers.js";
 import type { LogRotation } from "../flags/config-parts.js";
 import { blockUntil, FileOutput, type LogOutput } from "./log-file.js";
@@ -32,7 +31,7 @@ function nonBlockingDescriptor(descriptor: number): number {
   }
 }
 
-/** Writes to a pipe, a socket or a terminal. While a pipe is full, lines wait in memory, up to memoryShares.logBacklogBytesMax. */
+/** Writes to a pipe, a socket or a terminal. While a pipe is full, lines wait in memory, up to limits.logBacklogBytesMax. */
 export class StreamOutput implements LogOutput {
   private waiting: Buffer[] = [];
   private waitingBytes = 0;
@@ -42,7 +41,7 @@ export class StreamOutput implements LogOutput {
 
   write(batch: Buffer): boolean {
     // Drop whole batches if the reader is too slow, so that no line is cut.
-    if (this.waitingBytes + batch.length > memoryShares.logBacklogBytesMax) return false;
+    if (this.waitingBytes + batch.length > limits.logBacklogBytesMax) return false;
     this.waiting.push(batch);
     this.waitingBytes += batch.length;
     this.advance();

@@ -18,11 +18,10 @@ export class RebootDataError extends Error {
 
 /** All keys of airlock, and those that quorate adds. */
 export const airlockPrefix = "com.coreos.airlock/";
-export const groupsPrefix = `${airlockPrefix}groups/`;
 export const locksmithPrefix = "coreos.com/updateengine/rebootlock/";
 
 export function airlockFolder(group: string): string {
-  return `${groupsPrefix}${escapeQuery(group)}/`;
+  return `${airlockPrefix}groups/${escapeQuery(group)}/`;
 }
 
 export function airlockKey(group: string): string {
