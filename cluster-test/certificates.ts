@@ -1,6 +1,6 @@
 /**
  * The certificates of a cluster under test and of its clients, and their renewal while both run. Each member has its own files,
- * as cert-manager and certbot keep them. A new file is copied over the old one in pieces, one file after the other, so a member may
+ * as cert-manager and certbot keep them. A new file is copied over the old one in chunks, one file after the other, so a member may
  * find half a certificate, or a new one with the old key.
  */
 import { X509Certificate } from "node:crypto";
@@ -73,7 +73,7 @@ export class Certificates {
   }
 
   /**
-   * Replaces the authority: everybody trusts the new one too, then all get certificates from it, then nobody trusts the old one.
+   * Replaces the CA: everybody trusts the new one too, then all get certificates from it, then nobody trusts the old one.
    * `stepMs` lie between these steps.
    */
   replaceAuthority(stepMs: number): Promise<void> {
@@ -108,7 +108,7 @@ export class Certificates {
     });
   }
 
-  /** Removes the authorities. The files of the members go with their cluster. */
+  /** Removes the CAs. The files of the members go with their cluster. */
   close(): void {
     for (const authority of this.trusted) authority.close();
   }
@@ -148,7 +148,7 @@ export class Certificates {
   }
 }
 
-/** Writes in two pieces, as a slow copy does. */
+/** Writes in two chunks, as a slow copy does. */
 async function copyOver(path: string, content: Buffer): Promise<void> {
   const file = await open(path, "w");
   try {

@@ -14,6 +14,7 @@
  * clients feel while a member is degraded. Variants: `--secure` (TLS and users), `--members 5`, `--one-endpoint`, `--client go|json|quorate`.
  * `npm run cluster-test -- never-worse [rounds] [--seed <n>] [--faults cut,killed-leader] [--seconds <n>] [--link-delay-ms <n>]` compares
  * what clients lose with quorate, without its mitigation, and with etcd. Variants: `--login passwords|certificates`, `--programs <commit or path>`.
+ * `npm run cluster-test -- container [--memory-mib <n>] [--faults tiny-keys,leases] [--programs quorate,etcd,<commit>]` fills a member in a cgroup.
  * With `--plant <bug>`, the members have a bug (planted/bugs.ts), which the scenario should find.
  * `npm run cluster-test -- planted-bugs [--bugs <name>,<name>]` shows that mix finds such bugs.
  * `npm run cluster-test -- list` lists the scenarios.
@@ -41,6 +42,7 @@ const { positionals, values } = parseArgs({
     "link-delay-ms": { type: "string" },
     seconds: { type: "string" },
     programs: { type: "string" },
+    "memory-mib": { type: "string" },
     client: { type: "string" },
     login: { type: "string" },
     secure: { type: "boolean", default: false },
@@ -79,6 +81,7 @@ if (wanted === "list") {
     linkDelayMs: positive("--link-delay-ms", values["link-delay-ms"]),
     seconds: positive("--seconds", values.seconds),
     programs: values.programs?.split(","),
+    memoryMib: positive("--memory-mib", values["memory-mib"]),
     client: values.client,
     login: values.login,
     secure: values.secure,

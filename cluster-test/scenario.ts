@@ -25,6 +25,8 @@ export interface ScenarioContext {
   readonly oneEndpoint: boolean;
   /** For `never-worse`: how clients authenticate. Undefined: each way in turn. */
   readonly login: string | undefined;
+  /** For `container`. Undefined: each size in turn. */
+  readonly memoryMib: number | undefined;
   /** For `planted-bugs`: those to look for. Undefined: all. */
   readonly bugs: readonly string[] | undefined;
   /** A saved plan, to be run instead of one that is drawn. */

@@ -7,6 +7,7 @@ import { type EtcdRelease, etcdOf, etcdReleases, goTool } from "../test/tools/go
 import { runAlerts } from "./alerts/run.js";
 import { runBackups } from "./backup.js";
 import { clientCrowd } from "./client-crowd.js";
+import { container } from "./container/scenario.js";
 import { runCrowdedStream } from "./crowded-stream.js";
 import { runDamages } from "./damage.js";
 import { runDeadFollower } from "./dead-follower.js";
@@ -348,6 +349,7 @@ export const scenarios: readonly Scenario[] = [
   watchCrowd,
   clientCrowd,
   greedy,
+  container,
   upgrade,
   mixed,
   takeover,

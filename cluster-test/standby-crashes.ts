@@ -1,5 +1,5 @@
 /**
- * A standby is killed at one step after the other: while it takes its first image of the store, between the image and the log, while it
+ * A standby is killed at one step after the other: while it takes its first snapshot, between the snapshot and the log, while it
  * follows, in a promotion, right after it, and on the failback. Started again, it must end with the store of the other cluster.
  *
  * Each step of a standby is a write to its log. So it is killed at the first of these writes, at the second, and so on.

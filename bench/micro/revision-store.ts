@@ -2,12 +2,13 @@
  * The revision store alone. Cases that count bytes and CPU time, or that fill the store, write a fixed number of revisions:
  * LevelDB compacts more the more it holds.
  */
+
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as yieldTurn } from "node:timers/promises";
-import { limits } from "../../src/base/limits.js";
 import { silentLogger } from "../../src/base/logger.js";
+import { memoryShares } from "../../src/base/memory-shares.js";
 import { seededRandom } from "../../src/base/prng.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import { openRevisionStore } from "../../src/storage/leveldb/open-revision-store.js";
@@ -40,7 +41,7 @@ export async function run(): Promise<(Figure | Timing)[]> {
   return figures;
 }
 
-function open(directory: string, blockCacheBytesMax: number = limits.blockCacheBytesMax) {
+function open(directory: string, blockCacheBytesMax: number = memoryShares.blockCacheBytesMax) {
   return openRevisionStore(directory, { blockCacheBytesMax }, deps);
 }
 

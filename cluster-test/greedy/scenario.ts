@@ -1,6 +1,6 @@
 /**
  * Greedy clients send requests at their limits to members with the heap of a 256 MB container: every method of the schema, in bursts,
- * often without reading the answers. The members must survive, serve a modest client meanwhile, free the memory afterwards, and start
+ * often without reading the answers, and then JSON, WebSockets, the metrics and DNS (floods.ts). The members must survive, serve a modest client meanwhile, free the memory afterwards, and start
  * again.
  *
  * Authentication is on. An administrator may stop a cluster on purpose, so the greedy clients are administrators only for the calls
@@ -16,12 +16,14 @@ import { RpcStatus } from "../../src/http2/rpc.js";
 import { until } from "../../test/net/api/raw-client.js";
 import { TestProcess } from "../../test/support/child-process.js";
 import { memberArgs, planCluster, RunningMember } from "../../test/support/cluster.js";
+import { freePorts } from "../../test/support/ports.js";
 import { schema } from "../../test/support/schema.js";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import { pick } from "../effects/draw.js";
 import type { Scenario } from "../scenario.js";
 import { type Burst, Crowd } from "./crowd.js";
 import { greedyKeys, largeKey, RequestShape, smallKey } from "./draw.js";
+import { dnsPrefix, floods } from "./floods.js";
 import { addUsers, beModest, User } from "./users.js";
 
 export interface GreedyOptions {
@@ -33,6 +35,8 @@ export interface GreedyOptions {
   /** Bursts for each method. Those that work with keys get `keyBursts`. */
   readonly bursts: number;
   readonly keyBursts: number;
+  /** Calls of the largest burst of a method that does not work with keys. */
+  readonly callsMax: number;
   /** Bytes of all requests of a burst, and the time after which the next one begins. */
   readonly burstBytes: number;
   readonly burstMs: number;
@@ -53,6 +57,7 @@ const methods = [...schema].flatMap((type) => (type.kind === "service" ? type.me
 const needsAdministrator = /^(User|Role|Hash|Snapshot)/;
 const worksWithKeys = /\.(KV|Watch)$/;
 
+const keyCallsMax = 3_000;
 const attemptsMax = 10;
 /** Invalid requests are refused sooner. */
 const probeMs = 200;
@@ -65,7 +70,7 @@ export const greedy: Scenario = {
     log(`seed ${seed}`);
     const data = { heapMib: 153, smallKeys: 40_000, largeKeys: 64 };
     const load = { bursts: rounds, keyBursts: 10 * rounds, burstBytes: 96 * 2 ** 20, burstMs: 1_000 };
-    return runGreedy(binary, { ...data, ...load, seed, members, log });
+    return runGreedy(binary, { ...data, ...load, callsMax: keyCallsMax, seed, members, log });
   },
 };
 
@@ -73,12 +78,17 @@ export async function runGreedy(binary: ServerBinary, options: GreedyOptions): P
   const plan = await planCluster(options.members);
   const env = { NODE_OPTIONS: `--max-old-space-size=${options.heapMib}` };
   const flags = ["--bcrypt-cost=4", "--auth-token-ttl=86400"];
+  const dnsPorts = await freePorts(options.members);
   const start = () =>
     plan.members.map(
-      (own) =>
+      (own, at) =>
         new RunningMember(
           own,
-          new TestProcess(binary.path, [...memberArgs(binary, own, plan.members), ...flags], { env }),
+          new TestProcess(
+            binary.path,
+            [...memberArgs(binary, own, plan.members), ...flags, `--dns-listen=127.0.0.1:${dnsPorts[at]}`],
+            { env },
+          ),
         ),
     );
   const kill = () => Promise.all(members.map(({ process }) => process.kill()));
@@ -86,7 +96,9 @@ export async function runGreedy(binary: ServerBinary, options: GreedyOptions): P
   try {
     await Promise.all(members.map((member) => member.healthy()));
     await addUsers(members[0]!.endpoint);
-    const report = await overload(members[0]!, options);
+    const served = await overload(members[0]!, options);
+    await flood(members[0]!, dnsPorts[0]!, options);
+    const report = { ...served, ...(await freed(members[0]!)) };
     await Promise.all(members.map((member) => member.healthy()));
     await kill();
     members = start();
@@ -104,7 +116,10 @@ export async function runGreedy(binary: ServerBinary, options: GreedyOptions): P
   }
 }
 
-async function overload(member: RunningMember, options: GreedyOptions): Promise<GreedyReport> {
+async function overload(
+  member: RunningMember,
+  options: GreedyOptions,
+): Promise<Omit<GreedyReport, "refusals" | "evictions">> {
   const random = seededRandom(options.seed);
   const logIn = (name: string) => User.connect(member.endpoint, name);
   const [root, greedyUser, modest] = await Promise.all([logIn("root"), logIn("greedy"), logIn("modest")]);
@@ -126,7 +141,7 @@ async function overload(member: RunningMember, options: GreedyOptions): Promise<
         await repeated(isOverload, () => refill(root, options));
       }
       const { token } = needsAdministrator.test(method.name) ? root : greedyUser;
-      const burst = await legalBurst(member, () => drawBurst(random, method, token, options.burstBytes));
+      const burst = await legalBurst(member, () => drawBurst(random, method, token, options));
       const crowd = new Crowd(member.url(""), burst);
       // The burst before this one still holds its memory.
       if (crowds.push(crowd) > 2) crowds.shift()!.close();
@@ -142,7 +157,47 @@ async function overload(member: RunningMember, options: GreedyOptions): Promise<
   } finally {
     for (const each of [...crowds, root, greedyUser, modest]) each.close();
   }
-  return { methods: methods.length, bursts: order.length, served, ...(await freed(member)), modestMsMax };
+  return { methods: methods.length, bursts: order.length, served, modestMsMax };
+}
+
+async function flood(member: RunningMember, dnsPort: number, options: GreedyOptions): Promise<void> {
+  const random = seededRandom(options.seed);
+  const logIn = (name: string) => User.connect(member.endpoint, name);
+  const [root, greedyUser, modest] = await Promise.all([logIn("root"), logIn("greedy"), logIn("modest")]);
+  const target = {
+    clientPort: member.plan.clientPort,
+    dnsPort,
+    token: greedyUser.token,
+    bytes: options.burstBytes,
+    random,
+  };
+  const ends: (() => void)[] = [];
+  try {
+    if (await needsRefill(root, options)) await repeated(isOverload, () => refill(root, options));
+    await addRecords(root);
+    const rounds = Array.from({ length: options.bursts }, () => Object.entries(floods));
+    for (const [name, begin] of shuffled(random, rounds.flat())) {
+      options.log(name);
+      if (ends.push(begin(target)) > 2) ends.shift()!();
+      await sleep(options.burstMs);
+      await repeated(isTimeout, () => beModest(modest));
+    }
+  } finally {
+    for (const end of ends) end();
+    for (const user of [root, greedyUser, modest]) user.close();
+  }
+}
+
+/** Enough for the longest answer over TCP. */
+async function addRecords(root: User): Promise<void> {
+  for (let first = 0; first < 1_000; first += 125) {
+    const success = Array.from({ length: 125 }, (_, at): pb.RequestOp => {
+      const value = utf8Bytes(`{"host":"10.0.0.1","port":${1 + first + at}}`);
+      const put = newMessage(pb.PutRequest, { key: utf8Bytes(`${dnsPrefix}${first + at}`), value });
+      return { request: { $case: "requestPut", value: put } };
+    });
+    await root.call(pb.KVDefinition, "txn", { success });
+  }
 }
 
 /** A drawn request may contradict itself, as a put with a value and `ignore_value`. So one is tried first, a few times. */
@@ -157,10 +212,16 @@ async function legalBurst(member: RunningMember, draw: () => Burst): Promise<Bur
   }
 }
 
-function drawBurst(random: Random, method: DescMethod, token: string, burstBytes: number): Burst {
+function drawBurst(
+  random: Random,
+  method: DescMethod,
+  token: string,
+  { burstBytes, callsMax }: GreedyOptions,
+): Burst {
   const shape = new RequestShape(method.input, random);
   const fitting = Math.ceil(burstBytes / (shape.next().length + 1));
-  const calls = Math.min(pick(random, [8, 200, 3_000]), fitting);
+  const many = worksWithKeys.test(method.parent.typeName) ? keyCallsMax : callsMax;
+  const calls = Math.min(pick(random, [8, 200, many]), fitting);
   const requests =
     method.methodKind === "bidi_streaming" ? Math.floor(Math.min(fitting, 150_000) / calls) : 1;
   const connections = Math.min(calls, pick(random, [1, 8, 64]));
@@ -181,7 +242,7 @@ function isTimeout(error: unknown): boolean {
 }
 
 function isOverload(error: unknown): boolean {
-  return isTimeout(error) || (error instanceof RpcStatus && error.message.includes("memory budget"));
+  return isTimeout(error) || (error instanceof RpcStatus && error.message.includes("memory of this member"));
 }
 
 /** Repeats `work` after the errors that `isPassing` accepts, for a limited time. */
@@ -215,7 +276,7 @@ async function refill(root: User, { smallKeys, largeKeys }: GreedyOptions): Prom
   await root.call(pb.KVDefinition, "compact", { revision });
 }
 
-/** Waits until nothing is charged but leases, users, and the request for the metrics. */
+/** Waits until nothing is counted but leases, users, and the request for the metrics. */
 async function freed(member: RunningMember): Promise<Pick<GreedyReport, "refusals" | "evictions">> {
   let metrics = "";
   const read = (name: string): number =>
@@ -225,7 +286,7 @@ async function freed(member: RunningMember): Promise<Pick<GreedyReport, "refusal
     metrics = (await member.get("/metrics")).body;
     return used("answers") + used("sorts") + used("watches") === 0 && used("requests") < 100_000;
   }).catch(() => {
-    throw new Error(`memory stays charged: ${metrics.match(/^quorate_client_memory_used.*/gm)}`);
+    throw new Error(`memory stays counted: ${metrics.match(/^quorate_client_memory_used.*/gm)}`);
   });
   return { refusals: read("refusals_total"), evictions: read("evictions_total") };
 }

@@ -48,7 +48,7 @@ export class GoClients {
     signal: AbortSignal,
   ): AsyncGenerator<RecordedAnswer, void, undefined> {
     const response = await this.program.send(access, { ...request, kind: "watch" }, signal);
-    // Without a log-in there is no watch.
+    // Without a login there is no watch.
     if (response.statusCode !== 200) response.destroy();
     else for await (const line of jsonLines(response)) yield answerOf(line as GoWatchAnswer);
   }

@@ -50,7 +50,7 @@ export interface MixReport {
   readonly restores: number;
   /** Requests that the availability check has judged. On a starved machine there are none. */
   readonly judgedRequests: number;
-  /** Reads at the standby that were compared with the first cluster. Undefined without a standby. */
+  /** Reads at the standby that were compared with the primary. Undefined without a standby. */
   readonly comparedReads: number | undefined;
   /** Acknowledged writes, and the operations of each workload. */
   readonly operations: Readonly<Record<string, number>>;

@@ -1,6 +1,17 @@
-/** The bounds of queues, batches and buffers, each with its reason. A comment names the flag that changes a bound. */
+/**
+ * The bounds of queues, batches and buffers, each with its reason. A comment names the flag that changes a bound.
+ * Those that depend on the memory of the container are in memory-shares.ts.
+ */
 const kib = 1024;
 const mib = 1024 * kib;
+
+/** The parts of a limit at which memory is tight, full and critical (memory-gauge.ts). */
+export const pressureParts = {
+  /** Keys fill at most two thirds. Above four fifths, V8 spends most of the time on collections. */
+  heap: [0.72, 0.8, 0.88],
+  /** The rest is for the pages of the program, the kernel's buffers, and what comes between two measurements. */
+  container: [0.75, 0.85, 0.92],
+} as const;
 
 export const limits = {
   /** Largest client request: 1.5 MiB, the default of etcd's --max-request-bytes. */
@@ -12,27 +23,36 @@ export const limits = {
    * --max-txn-ops 128 accepts 128 levels below the outermost.
    */
   txnDepthMax: 129,
-  /**
-   * The memory budget for clients (memory-budget.ts), as a part of the heap's limit. Keys may fill two thirds of the heap, and this is
-   * most of the rest.
-   */
-  memoryHeapPart: 0.3,
-  /** V8's limit includes the young generation, which holds nothing for long: three times --max-semi-space-size of bin/etcd. */
-  youngHeapBytes: 24 * mib,
-  /** Up to this part of the budget, every client is served. The rest is for clients that hold little. */
-  memoryOpenPart: 3 / 4,
-  /** The same for leases, users and roles. They stay when their client has gone, so they leave room for large requests. */
-  memoryStoredPart: 5 / 8,
-  /** What a watch is charged beside its keys: itself, its group, and its places in the stream and in the indexes. */
-  watchBytes: 600,
-  /** What a lease is charged: itself, its countdown and its record. */
-  leaseBytes: 450,
-  /** What a user, a role or a permission is charged beside its names and keys. */
-  authItemBytes: 600,
-  /** What an operation of a transaction is charged: it is decoded twice, and has a result, or a cursor to read it later. */
+  /** Large work takes turns while more bytes than this are on their way to and from clients, or than this part of the heap's limit. */
+  passingBytesMax: 128 * mib,
+  passingPart: 1 / 16,
+  /** A shorter request never waits for a turn: waiting would take as much memory as serving it. */
+  turnBytesMin: 4 * kib,
+  /** A turn expires after this time, plus that for its bytes at 10 MB a second. */
+  turnMsMin: 100,
+  turnBytesPerMs: 10_000,
+  turnMsMax: 5_000,
+  /** What a call that lists or searches counts for while it has its turn, whatever it finds. */
+  listingBytes: 4 * mib,
+  /** A client for which this much waits does not read. During congestion, all such clients together get one turn in this time, ms. */
+  backedUpBytes: 1 * mib,
+  backedUpTurnMs: 1_000,
+  /** A connection that holds more is refused when memory is full, and closed when it is critical: 128 calls, or 400 watches. */
+  largeAccountBytes: 256 * kib,
+  /** A connection that holds no more than this is never refused. */
+  smallAccountBytes: 16 * kib,
+  /** Connections that stay open of those that came while memory was critical: enough for probes and operators. */
+  lateConnectionsMax: 64,
+  /** A watch waits this long for memory, ms. Then its stream ends, which frees its other watches. */
+  watchWaitMsMax: 5_000,
+  /** What a watch counts for in the account of its connection, beside its keys. */
+  watchBytes: 500,
+  /** What an operation of a transaction takes at most: it is decoded twice, and has a result, or a cursor to read it later. */
   txnOpBytes: 1_500,
   /** Client requests that wait in one member. At 1 KB each they take 100 MB. */
   waitingRequestsMax: 100_000,
+  /** Bytes of the writes among them. */
+  waitingWriteBytesMax: 256 * mib,
   /**
    * Requests that may arrive while the oldest one still waits. At 100,000 requests a second the oldest one times out
    * earlier. The slots take 8 MB.
@@ -56,13 +76,6 @@ export const limits = {
   appendMessageBytesMax: 512 * kib,
   /** Append messages in flight to one follower; etcd's maxInflightMsgs. */
   inflightMessagesMax: 512,
-  /** Bytes in flight to one follower. This bounds memory: one event loop cannot fill a 1 Gbit/s link for two seconds. */
-  inflightBytesMax: 64 * mib,
-  /**
-   * Bytes of entries that a member's own disk may lack while it keeps receiving and applying them. Twenty puts of 1 KB a second
-   * reach this in 40 minutes.
-   */
-  unsyncedBytesMax: 64 * mib,
   /** What an entry that waits for the disk takes beside its data: the objects of the entry, its append and its responses. */
   unsyncedEntryOverheadBytes: 512,
   /** Above this many appends that wait for the disk, neighbours without entries are merged. A healthy disk leaves a few waiting. */
@@ -70,12 +83,10 @@ export const limits = {
   /** Linearizable reads that wait on a leader. A member has one or two in flight, so this is enough for 1,000 members. */
   pendingReadsMax: 4_096,
   /**
-   * Bytes of requests that are proposed together, and thus of the largest one. A follower passes them to the leader in one message,
+   * Bytes of the largest request that flags allow. A follower passes it to the leader in one message,
    * and a connection breaks when more than 256 MiB wait on it.
    */
   proposalBytesMax: 128 * mib,
-  /** Bytes of uncommitted proposals on a leader. Above this it answers "too many requests". */
-  uncommittedBytesMax: 256 * mib,
   /** Bytes of committed entries in one batch to apply. This keeps one synchronous apply step below about 10 ms. */
   applyBatchBytesMax: 1 * mib,
   /**
@@ -90,11 +101,6 @@ export const limits = {
    * entry of 4 KB, puts took a fifth more CPU time.
    */
   entryBufferBytesMin: 8 * kib,
-  /**
-   * Free buffers that are kept for requests, for the log and for blocks (reused-memory.ts): what some
-   * hundred clients with values of 100 KB use at a time.
-   */
-  reusedBytesMax: 32 * mib,
   /** A chunk of a message that is this large is sent as it is. Copying a smaller one costs less than another part of the message. */
   separatePartBytesMin: 4 * kib,
   /** Largest block of stored revisions. */
@@ -119,10 +125,6 @@ export const limits = {
   blockCheckBytes: 1 * mib,
   /** Time from the end of such a pass over the store to the next one. */
   blockCheckRestMs: 24 * 60 * 60 * 1_000,
-  /** Cache of blocks read from disk: room for a million pairs of 256 bytes. A block unread for 24 s is dropped. */
-  blockCacheBytesMax: 512 * mib,
-  /** The block cache also takes at most this fraction of the memory of the machine or container. */
-  blockCacheMemoryPart: 1 / 8,
   /** Applied bytes that start a flush to LevelDB at once. Fewer bytes wait for the next heartbeat, so that blocks fill. */
   flushBytes: 1 * mib,
   /** Size of the memory pages for values that wait for a flush. */
@@ -132,13 +134,6 @@ export const limits = {
    * about 1 ms.
    */
   blockReadBytesMax: 512 * kib,
-  /**
-   * Bytes of revisions in one batch of the store, where the code can choose. Each batch syncs the disk twice, so a store that lags
-   * catches up in large ones.
-   */
-  storeBatchBytesMax: 8 * mib,
-  /** LevelDB's memtable and log. Up to two memtables are in memory. A larger size means fewer table files that overlap. */
-  storeWriteBufferBytes: 4 * mib,
   /** An idle member collects garbage if its memory grew by this much. A smaller gain is not worth a collection. */
   idleGarbageBytesMin: 8 * mib,
   /**
@@ -161,8 +156,6 @@ export const limits = {
   stateKeyBytesMax: 4 * kib,
   /** One record of a received snapshot: above the largest request that flags allow, below the limit of a Buffer. */
   snapshotRecordBytesMax: 512 * mib,
-  /** Bytes of revisions in memory that are not yet in LevelDB. Above this, apply waits. */
-  pendingRevisionBytesMax: 64 * mib,
   /** Preallocated size of a Raft log segment. A start reads and checks all segments, 5 ms per MiB. etcd uses 64 MiB. */
   walSegmentBytes: 8 * mib,
   /** Step in which disk space of a segment is allocated: 0.3 ms of zeros in one sync. 1 MiB took 4 ms (measured). */
@@ -185,18 +178,6 @@ export const limits = {
   diskMarginBytesMax: 64 * mib,
   /** Write buffer that is kept between writes. A larger batch gets a temporary one. */
   walBufferKeptBytesMax: 4 * mib,
-  /**
-   * Bytes of applied entries after which the log is compacted, if they are fewer than --snapshot-count. The log on disk then has
-   * about 100 MiB, and a start reads it in half a second.
-   */
-  logCompactionBytes: 64 * mib,
-  /** Bytes of the entries that stay in memory after a compaction: 5,000 entries (--snapshot-catchup-entries) of 13 KB. */
-  catchUpBytesMax: 64 * mib,
-  /**
-   * The same bound while an active follower needs older entries, because it is slow or receives a snapshot: some
-   * seconds of heavy writing.
-   */
-  lateFollowerBytesMax: 256 * mib,
   /** After so many applied bytes, the entries in memory are measured against these bounds. */
   logTrimBytes: 4 * mib,
   /** One chunk of a streamed store snapshot. */
@@ -218,11 +199,8 @@ export const limits = {
   answerBytesMax: 2 ** 31 - 1,
   /** Bytes of a long answer that are read from the store at once. They wait until the client takes them. */
   answerStepBytes: 256 * kib,
-  /** A longer answer is not kept in memory: it is read a second time while it is sent. */
+  /** A longer answer is not kept in memory: it is read a second time while it is sent. During congestion, none is kept. */
   answerKeptBytesMax: 8 * mib,
-  /** The same for every answer above `answerShortBytesMax` while this much waits for clients, or this part of the memory budget. */
-  answersKeptBytesMax: 128 * mib,
-  answersKeptPart: 1 / 4,
   /** An answer of this size fits into one HTTP/2 frame, and usually leaves at once. */
   answerShortBytesMax: 16 * kib,
   /**
@@ -281,8 +259,6 @@ export const limits = {
 
   /** One text in a log line, in characters. It may be a name from a request; the longest of our own is a stack trace. */
   logTextCharactersMax: 16 * kib,
-  /** Log lines that wait for a slow reader: about 40,000 lines, more than are needed to explain a crash. */
-  logBacklogBytesMax: 8 * mib,
   /** The slowest requests of one minute that a member remembers, and the minutes. With their keys they take 100 KB. */
   slowRequestsMax: 20,
   slowRequestMinutes: 10,
@@ -291,6 +267,8 @@ export const limits = {
   watchRequestsPerTurn: 256,
   /** Bytes of pairs in one watch answer. It ends with the revision that exceeds this. grpc-js clients accept 4 MiB. */
   watchSliceBytes: 256 * kib,
+  /** Events of one revision that take more than this part of the heap are read from the store while they are sent. */
+  watchKeptHeapPart: 1 / 16,
   /** The most bytes that `encodeWatchEvents` puts before the events: header, id, flag. */
   watchHeadBytesMax: 60,
   /**

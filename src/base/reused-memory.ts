@@ -10,9 +10,11 @@
  * Sizes are rounded up to a quarter of a power of two, so that requests of about the same size use the same buffers. Example: 100,000
  * bytes get a buffer of 112 KiB, and so does every size above 96 KiB up to 112 KiB.
  */
+
 import { assert } from "./assert.js";
 import { allocateBytes } from "./bytes.js";
 import { limits } from "./limits.js";
+import { memoryShares } from "./memory-shares.js";
 
 interface FreeBuffers {
   readonly buffers: Uint8Array[];
@@ -84,7 +86,7 @@ export class ReusedMemory {
   private keep(buffer: Uint8Array): void {
     const sizeBytes = buffer.length;
     if (this.overwritesFree) buffer.fill(0xdb);
-    if (this.freeBytes + sizeBytes > limits.reusedBytesMax) return;
+    if (this.freeBytes + sizeBytes > memoryShares.reusedBytesMax) return;
     let free = this.free.get(sizeBytes);
     if (free === undefined) {
       free = { buffers: [], fewest: 0 };

@@ -8,5 +8,5 @@ export interface StateRecords {
   /** Sets or (undefined) removes a record. Keys are ASCII; prefixes are registered in storage/leveldb/keys.ts. */
   setState(key: string, value: Uint8Array | undefined): void;
   /** All records whose key starts with `prefix`, in key order. */
-  listState(prefix: string): readonly (readonly [key: string, value: Uint8Array])[];
+  listState(prefix: string): Iterable<readonly [key: string, value: Uint8Array]>;
 }

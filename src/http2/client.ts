@@ -14,6 +14,7 @@ import type { ConnectionOwner } from "./connection-contract.js";
 import { fairInterval, fairTimeout } from "./fair-timer.js";
 import { formatTimeout } from "./grpc-status.js";
 import { encodeHeaders, type HeaderPair } from "./hpack-encoder.js";
+import type { AcrossCuts } from "./keepalive.js";
 import { http2Limits } from "./limits.js";
 import { ErrorCode, streamIdMax } from "./protocol.js";
 import { RefusedStatus, RpcStatus, StatusCode } from "./rpc.js";
@@ -46,6 +47,7 @@ export interface GrpcChannelSettings {
    */
   readonly keepaliveIntervalMs: number;
   readonly keepaliveTimeoutMs: number;
+  readonly acrossCuts?: AcrossCuts;
   /** Ping only while calls are running. Servers of etcd close a connection that pings without any. Default: false. */
   readonly pingsOnlyInCalls?: boolean;
   /** False: the connection keeps the process alive only while calls are running. Default: true. */
@@ -146,6 +148,7 @@ export class GrpcChannel implements ConnectionOwner {
         keepalive: {
           intervalMs: keepaliveIntervalMs,
           timeoutMs: keepaliveTimeoutMs,
+          acrossCuts: options.acrossCuts,
           peerPingMinMs: undefined,
         },
       },
@@ -181,6 +184,11 @@ export class GrpcChannel implements ConnectionOwner {
   /** Already true when the calls of a broken connection end, so that they are not repeated there. */
   get closed(): boolean {
     return this.connection.closed || this.closeReason !== undefined;
+  }
+
+  /** True if the server's answer to a ping is late, so that the connection may be about to time out. */
+  get isOverdue(): boolean {
+    return this.connection.keepalive.isOverdue;
   }
 
   /**

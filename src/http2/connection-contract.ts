@@ -3,7 +3,7 @@ import type { FloodGuard } from "./flood-guard.js";
 import type { FlowWindows } from "./flow-control.js";
 import type { Keepalive, KeepaliveOptions } from "./keepalive.js";
 import type { ErrorCode } from "./protocol.js";
-import type { ReceiveBudget } from "./receive-budget.js";
+import type { Receiver } from "./receiver.js";
 import type { RequestHead } from "./request-head.js";
 import type { Sender } from "./sender.js";
 import type { Setting } from "./settings.js";
@@ -35,7 +35,7 @@ export interface ReceivingEnd {
   readonly owner: ConnectionOwner;
   readonly streams: ReadonlyMap<number, Stream>;
   readonly windows: FlowWindows;
-  readonly receiving: ReceiveBudget;
+  readonly receiving: Receiver;
   readonly sender: Sender;
   readonly floods: FloodGuard;
   readonly keepalive: Keepalive;

@@ -5,7 +5,6 @@
 import type { Socket } from "node:net";
 import { assert } from "../base/assert.js";
 import type { MemoryAccount } from "../base/memory-budget.js";
-import { accountOf } from "./accounts.js";
 import type { ConnectionOptions, ConnectionOwner, ReceivingEnd } from "./connection-contract.js";
 import { lingerThenDestroy } from "./fair-timer.js";
 import { FloodGuard } from "./flood-guard.js";
@@ -13,6 +12,7 @@ import { FlowWindows } from "./flow-control.js";
 import { Inbound } from "./inbound.js";
 import { Keepalive } from "./keepalive.js";
 import { http2Limits } from "./limits.js";
+import { accountOf } from "./open-connections.js";
 import { Output } from "./output.js";
 import {
   ConnectionError,
@@ -25,7 +25,7 @@ import {
   streamIdMax,
 } from "./protocol.js";
 import { ReadTurns } from "./read-turns.js";
-import { ReceiveBudget } from "./receive-budget.js";
+import { Receiver } from "./receiver.js";
 import { Sender } from "./sender.js";
 import type { Setting } from "./settings.js";
 import { Stream, type StreamHandler } from "./stream.js";
@@ -45,7 +45,8 @@ export class Connection implements ReceivingEnd {
   private readonly output: Output;
   private readonly inbound: Inbound;
   readonly account: MemoryAccount;
-  readonly receiving: ReceiveBudget;
+  readonly receiving: Receiver;
+  readonly reads: ReadTurns;
   private readonly resetByUs = new Set<number>();
   private phase: Phase = "open";
   private readonly windowPing = new WindowPing();
@@ -58,9 +59,7 @@ export class Connection implements ReceivingEnd {
     this.socket = socket;
     this.owner = owner;
     this.account = accountOf(socket);
-    const announce = (streamId: number, increment: number): void =>
-      this.writeWindowUpdate(streamId, increment);
-    this.receiving = new ReceiveBudget(this.windows, announce, this.account);
+    this.receiving = new Receiver(this);
     this.output = new Output(socket);
     this.keepalive = new Keepalive(options.keepalive, performance.now());
     this.sender = new Sender({
@@ -76,8 +75,8 @@ export class Connection implements ReceivingEnd {
     });
     this.inbound = new Inbound(this);
     socket.setNoDelay(true);
-    const reads = new ReadTurns(socket, (bytes) => this.received(bytes));
-    socket.on("data", (chunk: Buffer) => reads.take(chunk));
+    this.reads = new ReadTurns(socket, (bytes) => this.received(bytes));
+    socket.on("data", (chunk: Buffer) => this.reads.take(chunk));
     socket.on("drain", () => this.flush());
     socket.on("end", () => this.destroy("the peer closed the connection"));
     socket.on("error", (error) => this.destroy(error.message));
@@ -191,6 +190,7 @@ export class Connection implements ReceivingEnd {
   }
 
   pingAnswered(payloadHigh: number): void {
+    this.keepalive.notePingAnswered();
     if (payloadHigh === drainPing) this.nameLastStream();
   }
 
@@ -229,28 +229,36 @@ export class Connection implements ReceivingEnd {
       return;
     }
     this.answerWindowPing();
+    this.receiving.sweep(nowMs);
     const action = this.keepalive.sweep(nowMs);
     if (action === "ping") this.writePing(0, 0, 0);
-    else if (action === "close") this.fail(new ConnectionError(ErrorCode.NoError, "keepalive ping failed"));
+    else if (action === "close") this.timeOut();
+  }
+
+  private timeOut(): void {
+    const lingerMs = this.options.keepalive.acrossCuts?.lingerMs;
+    if (lingerMs !== undefined) this.socket.unref();
+    this.fail(new ConnectionError(ErrorCode.NoError, "keepalive ping failed"), lingerMs);
   }
 
   /** Sends GOAWAY with the code of `error` and closes the connection. */
-  fail(error: ConnectionError): void {
+  fail(error: ConnectionError, lingerMs?: number): void {
     if (this.closed) return;
     this.writeGoAway(this.inbound.streamIds.lastPeer, error.code, error.message);
     this.output.flush();
     this.socket.end();
-    this.destroy(error.message);
+    this.destroy(error.message, lingerMs);
   }
 
   /** Closes the connection now, without GOAWAY. */
-  destroy(reason: string): void {
+  destroy(reason: string, lingerMs?: number): void {
     if (this.closed) return;
     this.phase = "closed";
     this.inbound.stop();
+    this.reads.stall(false);
     this.output.discard();
     this.cancelStreams([...this.streams.values()]);
-    lingerThenDestroy(this.socket);
+    lingerThenDestroy(this.socket, lingerMs);
     this.owner.closedConnection(reason);
   }
 

@@ -42,9 +42,9 @@ export function fairInterval(intervalMs: number, sweep: (nowMs: number) => void)
 /**
  * Closes the socket in a way that lets the last bytes reach the peer. If a socket is closed with unread input, the
  * kernel sends RST, which can overtake the GOAWAY. So we read and drop input until the peer closes, for at most
- * `closeLingerMs`.
+ * `lingerMs`.
  */
-export function lingerThenDestroy(socket: Socket): void {
+export function lingerThenDestroy(socket: Socket, lingerMs: number = http2Limits.closeLingerMs): void {
   if (socket.destroyed) return;
   if (!socket.writableEnded) {
     socket.destroy();
@@ -53,7 +53,7 @@ export function lingerThenDestroy(socket: Socket): void {
   socket.once(
     "close",
     // The socket keeps the process alive as long as it should.
-    fairTimeout(http2Limits.closeLingerMs, () => socket.destroy(), false),
+    fairTimeout(lingerMs, () => socket.destroy(), false),
   );
   socket.resume();
 }

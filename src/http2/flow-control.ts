@@ -39,7 +39,12 @@ export class FlowWindows {
   /** Counts bytes as consumed. Returns the increment to announce now, or 0. */
   noteConsumed(bytes: number): number {
     this.receiveDueBytes += bytes;
-    if (this.receiveDueBytes * 2 < this.receiveFullBytes) return 0;
+    return this.receiveDueBytes * 2 < this.receiveFullBytes ? 0 : this.takeDue(0);
+  }
+
+  /** Returns the increment for all that is consumed, and for `extraBytes` by which the window grows. */
+  takeDue(extraBytes: number): number {
+    this.receiveDueBytes += extraBytes;
     const increment = this.receiveDueBytes;
     this.receiveDueBytes = 0;
     this.receiveLeftBytes += increment;

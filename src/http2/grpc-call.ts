@@ -4,7 +4,7 @@
  */
 import { AssertionError } from "../base/assert.js";
 import { copyBytes, emptyBytes, partsBytes } from "../base/bytes.js";
-import type { LongMessage } from "../base/long-message.js";
+import { LongMessage } from "../base/long-message.js";
 import type { MemoryAccount } from "../base/memory-budget.js";
 import { nextShare } from "../base/next-turn.js";
 import type { CallMeter } from "./call-meter.js";
@@ -20,7 +20,9 @@ import { ErrorCode } from "./protocol.js";
 import type { RequestHead } from "./request-head.js";
 import {
   type CallContext,
+  isGoClient,
   type MethodCodec,
+  noConnection,
   RefusedStatus,
   type ResponseSink,
   RpcStatus,
@@ -64,6 +66,7 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
   private waiting: Promise<void> | undefined;
   /** Settles it. */
   private endWait: ((error?: RpcStatus) => void) | undefined;
+  private sendingLong: Promise<void> | undefined;
 
   constructor(
     protected readonly method: Method,
@@ -125,6 +128,17 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
     this.session.connection.resetStream(this.stream, ErrorCode.RefusedStream);
   }
 
+  /** Ends a call that has had no effect, for lack of memory. */
+  refuseForMemory(): void {
+    this.abort(this.memoryRefusal());
+  }
+
+  /** Each kind of client gets a status after which it tries again. */
+  protected memoryRefusal(): Error {
+    const refusal = this.account.refusal();
+    return isGoClient(this) ? noConnection : refusal;
+  }
+
   sendAway({ ageMsMin, awayMs }: Parameters<CallContext["sendAway"]>[0]): void {
     const { connection, holdBack } = this.session;
     if (connection.isDraining || connection.ageMs < ageMsMin) return;
@@ -159,6 +173,11 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
 
   /** The same for a response that is made as fast as the client takes it. It is never compressed. */
   protected async answerLong(response: LongMessage): Promise<void> {
+    await this.sendLong(response);
+    this.finish();
+  }
+
+  private async sendLong(response: LongMessage): Promise<void> {
     const { sender } = this.session.connection;
     try {
       if (this.over) return;
@@ -174,11 +193,10 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
         const keepsUp = bytes === 0 || sender.data(this.stream, head, parts, head.length + bytes);
         if (bytes > 0) head = emptyBytes;
         sender.resumeNext();
-        if (!keepsUp) await this.drained();
+        if (!keepsUp) await this.room();
         await nextShare();
         if (this.over) return;
       }
-      this.finish();
     } finally {
       response.close();
       sender.resumeNext();
@@ -187,12 +205,22 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
 
   /** Sends one of several responses. Returns false when the client does not keep up, or when the call has ended. */
   write(response: Response): boolean {
+    if (response instanceof LongMessage) {
+      this.sendingLong = this.sendLong(response).catch((error: unknown) => this.abort(error));
+      return false;
+    }
     if (this.over) return false;
     const parts = this.method.encode(response);
     return this.send(parts, partsBytes(parts));
   }
 
   drained(): Promise<void> {
+    const { sendingLong } = this;
+    this.sendingLong = undefined;
+    return sendingLong === undefined ? this.room() : sendingLong.then(() => this.room());
+  }
+
+  private room(): Promise<void> {
     if (this.cancelled) return Promise.reject(cancelledStatus());
     if (this.stream.outbox?.writerWaits !== true) return Promise.resolve();
     this.waiting ??= new Promise((resolve, reject) => {

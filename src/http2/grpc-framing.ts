@@ -80,6 +80,11 @@ export class MessageReader {
     return this.prefixFilled === 0;
   }
 
+  /** The length of the newest message; 0 while its prefix is incomplete. */
+  get messageBytes(): number {
+    return this.prefixFilled > 0 && this.message === undefined ? 0 : this.length;
+  }
+
   get begunBytes(): number {
     return this.prefixFilled + this.messageFilled;
   }

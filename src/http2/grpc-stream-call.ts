@@ -62,7 +62,9 @@ export class BidiCall<Request, Response>
       this.abort(error);
       return;
     }
-    if (endStream) this.requestsEnded();
+    const holdsMuch = this.stream.bufferedBytes > http2Limits.earlyMessageBytesMax;
+    if (holdsMuch && this.account.isRefused && !this.method.essential) this.refuseForMemory();
+    else if (endStream) this.requestsEnded();
   }
 
   takeEach(taker: RequestTaker<Request>): Promise<void> {
@@ -99,10 +101,11 @@ export class BidiCall<Request, Response>
     return this.reader?.atBoundary ?? true;
   }
 
-  /** A compressed request may be a thousand times larger than its bytes. */
+  /** A compressed request may be a thousand times larger than its bytes, and a connection may have thousands of streams. */
   private get isQueueFull(): boolean {
     const queued = this.queue.length - this.next;
-    return queued > 0 && (queued >= http2Limits.queuedRequestsMax || this.encoding === "gzip");
+    if (queued === 0) return false;
+    return queued >= http2Limits.queuedRequestsMax || this.encoding === "gzip" || this.account.isCongested;
   }
 
   private keepUnread(bytes: Buffer, start: number, end: number): void {

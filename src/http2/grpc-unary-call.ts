@@ -1,6 +1,8 @@
 /** A call with one request: unary (one response) or server streaming (many). */
 import { Later, type LaterListener } from "../base/later.js";
+import { limits } from "../base/limits.js";
 import { LongMessage } from "../base/long-message.js";
+import { MemoryUse } from "../base/memory-budget.js";
 import { reusedMemory } from "../base/reused-memory.js";
 import { decompressMessage } from "./compression.js";
 import { GrpcCall } from "./grpc-call.js";
@@ -23,6 +25,8 @@ export class SingleRequestCall<Request, Response>
   /** The request is complete, and its handler has it. */
   begun = false;
   private beginsSoon = false;
+  /** Resolves when a long request has its turn. */
+  private awaitedTurn: Promise<void> | undefined;
   private message: Uint8Array | undefined;
   private reader: MessageReader | undefined;
   /** Where the message was assembled, if this memory can be used again. */
@@ -32,11 +36,9 @@ export class SingleRequestCall<Request, Response>
     if (this.over || this.begun) return;
     try {
       if (!this.takeWhole(bytes, start, end, endStream)) {
-        // The data is charged already. Many large requests may arrive side by side, so each part can be the one too many.
-        if (!this.account.admits(0)) throw this.account.refusal();
         this.reader ??= this.openReader();
         this.reader.push(bytes, start, end);
-        if (!endStream) this.session.connection.receiving.grantEarly(this.stream, end - start);
+        this.receiveRest(this.reader.messageBytes);
       }
     } catch (error) {
       this.fail(error);
@@ -44,6 +46,31 @@ export class SingleRequestCall<Request, Response>
     }
     if (endStream) this.requestsEnded();
     else if (this.message !== undefined && this.method.kind === "unary") this.beginSoon();
+  }
+
+  /** Opens the window for the rest of the request, now or in its turn. */
+  private receiveRest(messageBytes: number): void {
+    const { stream, account } = this;
+    const { receiving, sender } = this.session.connection;
+    if (!this.waits(messageBytes)) receiving.admit(stream);
+    else if (stream.bufferedBytes <= http2Limits.narrowWindowBytes || !account.isFlooded) return;
+    else if (account.isRefused && !this.method.essential) this.refuseForMemory();
+    // Waiting answers need the client's window updates.
+    else if (sender.waitingBytes === 0) receiving.stall(this.awaitedTurn!);
+  }
+
+  /** True while the request waits for its turn. It asks for one only once. */
+  private waits(messageBytes: number): boolean {
+    if (!this.takesTurns && messageBytes >= limits.turnBytesMin && this.account.isCongested) {
+      // It is copied into the log, and from there into the store.
+      this.awaitedTurn = this.turn(3 * messageBytes)?.then(() => {
+        this.awaitedTurn = undefined;
+        if (this.over) return;
+        if (this.message === undefined) this.session.connection.receiving.admit(this.stream);
+        else if (this.stream.remoteClosed || this.method.kind === "unary") this.requestsEnded();
+      });
+    }
+    return this.awaitedTurn !== undefined;
   }
 
   /**
@@ -64,7 +91,7 @@ export class SingleRequestCall<Request, Response>
     } else if (message === undefined) {
       const text = "cardinality violation: received no request message from non-client-streaming RPC";
       this.fail(new RpcStatus(StatusCode.Internal, text));
-    } else {
+    } else if (!this.waits(message.length)) {
       this.message = undefined;
       this.begun = true;
       this.begin(message);
@@ -80,7 +107,7 @@ export class SingleRequestCall<Request, Response>
       return false;
     const from = start + messagePrefixBytes;
     checkMessageSize(end - from, this.receiveBytesMax);
-    const borrowed = endStream && this.borrowsRequest;
+    const borrowed = endStream && this.borrowsRequest && !this.waits(end - from);
     this.message = borrowed ? bytes.subarray(from, end) : keepableSlice(bytes, from, end);
     return true;
   }
@@ -99,8 +126,11 @@ export class SingleRequestCall<Request, Response>
         const text = "cardinality violation: received multiple request messages for non-client-streaming RPC";
         throw new RpcStatus(StatusCode.Internal, text);
       }
+      if (compressed && this.account.isRefused && !this.method.essential) throw this.memoryRefusal();
       this.message = compressed ? decompressMessage(bytes, this.encoding, receiveBytesMax) : bytes;
-      if (compressed) this.reserve(this.message.length);
+      if (!compressed) return;
+      this.stream.countedBytes += this.message.length;
+      this.account.count(MemoryUse.Streams, this.message.length);
     });
   }
 

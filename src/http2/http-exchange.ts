@@ -2,9 +2,13 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { Readable, Writable } from "node:stream";
 import { assert } from "../base/assert.js";
+import { limits } from "../base/limits.js";
+import type { MemoryAccount } from "../base/memory-budget.js";
+import { clientMemory } from "./client-memory.js";
 import type { Connection } from "./connection.js";
 import { keepableSlice } from "./grpc-framing.js";
 import { encodeHeaders, type HeaderPair } from "./hpack-encoder.js";
+import { http2Limits } from "./limits.js";
 import { connectionFields, type RequestHead } from "./request-head.js";
 import type { Sender } from "./sender.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "./server-contract.js";
@@ -13,9 +17,11 @@ import type { Stream, StreamHandler } from "./stream.js";
 export class HttpExchange implements StreamHandler {
   private readonly request: Http2Request;
   private readonly response: Http2Response;
+  private readonly account: MemoryAccount;
 
   constructor(head: RequestHead, deps: { readonly connection: Connection; readonly stream: Stream }) {
     const { connection, stream } = deps;
+    this.account = connection.account;
     this.request = new Http2Request(head, connection.socket, (bytes) => {
       if (bytes <= stream.bufferedBytes) connection.receiving.consume(stream, bytes);
     });
@@ -25,9 +31,20 @@ export class HttpExchange implements StreamHandler {
     this.response.on("error", () => {});
   }
 
-  start(handler: HttpHandler, endStream: boolean): void {
+  start(handler: HttpHandler, endStream: boolean, failed: (error: unknown) => void): void {
     if (endStream) this.request.push(null);
-    handler(this.request, this.response);
+    const { request, response, account } = this;
+    account.note(http2Limits.httpAnswerBytes);
+    // HTTP/1.1 has one request at a time. A few streams, such as that of a probe, do not wait either.
+    const turn =
+      account.isCongested && account.heldBytes > limits.smallAccountBytes ? this.turn() : undefined;
+    if (turn === undefined) handler(request, response);
+    else turn.then(() => response.destroyed || handler(request, response)).catch(failed);
+  }
+
+  private turn(): Promise<void> | undefined {
+    this.response.once("close", () => clientMemory.turns.end(this));
+    return this.account.turn(this, http2Limits.httpAnswerBytes);
   }
 
   headers(_fields: unknown, endStream: boolean): void {

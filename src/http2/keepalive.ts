@@ -5,11 +5,24 @@
  */
 import { ConnectionError, ErrorCode } from "./protocol.js";
 
+/**
+ * For a connection whose writer repeats nothing, and whose other end pings only after silence. After a cut, TCP sends again what it has
+ * lost, but up to seconds later. The other end's ping may come sooner, so it is no answer to ours.
+ */
+export interface AcrossCuts {
+  /**
+   * The socket of a connection that has timed out stays open for so long, ms. What was written then still arrives if the network returns;
+   * a closed socket would answer the first packet with a reset, and drop it.
+   */
+  readonly lingerMs: number;
+}
+
 export interface KeepaliveOptions {
   /** A ping is sent after this much silence of the peer, ms. */
   readonly intervalMs: number;
   /** The connection is closed if nothing arrives for this long after a ping, ms. */
   readonly timeoutMs: number;
+  readonly acrossCuts?: AcrossCuts | undefined;
   /** Shortest time between pings of a peer that has open streams, ms. Undefined: no limit. */
   readonly peerPingMinMs: number | undefined;
 }
@@ -45,8 +58,18 @@ export class Keepalive {
     this.lastHeardMs = nowMs;
   }
 
+  /** True if a ping has been unanswered for a third of its time. */
+  get isOverdue(): boolean {
+    return !this.heard && (this.unansweredMs ?? 0) >= this.options.timeoutMs / 3;
+  }
+
   noteHeard(): void {
     this.heard = true;
+  }
+
+  notePingAnswered(): void {
+    this.heard = true;
+    this.unansweredMs = undefined;
   }
 
   /** HEADERS or DATA were sent to the peer. */
@@ -56,7 +79,8 @@ export class Keepalive {
 
   /** Throws ConnectionError ENHANCE_YOUR_CALM "too_many_pings". */
   peerPing(streamCount: number, nowMs: number): void {
-    const { peerPingMinMs } = this.options;
+    const { peerPingMinMs, acrossCuts } = this.options;
+    if (acrossCuts !== undefined && this.unansweredMs !== undefined) this.heard = false;
     if (peerPingMinMs === undefined) return;
     const sinceLastMs = nowMs - this.lastPeerPingMs;
     this.lastPeerPingMs = nowMs;

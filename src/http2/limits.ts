@@ -39,23 +39,15 @@ export const http2Limits = {
   /** Streams of a closed connection that are cancelled in one turn of the event loop: a few milliseconds. */
   streamsCancelledAtOnce: 500,
 
-  // charges to the memory budget (base/memory-budget.ts)
+  // for the rough account of a connection (base/memory-budget.ts)
   /** An idle connection: its socket, its tables of header fields, its parser. */
   connectionBytes: 12 * kib,
-  /** The same with the state and the buffers of OpenSSL. */
-  tlsConnectionBytes: 48 * kib,
-  /** An HTTP/2 stream, with a call that waits for its answer. */
+  /** A stream or an HTTP request, with its call. */
   streamBytes: 2 * kib,
-  /** A stream without a call. */
-  refusedStreamBytes: 512,
-  /** What a streaming call takes in addition: the state of its handler. */
-  streamingCallBytes: 4 * kib,
-  /** An HTTP request with its response, which are streams of Node.js, and the state of a JSON call. */
-  httpRequestBytes: 12 * kib,
-  /** A header field, beside its characters. */
-  headerFieldBytes: 32,
-  /** A chunk or a fragment of an incomplete WebSocket message, beside its bytes. */
-  webSocketPartBytes: 256,
+  /** An HTTP request may be answered at once with so much, as that for the metrics is. */
+  httpAnswerBytes: 256 * kib,
+  /** Requests of an HTTP/1.1 connection that run or wait. With more, its socket is not read. */
+  pipelinedRequestsMax: 2,
 
   // WebSockets
   /** The longest message may come in fragments of this size, which is that of Go's clients. More fragments close the WebSocket. */
@@ -68,6 +60,8 @@ export const http2Limits = {
   http1HeadBytesMax: 1 * mib + 4 * kib,
   /** Decoded size of a header list, as HTTP/2 counts it. Tokens and the names in certificates are much smaller. */
   headerListBytesMax: 64 * kib,
+  /** What a header field counts for there, beside its characters. */
+  headerFieldBytes: 32,
   /** Encoded size of a header block. It exceeds the decoded size only if the client adds useless bytes on purpose. */
   headerBlockBytesMax: 64 * kib,
   /**
@@ -85,6 +79,10 @@ export const http2Limits = {
   // receiving
   /** Initial window of a stream. 1 Gbit/s with a round trip of 1 ms needs 125 KB; most requests need no update. */
   streamWindowBytes: 1 * mib,
+  /** The same during congestion. A longer request gets more when it has its turn. */
+  narrowWindowBytes: 16 * kib,
+  /** A window stays narrow for at least this time, ms: clients take frequent SETTINGS for a flood. */
+  narrowMsMin: 1_000,
   /** Window of a connection. It is reopened as data arrives. */
   connectionWindowBytes: 4 * mib,
   /** Received data of one connection that no handler has taken yet: 100 requests of the largest size. */
@@ -107,8 +105,6 @@ export const http2Limits = {
   // sending
   /** Data that waits for the peer of one connection. Above it new streams are refused. A few of the largest answers. */
   connectionSendBytesMax: 256 * mib,
-  /** While the memory budget is congested, long answers pause as long as this much waits on their connection. */
-  congestedSendBytesMax: 1 * mib,
   /** Data that may wait on one stream before its handler has to pause. */
   streamSendBytesMax: 256 * kib,
   /** Bytes in one write to a socket: enough to fill the kernel's buffer, few enough to keep the event loop responsive. */

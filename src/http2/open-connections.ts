@@ -9,7 +9,9 @@ import { readFileSync } from "node:fs";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
+import { type MemoryAccount, MemoryUse, unlimitedAccount } from "../base/memory-budget.js";
 import { acceptedSocket } from "../base/runtime/tls-server.js";
+import { clientMemory } from "./client-memory.js";
 import { http2Limits } from "./limits.js";
 
 const files = openFileLimit() ?? Number.POSITIVE_INFINITY;
@@ -50,6 +52,25 @@ export function countConnection(socket: Socket): void {
   socket.once("close", () => {
     open.delete(socket);
     silent.delete(socket);
+  });
+}
+
+const accounts = new WeakMap<object, MemoryAccount>();
+
+/** The memory account of a socket; the unlimited one if it is not a client's. */
+export function accountOf(socket: object): MemoryAccount {
+  return accounts.get(socket) ?? unlimitedAccount;
+}
+
+/** `evict` must close the socket. */
+export function openAccount(socket: Socket, evict: (reason: string) => void): void {
+  if (socket.destroyed) return;
+  const account = clientMemory.open(evict);
+  accounts.set(socket, account);
+  account.count(MemoryUse.Connections, http2Limits.connectionBytes);
+  socket.once("close", () => {
+    account.count(MemoryUse.Connections, -http2Limits.connectionBytes);
+    account.close();
   });
 }
 

@@ -9,6 +9,7 @@ import { http2Limits } from "./limits.js";
 export class ReadTurns {
   /** Data for the next turns. Not empty while the socket is paused; a socket that is just opened may read nevertheless. */
   private waiting: Buffer[] = [];
+  private isStalled = false;
 
   constructor(
     private readonly socket: Socket,
@@ -32,12 +33,20 @@ export class ReadTurns {
     setImmediate(this.continue);
   }
 
+  /** While this is true, received data stays with the system. */
+  stall(isStalled: boolean): void {
+    if (isStalled === this.isStalled) return;
+    this.isStalled = isStalled;
+    if (isStalled) this.socket.pause();
+    else if (this.waiting.length === 0) this.socket.resume();
+  }
+
   private readonly continue = (): void => {
     const [next, ...others] = this.waiting;
     const rest = this.handle(next!);
     this.waiting = rest === undefined ? others : [rest, ...others];
     if (this.waiting.length > 0) setImmediate(this.continue);
-    else this.socket.resume();
+    else if (!this.isStalled) this.socket.resume();
   };
 }
 

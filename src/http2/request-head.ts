@@ -18,7 +18,7 @@ export interface RequestHead {
   readonly timeoutMs: number | undefined;
   /** All fields except the pseudo-header fields, in order. */
   readonly fields: readonly HeaderField[];
-  /** Memory of all fields, for the memory budget. */
+  /** Memory of all fields, for the account of the connection. */
   readonly sizeBytes: number;
 }
 

@@ -28,6 +28,14 @@ export class RpcStatus extends Error {
 /** The status of a call that certainly had no effect. gRPC clients send such a call again, to another server. */
 export class RefusedStatus extends RpcStatus {}
 
+/** clientv3 repeats a unary call at its next endpoint after this status, also a write, because it says that the call was never sent. */
+export const noConnection = new RpcStatus(StatusCode.Unavailable, "there is no connection available");
+
+/** True for etcd's clientv3, and so for etcdctl and Kubernetes. No other client sends this. */
+export function isGoClient(call: Pick<CallContext, "metadata">): boolean {
+  return call.metadata("client-api-version") !== undefined;
+}
+
 export interface CallContext {
   /** First value of a metadata key (lower case), ASCII. */
   metadata(key: string): string | undefined;
@@ -55,14 +63,17 @@ export interface CallContext {
   sendAway(options: { readonly ageMsMin: number; readonly awayMs: number }): void;
   /** "json": through the JSON gateway. */
   readonly way: "grpc" | "json";
-  /** The account of the call's connection. A handler charges to it whatever it holds in proportion to the request or to the data. */
+  /** The memory account of the call's connection. */
   readonly account: MemoryAccount;
-  /** Charges memory to `account` until the call ends. Errors: StoreError ResourceExhausted. */
-  reserve(bytes: number): void;
+  /**
+   * For work that takes about `bytes` (base/memory-turns.ts). Returns a promise if it must wait for its turn; that also resolves when the
+   * call is cancelled. The turn ends with the call. `account`: by default that of the call.
+   */
+  turn(bytes: number, account?: MemoryAccount): Promise<void> | undefined;
 }
 
 export interface ResponseSink<Response> {
-  /** Sends a response. False when the client is behind: await `drained` before the next one. */
+  /** Sends a response. False when the client is behind: await `drained` before the next one. After a long one, nothing may be written before. */
   write(response: Response): boolean;
   /** Resolves when there is room again; rejects with RpcStatus Canceled when the call is over. */
   drained(): Promise<void>;
@@ -81,6 +92,8 @@ export interface MethodCodec<Request, Response> {
 interface MethodBase<Request, Response> extends MethodCodec<Request, Response> {
   /** "/etcdserverpb.KV/Put" */
   readonly path: string;
+  /** True: it is never refused for lack of memory, because it frees some, keeps a lease alive, or tells how the member is. */
+  readonly essential?: true;
 }
 
 export interface UnaryMethod<Request, Response> extends MethodBase<Request, Response> {

@@ -4,7 +4,7 @@
  * large response does not delay the small ones.
  */
 import { concatBytes, copyBytes, emptyBytes } from "../base/bytes.js";
-import type { MemoryAccount } from "../base/memory-budget.js";
+import { type MemoryAccount, MemoryUse } from "../base/memory-budget.js";
 import { reusedMemory } from "../base/reused-memory.js";
 import type { FlowWindows } from "./flow-control.js";
 import { http2Limits } from "./limits.js";
@@ -15,7 +15,7 @@ import type { HeaderBlock, Outbox, Stream } from "./stream.js";
 
 export interface SenderDeps {
   readonly output: Output;
-  /** Waiting data is charged to it. */
+  /** Waiting data is counted in it. */
   readonly account: MemoryAccount;
   /** The windows of the connection. */
   readonly windows: FlowWindows;
@@ -96,7 +96,6 @@ export class Sender {
     }
     const { account } = this.deps;
     const outbox = stream.openOutbox();
-    const first = outbox.parts.length;
     // The prefix is shared memory (grpc-framing.ts), and a small message may be too (rpc.ts), so waiting data needs a
     // copy.
     if (!(parts instanceof Uint8Array)) {
@@ -105,8 +104,7 @@ export class Sender {
     } else if (parts.length < http2Limits.outputReferenceBytesMin)
       outbox.parts.push(concatBytes([prefix, parts]));
     else outbox.parts.push(copyBytes(prefix), parts);
-    outbox.endOverdraft ??= account.budget.overdraw(bytes);
-    for (let at = first; at < outbox.parts.length; at++) account.chargePart(outbox.parts[at]!);
+    account.count(MemoryUse.Answers, bytes);
     outbox.dataBytes += bytes;
     this.waitingBytes += bytes;
     this.round.add(stream);
@@ -127,7 +125,7 @@ export class Sender {
 
   /** True while long answers should make no more data: memory is short, and the peer has enough to read. */
   get isBackedUp(): boolean {
-    return this.waitingBytes > http2Limits.congestedSendBytesMax && this.deps.account.budget.isCongested;
+    return this.deps.account.isBackedUp;
   }
 
   /** Resolves when it is the turn of `stream` after `isBackedUp`, or when the stream has ended. */
@@ -151,8 +149,6 @@ export class Sender {
     if (this.paused.size > 0) this.resume(stream);
     const { outbox } = stream;
     if (outbox === undefined) return;
-    for (let at = outbox.next; at < outbox.parts.length; at++)
-      this.deps.account.releasePart(outbox.parts[at]!);
     this.countGone(outbox, outbox.dataBytes);
     stream.outbox = undefined;
     this.round.delete(stream);
@@ -226,10 +222,7 @@ export class Sender {
   private countGone(outbox: Outbox, bytes: number): void {
     outbox.dataBytes -= bytes;
     this.waitingBytes -= bytes;
-    if (outbox.dataBytes === 0) {
-      outbox.endOverdraft?.();
-      outbox.endOverdraft = undefined;
-    }
+    this.deps.account.count(MemoryUse.Answers, -bytes);
     this.resumeNext();
   }
 
@@ -245,7 +238,6 @@ export class Sender {
         outbox.offset = 0;
         // The list is shortened only now and then, and must not keep the part in memory.
         outbox.parts[outbox.next++] = emptyBytes;
-        this.deps.account.releasePart(part);
         this.giveBackWhenSent(part);
       }
     }

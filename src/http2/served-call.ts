@@ -1,7 +1,8 @@
 /** What calls by gRPC and calls as JSON have in common: their deadline, their cancellation and their end. */
-import { type MemoryAccount, MemoryUse } from "../base/memory-budget.js";
+import type { MemoryAccount } from "../base/memory-budget.js";
 import { setTimeout } from "../base/timers.js";
 import { type CallMeter, countEnd, startTimeMs } from "./call-meter.js";
+import { clientMemory } from "./client-memory.js";
 import { deadlineExceeded } from "./grpc-status.js";
 import { http2Limits } from "./limits.js";
 import { RpcStatus, StatusCode } from "./rpc.js";
@@ -13,7 +14,8 @@ export abstract class ServedCall {
   private cancelListeners: (() => void)[] | undefined;
   private timer: NodeJS.Timeout | undefined;
   private readonly startedMs: number;
-  private reservedBytes = 0;
+  /** It has asked for a turn. */
+  protected takesTurns = false;
 
   constructor(private readonly meter: CallMeter) {
     this.startedMs = startTimeMs(meter);
@@ -32,10 +34,10 @@ export abstract class ServedCall {
     }
   }
 
-  reserve(bytes: number): void {
-    if (this.over) return;
-    this.account.take(MemoryUse.Requests, bytes);
-    this.reservedBytes += bytes;
+  turn(bytes: number, account = this.account): Promise<void> | undefined {
+    if (this.over) return undefined;
+    this.takesTurns = true;
+    return account.turn(this, bytes);
   }
 
   /** Ends the call from the server's side. The handler is cancelled, as if the client had cancelled the call. */
@@ -58,8 +60,11 @@ export abstract class ServedCall {
     this.over = true;
     countEnd(this.meter, code, this.startedMs);
     clearTimeout(this.timer);
-    if (this.reservedBytes > 0) this.account.release(MemoryUse.Requests, this.reservedBytes);
-    this.reservedBytes = 0;
+    this.endTurn();
+  }
+
+  protected endTurn(): void {
+    if (this.takesTurns) clientMemory.turns.end(this);
   }
 
   /** Also for a call whose client has gone. */

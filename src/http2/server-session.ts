@@ -1,5 +1,6 @@
 /** The server's side of one HTTP/2 connection: each request becomes a gRPC call or an HTTP exchange. */
 import type { Socket } from "node:net";
+import { MemoryUse } from "../base/memory-budget.js";
 import { acceptedEncodings } from "./compression.js";
 import { Connection } from "./connection.js";
 import type { ConnectionOptions, ConnectionOwner } from "./connection-contract.js";
@@ -45,11 +46,11 @@ export class ServerSession implements ConnectionOwner {
   }
 
   request(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined {
+    stream.countedBytes = http2Limits.streamBytes + head.sizeBytes;
+    this.connection.account.count(MemoryUse.Streams, stream.countedBytes);
     if (isGrpc(head.contentType)) return this.call(stream, head, endStream);
-    if (!this.admits(stream, http2Limits.httpRequestBytes + head.sizeBytes))
-      return this.refused(stream, encodeHeaders([[":status", "429"]]));
     const exchange = new HttpExchange(head, { connection: this.connection, stream });
-    exchange.start(this.deps.http, endStream);
+    exchange.start(this.deps.http, endStream, this.deps.failed);
     return exchange;
   }
 
@@ -96,34 +97,17 @@ export class ServerSession implements ConnectionOwner {
       this.connection.resetStream(stream, ErrorCode.RefusedStream);
       return undefined;
     }
-    const handlerBytes = method.kind === "unary" ? 0 : http2Limits.streamingCallBytes;
-    if (!this.admits(stream, http2Limits.streamBytes + handlerBytes + head.sizeBytes)) {
-      const status = new RpcStatus(StatusCode.ResourceExhausted, this.connection.account.refuse());
-      return this.refused(stream, trailersOnly(status));
-    }
     meter.started.add();
     const deps = { session: this.session, stream, meter };
-    if (method.kind === "bidi") {
-      const call = new BidiCall(method, head, deps);
-      call.start(endStream);
-      return call;
-    }
-    const call = new SingleRequestCall(method, head, deps);
-    if (endStream) call.requestsEnded();
-    return call;
-  }
-
-  /** Charges a new stream to the memory budget, if that has room. */
-  private admits(stream: Stream, bytes: number): boolean {
-    const { account, receiving } = this.connection;
-    if (!account.admits(bytes)) return false;
-    receiving.charge(stream, bytes);
-    return true;
+    const call =
+      method.kind === "bidi" ? new BidiCall(method, head, deps) : new SingleRequestCall(method, head, deps);
+    if (this.connection.account.isRefused && !method.essential) call.refuseForMemory();
+    else if (call instanceof BidiCall) call.start(endStream);
+    else if (endStream) call.requestsEnded();
+    return call.cancelled ? undefined : call;
   }
 
   private refused(stream: Stream, block: Buffer): undefined {
-    // The stream stays until its client reads the refusal.
-    this.connection.receiving.charge(stream, http2Limits.refusedStreamBytes + block.length);
     this.connection.sender.end(stream, block);
   }
 }

@@ -5,14 +5,21 @@ import { createServer as createNetServer, type Server, type Socket } from "node:
 import { TLSSocket } from "node:tls";
 import { AssertionError } from "../base/assert.js";
 import type { Logger } from "../base/logger.js";
+import { respectHalfOpen } from "../base/runtime/http1-steps.js";
 import { startHeaderTimeouts } from "../base/runtime/http1-timeouts.js";
 import { withSharedReads } from "../base/runtime/shared-reads.js";
 import { setTimeout } from "../base/timers.js";
-import { Http1Heads, openAccount } from "./accounts.js";
 import { fairInterval, fairTimeout } from "./fair-timer.js";
 import { HeldBack } from "./held-back.js";
+import { paceRequests, serveInOrder } from "./http1-requests.js";
 import { http2Limits } from "./limits.js";
-import { countConnection, makeRoom, noteSpeaking, watchIdleConnections } from "./open-connections.js";
+import {
+  countConnection,
+  makeRoom,
+  noteSpeaking,
+  openAccount,
+  watchIdleConnections,
+} from "./open-connections.js";
 import { ConnectionError, ErrorCode } from "./protocol.js";
 import { type DetectedProtocol, detectProtocol } from "./protocol-detection.js";
 import { formatRemoteAddress } from "./remote-address.js";
@@ -36,7 +43,6 @@ export class GrpcServer {
   private readonly http1: HttpServer;
   /** The answers of HTTP/1.1 that are not complete. */
   private readonly http1Answers = new Set<ServerResponse>();
-  private readonly http1Heads = new Http1Heads();
   private readonly listener: Server;
   /** Gets the TLS connections of `listener`. */
   private readonly tls: ServerTls | undefined;
@@ -62,10 +68,14 @@ export class GrpcServer {
         ...upgradeOnlyToWebSockets,
       },
       (request, response) =>
-        this.guarded(request.socket, () => this.http1Heads.serve(request, response, options.http)),
+        serveInOrder(request, response, () =>
+          this.guarded(request.socket, () => options.http(request, response)),
+        ),
     );
     // Before the handler, which may answer at once.
     this.http1.prependListener("request", (_request, response) => this.noteAnswer(response));
+    this.http1.on("connection", paceRequests);
+    respectHalfOpen(this.http1);
     watchIdleConnections(this.http1);
     offerWebSockets(this.http1, (error, socket) => this.closeAfter(error, socket));
     const refusal = `rejected connection on ${options.endpoint} endpoint`;
@@ -99,7 +109,6 @@ export class GrpcServer {
     const shortestMs = Math.min(keepaliveIntervalMs, keepaliveTimeoutMs, http2Limits.handshakeTimeoutMs);
     this.stopSweeps = fairInterval(Math.max(10, Math.min(1000, shortestMs / 4)), (nowMs) => {
       for (const { connection } of this.sessions) connection.sweep(nowMs);
-      this.http1Heads.sweep();
     });
     const bound = listener.address();
     return { port: typeof bound === "object" && bound !== null ? bound.port : 0 };
@@ -242,29 +251,24 @@ export class GrpcServer {
   }
 
   private openHttp1(socket: Socket): void {
-    if (!this.admit(socket, () => socket.destroy())) return;
-    this.http1Heads.watch(socket);
+    this.admit(socket, () => socket.destroy());
     this.http1.emit("connection", socket);
   }
 
-  /** Opens the account of a client. Closes the socket and returns false if the memory budget has no room. */
-  private admit(socket: Socket, close: (reason: string) => void): boolean {
-    if (this.options.endpoint === "peer") return true;
-    const evict = (reason: string): void => {
+  /** Opens the memory account of a client. */
+  private admit(socket: Socket, close: (reason: string) => void): void {
+    if (this.options.endpoint === "peer") return;
+    openAccount(socket, (reason) => {
       const fields = { "remote-addr": formatRemoteAddress(socket), reason };
-      this.deps.log.warn(caller, "closed the connection that held the most memory", fields);
+      this.deps.log.warn(caller, "closed a connection because memory is nearly exhausted", fields);
       close(reason);
-    };
-    if (openAccount(socket, evict)) return true;
-    if (!socket.destroyed) this.deps.log.warn(caller, "dropped a connection: the memory budget is used up");
-    socket.destroy();
-    return false;
+    });
   }
 
   private openSession(socket: Socket): void {
     const close = (reason: string): void =>
       session.connection.fail(new ConnectionError(ErrorCode.EnhanceYourCalm, reason));
-    if (!this.admit(socket, close)) return;
+    this.admit(socket, close);
     noteSpeaking(socket);
     const { options } = this;
     const { remoteAddress } = socket;

@@ -33,8 +33,6 @@ export interface Outbox {
   end: HeaderBlock | "data" | undefined;
   /** `Sender.data` has returned false, and `drain` has not been called since. */
   writerWaits: boolean;
-  /** Set while an oversized message waits (`MemoryBudget.overdraw`). */
-  endOverdraft: (() => void) | undefined;
 }
 
 export class Stream extends FlowWindows {
@@ -49,8 +47,10 @@ export class Stream extends FlowWindows {
   handler: StreamHandler | undefined;
   /** Received bytes that the handler has not consumed yet. */
   bufferedBytes = 0;
-  /** Charged to the memory budget until the stream ends, beside its received and its waiting data. */
-  chargedBytes = 0;
+  /** Counted in the account of the connection until the stream ends, beside its received and its waiting data. */
+  countedBytes = 0;
+  /** It has got a wide receive window while those of the connection were narrow (receiver.ts). */
+  isWidened = false;
   /** The part of `bufferedBytes` that the peer may already send again. */
   grantedEarlyBytes = 0;
   /**
@@ -77,7 +77,6 @@ export class Stream extends FlowWindows {
       dataBytes: 0,
       end: undefined,
       writerWaits: false,
-      endOverdraft: undefined,
     };
     return this.outbox;
   }

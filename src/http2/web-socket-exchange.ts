@@ -6,16 +6,16 @@ import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
-import { MemoryUse, Reservation } from "../base/memory-budget.js";
-import { accountOf } from "./accounts.js";
+import { MemoryUse, Tally } from "../base/memory-budget.js";
 import { lingerThenDestroy } from "./fair-timer.js";
 import { http2Limits } from "./limits.js";
+import { accountOf } from "./open-connections.js";
 import type { HttpExchange, HttpRequest, HttpResponse } from "./server-contract.js";
 
 const normalClosure = 1000;
 const lineFeed = 0x0a;
-/** Of a client's frame with at most 125 bytes, as all control frames are. */
-const shortHeadBytes = 6;
+/** Of a ping or a pong from a client. */
+const controlHeadBytes = 6;
 /** ws takes its limit as a signed integer of 32 bits. */
 const payloadBytesLimit = 2 ** 31 - 1;
 
@@ -42,7 +42,7 @@ export function acceptWebSocket(
   server.handleUpgrade(asked, socket, Buffer.alloc(0), (webSocket) => {
     const request = new WebSocketRequest(webSocket, socket, asked.url, authorizationOf(asked.headers));
     const response = new WebSocketResponse(webSocket, socket);
-    chargeIncompleteMessages(webSocket, socket, maxFragments);
+    countIncompleteMessages(webSocket, socket);
     // The client has broken the protocol or a limit, and ws has told it which.
     webSocket.on("error", () => socket.end());
     socket.once("finish", () => lingerThenDestroy(socket));
@@ -63,39 +63,27 @@ function authorizationOf(headers: IncomingHttpHeaders): IncomingHttpHeaders {
   return token === undefined ? {} : { authorization: `Bearer ${token}` };
 }
 
-/**
- * ws holds a message until it is complete, and does not tell how much it holds. So this charges what the socket has read since the
- * last message, and an object for each chunk and for each fragment that these bytes can contain.
- */
-function chargeIncompleteMessages(webSocket: WebSocket, socket: Socket, fragmentsMax: number): void {
-  const reservation = new Reservation(accountOf(socket), MemoryUse.Requests);
+/** ws holds a message until it is complete, and does not tell how much it holds. So this counts what was read since the last one. */
+function countIncompleteMessages(webSocket: WebSocket, socket: Socket): void {
+  const tally = new Tally(accountOf(socket), MemoryUse.Requests);
   let bytes = 0;
-  let chunks = 0;
-  socket.prependListener("data", (chunk: Buffer) => {
-    bytes += chunk.length;
-    chunks++;
-  });
-  webSocket.on("message", () => {
+  const ended = (): void => {
     bytes = 0;
-  });
-  const skipControl = (payload: Buffer): void => {
-    bytes = Math.max(0, bytes - shortHeadBytes - payload.length);
+    tally.set(0);
   };
-  webSocket.on("ping", skipControl).on("pong", skipControl);
-  // This listener runs after ws has read the chunk.
-  socket.on("data", () => {
-    if (webSocket.readyState !== webSocket.OPEN) return;
-    if (bytes === 0) chunks = 0;
-    const fragments = Math.min(Math.floor(bytes / shortHeadBytes), fragmentsMax);
-    reservation.force(bytes + (chunks + fragments) * http2Limits.webSocketPartBytes);
-  });
-  webSocket.once("close", () => reservation.release());
+  const skip = (payload: Buffer): void => {
+    bytes = Math.max(0, bytes - controlHeadBytes - payload.length);
+  };
+  webSocket.on("message", ended).once("close", ended).on("ping", skip).on("pong", skip);
+  // ws reads the chunk between these two listeners.
+  socket.prependListener("data", (chunk: Buffer) => (bytes += chunk.length));
+  socket.on("data", () => webSocket.readyState === webSocket.OPEN && tally.set(bytes));
 }
 
 class WebSocketRequest extends Readable implements HttpRequest {
   readonly method = "POST";
   /** Messages that the handler has not read. */
-  private readonly unread: Reservation;
+  private readonly unread: Tally;
 
   constructor(
     private readonly webSocket: WebSocket,
@@ -104,28 +92,24 @@ class WebSocketRequest extends Readable implements HttpRequest {
     readonly headers: IncomingHttpHeaders,
   ) {
     super();
-    this.unread = new Reservation(accountOf(socket), MemoryUse.Requests);
+    this.unread = new Tally(accountOf(socket), MemoryUse.Requests);
     // The handler learns from the end of the response that the client has gone.
-    this.on("error", () => {}).once("close", () => this.unread.release());
+    this.on("error", () => {}).once("close", () => this.unread.set(0));
     webSocket.on("message", (bytes: Buffer) => {
       if (this.destroyed || socket.writableEnded) return;
       if (!this.push(bytes)) webSocket.pause();
-      this.charge();
+      this.unread.set(this.readableLength);
     });
   }
 
   override read(size?: number): Buffer | null {
     const bytes = super.read(size);
-    this.charge();
+    if (!this.destroyed) this.unread.set(this.readableLength);
     return bytes;
   }
 
   override _read(): void {
     this.webSocket.resume();
-  }
-
-  private charge(): void {
-    this.unread.force(this.destroyed ? 0 : this.readableLength);
   }
 }
 

@@ -73,6 +73,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const core = makeCore(own, ports, loaded, {
     mayApply: applyPause.mayApply,
     awaited: (id): boolean => requests.awaits(id),
+    carriesEntries: (peer): boolean => peers.carriesEntries(peer),
   });
   const driver = new Driver(own, { core, clock, fail });
   applyPause.onEnd(() => driver.schedule());

@@ -17,6 +17,10 @@ import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { NextStores } from "../core/ports/snapshot-store.js";
 import type { Driver } from "./driver.js";
 
+/** In the order in which a member with little memory refuses them. Records are leases, users and roles; many are those of a connection that keeps adding them. */
+export const dataKinds = ["manyRecords", "records", "keys"] as const;
+export type DataKind = (typeof dataKinds)[number];
+
 export interface MemberPeers extends PeerTransport, PeerAsker {
   /** Peers whose link is up. */
   readonly activeCount: number;
@@ -28,8 +32,8 @@ export interface Surroundings {
   readonly nextStores: NextStores;
   /** Saves writes that no cluster will have any more, in a file of the data directory with this name. Returns its path there. */
   readonly saveWrites: (name: string, lines: AsyncIterable<Uint8Array>) => Promise<string>;
-  /** The reason why the memory has no room for more keys; undefined if it has. Asked for each request that adds data. */
-  readonly memoryShortage: () => string | undefined;
+  /** The reason why the memory has no room for more data of this kind; undefined if it has. Asked for each request that adds data. */
+  readonly memoryShortage: (kind: DataKind) => string | undefined;
   readonly clock: Clock;
   /** CPU time that this process has used, ms. */
   readonly cpuTimeMs: () => number;

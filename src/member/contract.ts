@@ -32,6 +32,7 @@ import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
+import type { DataKind } from "./context.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
 export interface HeaderFields {
@@ -142,9 +143,6 @@ export interface Keys {
 
 /** Requests about leases that only the leader can answer. Any member takes them and passes them on. */
 export interface Leases {
-  /** The number of leases, and of the keys of one, in the local state: for estimates of memory. */
-  readonly count: number;
-  keyCount(lease: LeaseId): number;
   /**
    * Keeps a lease alive. Errors: Timeout, TimeoutDueToLeaderFail, RequestTooManyRequests, Stopped; after three
    * election timeouts, so that a client has time to ask another member.
@@ -232,6 +230,8 @@ export interface Upkeep {
   alarms(): readonly AlarmRecord[];
   /** The reason why this member has no room for `bytes` more of a client, on its disk or in memory; undefined if it has. */
   shortage(bytes: number): string | undefined;
+  /** The same for memory alone. */
+  memoryShortage(kind: DataKind): string | undefined;
   /** Resolves when the newest compaction has freed its space. */
   compactionFinished(): Promise<void>;
   /** Gives unused space of the store back to the file system. Requests continue meanwhile. */

@@ -90,8 +90,8 @@ export class DivergedWrites {
     decode: (bytes: Uint8Array) => { readonly name: string },
   ): string[] | undefined {
     const { own, next } = this.deps;
-    const theirs = new Set(next.listState(prefix).map(([, value]) => bytesToLatin1(value)));
-    const records = own.listState(prefix).filter(([, value]) => !theirs.has(bytesToLatin1(value)));
+    const theirs = new Set([...next.listState(prefix)].map(([, value]) => bytesToLatin1(value)));
+    const records = [...own.listState(prefix)].filter(([, value]) => !theirs.has(bytesToLatin1(value)));
     return records.length === 0 ? undefined : records.map(([, value]) => decode(value).name).sort();
   }
 

@@ -41,7 +41,7 @@ export class LocalKeys implements Keys {
   }
 
   sizeOf(key: string): number {
-    return this.deps.core.state.mvcc.index.sizeOf(key);
+    return this.deps.keeper.busy ? 0 : this.deps.core.state.mvcc.index.sizeOf(key);
   }
 
   names(caller: Caller): KeyNames {

@@ -4,10 +4,12 @@
  * Invariant: the store on disk is never ahead of the member's own log on disk. The store in memory may be, so each flush waits for the
  * log. Snapshots, backups, hashes and both kinds of compaction read only what was flushed.
  */
+
 import type { Index } from "../base/brand.js";
 import { DamageError, isStoreError, StoreError } from "../base/etcd/errors.js";
 import { sleepAt } from "../base/etcd/failpoint.js";
 import { limits } from "../base/limits.js";
+import { memoryShares } from "../base/memory-shares.js";
 import { reusedMemory } from "../base/reused-memory.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
 import type { RevisionStore, StoreSnapshot, StoreView } from "../core/ports/revision-store.js";
@@ -126,7 +128,7 @@ export class StoreKeeper {
     this.flushForWaiters();
     if (this.current.pendingBytes < limits.flushBytes) return;
     this.flushBehind();
-    if (this.current.pendingBytes > limits.pendingRevisionBytesMax)
+    if (this.current.pendingBytes > memoryShares.pendingRevisionBytesMax)
       void this.flushing?.then(() => this.deps.driver.schedule(), reportedByFlush);
   }
 
@@ -180,6 +182,8 @@ export class StoreKeeper {
     });
     while (this.flushing !== undefined) await this.flushing;
     await this.current.close();
+    this.current.freeState();
+    this.deps.core.state.mvcc.index.close();
     await sleepAt("applyBeforeOpenSnapshot");
     this.current = await snapshot.install();
     logger.info(caller, "applySnapshot: opened snapshot backend");

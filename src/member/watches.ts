@@ -1,6 +1,6 @@
 /** Runs the watch hub beside a member: after each turn of the core, and in steps while watches catch up. */
 import { limits } from "../base/limits.js";
-import { clientMemory } from "../base/memory-budget.js";
+import { processMemory } from "../base/process-memory.js";
 import { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { PartContext } from "./context.js";
 import type { StoreKeeper } from "./store-keeper.js";
@@ -9,13 +9,14 @@ export function openWatchHub(
   deps: PartContext<"core" | "driver" | "flush"> & { readonly keeper: StoreKeeper },
 ): WatchHub {
   const { core, driver, keeper } = deps;
+  const eventBytesMax = processMemory.heapLimitBytes * limits.watchKeptHeapPart;
   let isScheduled = false;
   const hub: WatchHub = new WatchHub({
     source: () => ({
       store: core.state.mvcc,
       history: keeper.store,
       readable: keeper.readable,
-      eventBytesMax: clientMemory.limitBytes,
+      eventBytesMax,
     }),
     wake: () => {
       if (isScheduled) return;

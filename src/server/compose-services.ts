@@ -232,7 +232,8 @@ export function peerServices(
     // 0 means no limit: only clients are limited in how often they may ping.
     keepaliveMinTimeMs: 0,
     keepaliveIntervalMs: limits.peerPingMs,
-    keepaliveTimeoutMs: limits.peerSilentMsMax - limits.peerPingMs,
+    // Longer than the caller's, which connects again early. What it wrote before that is still taken if the network only delayed it.
+    keepaliveTimeoutMs: limits.peerSilentMsMax,
     // Without a registry: members do not count as clients in the metrics.
     service: new GrpcService(
       {

@@ -1,11 +1,14 @@
 /** Starts a server: the member on its data, then what works beside it, then its ports. A stop closes them in reverse order. */
+
 import { randomBytes } from "node:crypto";
+import { containerBytes } from "../base/container-memory.js";
 import { offerNativeCrc32c } from "../base/crc32c.js";
 import { MetricRegistry } from "../base/etcd/metrics.js";
 import { clusterVersion } from "../base/etcd/version.js";
 import { Later } from "../base/later.js";
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
+import { fitShares } from "../base/memory-shares.js";
 import { nextTurn } from "../base/next-turn.js";
 import { onAbort } from "../base/on-abort.js";
 import { readOrElse } from "../base/one-at-a-time.js";
@@ -104,6 +107,7 @@ export async function startServer(
   logger: Logger,
   comesAs?: MemberIdentity,
 ): Promise<RunningServer> {
+  fitShares(containerBytes());
   // Loading a module blocks, and later its disk may hang.
   offerNativeCrc32c(loadNativeCrc32c);
   loadPasswordHasher();

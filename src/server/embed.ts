@@ -15,7 +15,7 @@ import { ConfigError } from "./flags/config-error.js";
 import { loadConfig } from "./flags/load-config.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { Host } from "./host.js";
-import { HeapHeadroom } from "./process/heap-headroom.js";
+import { DataAdmission } from "./process/data-admission.js";
 import { withAutoTls } from "./tls/auto-tls.js";
 
 export type { RunningServer } from "./compose.js";
@@ -37,7 +37,7 @@ export async function embedMember(
   const config = await configOf(flags, logger);
   prepareDataDir(config.dataDir, logger);
   const listenPeerUrls = deps.alone ? [] : config.listenPeerUrls;
-  const heap = deps.guardsHeap ? new HeapHeadroom("program", logger) : undefined;
+  const heap = deps.guardsHeap ? new DataAdmission("program", logger) : undefined;
   const host = { ...deps, heap, stopSignal: new AbortController().signal };
   return startServer(withAutoTls({ ...config, listenPeerUrls }, logger), host, logger);
 }

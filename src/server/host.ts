@@ -4,12 +4,12 @@
  */
 import type { Clock } from "../core/ports/clock.js";
 import type { ConnectPeer } from "../net/peer/lane.js";
-import type { HeapHeadroom } from "./process/heap-headroom.js";
+import type { DataAdmission } from "./process/data-admission.js";
 
 export interface Host {
   readonly clock: Clock;
   /** Notices when keys nearly fill V8's heap. Undefined in a test. */
-  readonly heap: HeapHeadroom | undefined;
+  readonly heap: DataAdmission | undefined;
   /** False: the open ports and connections of the member do not keep the process alive. */
   readonly holdsProcess: boolean;
   /** Ends waits of a member that is still starting. */

@@ -18,7 +18,7 @@ import { urlTexts } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { hashAtOnce } from "./password-hasher.js";
-import { showMemory } from "./process/member-memory.js";
+import { recordBytes, showMemory } from "./process/member-memory.js";
 import { promotionFailureText, showMember } from "./show-metrics.js";
 
 export interface MemberPortsDeps {
@@ -45,7 +45,7 @@ export function memberPorts(
   return {
     ...storage,
     backups: instances.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
-    memoryShortage: () => heap?.shortage,
+    memoryShortage: (kind) => heap?.shortage(kind),
     founders: (own) => bootstrap.founders(own),
     peers: (identity, { feedsEtcd, timers, ...asked }) =>
       new PeerLinks(
@@ -98,7 +98,6 @@ function memberObserver({
   };
   const listeners = instances.filter(({ turned }) => turned !== undefined);
   let state: () => TurnState;
-  let countMemory: () => void;
   return {
     apply: applyObserver,
     requestTimes,
@@ -115,16 +114,15 @@ function memberObserver({
           quorumIndex: Math.max(committed, decided),
         };
       };
-      // Each put looks at this number, so it must cost nothing.
-      host.heap?.watch(
-        () => parts.core.state.mvcc.index.live,
-        () => parts.core.state.mvcc.index.addedKeyBytes,
-      );
-      countMemory = showMemory(registry, parts.core);
+      host.heap?.watch({
+        keys: () => parts.core.state.mvcc.index.live,
+        addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
+        recordBytes: () => recordBytes(parts.core),
+      });
+      showMemory(registry, parts.core);
     },
     turned: (effects) => {
       host.turned();
-      countMemory();
       for (const instance of listeners) instance.turned!(effects, state);
     },
     hashed: (what, durationMs) => hashes[what].observe(durationMs / 1_000),

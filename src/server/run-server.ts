@@ -1,6 +1,7 @@
 /** Runs a server process: reads the flags, opens the log and the data directory, and runs the member until it stops. */
 
 import { exactEnvironment } from "../base/argument-bytes.js";
+import { measureAgainstContainer } from "../base/container-memory.js";
 import { DamageError } from "../base/etcd/errors.js";
 import { quorateCommit } from "../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../base/etcd/version.js";
@@ -26,8 +27,8 @@ import { urlTexts, usesTls } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import { type LogWriter, openLogWriter } from "./log/log-writer.js";
 import { findDefaultHost } from "./network/default-host.js";
+import { DataAdmission } from "./process/data-admission.js";
 import { startEarlyOptimization } from "./process/early-optimization.js";
-import { HeapHeadroom } from "./process/heap-headroom.js";
 import { startIdleCollector } from "./process/idle-collector.js";
 import { nodeClock } from "./process/node-clock.js";
 import { raisePriority } from "./process/priority.js";
@@ -164,9 +165,10 @@ async function announce(config: ServerConfig, life: ProcessLife, log: LogWriter)
 
 /** The host of a member that has a process to itself. */
 function processHost(life: ProcessLife, log: LogWriter): Host {
+  measureAgainstContainer();
   return {
     clock: nodeClock,
-    heap: new HeapHeadroom("member", log),
+    heap: new DataAdmission("member", log),
     holdsProcess: true,
     stopSignal: life.ending,
     turned: () => {},

@@ -14,7 +14,7 @@ export interface Way {
   /** The member that is called, or that the proxy calls. */
   readonly member: MemberName;
   readonly port: Exclude<keyof Urls, "plaintext"> | "proxy";
-  /** Calls with these needs must go on to the healthy member. */
+  /** Calls with these needs must be forwarded to the healthy member. */
   readonly forwards?: readonly Need[];
   /** Who a caller is to the handler, or else what it hears for every RPC. */
   readonly takesFor: (caller: Credentials) => Client | RegExp;

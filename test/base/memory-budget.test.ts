@@ -1,102 +1,189 @@
-/** If these fail, one greedy client can exhaust a member's memory, or lock all others out. */
+/** If these fail, one greedy client can exhaust a member's memory or lock all others out, or a member refuses work that would fit. */
 import { expect, test } from "vitest";
-import { type MemoryAccount, MemoryBudget, MemoryUse, Reservation } from "../../src/base/memory-budget.js";
+import { limits } from "../../src/base/limits.js";
+import { type MemoryAccount, MemoryUse } from "../../src/base/memory-budget.js";
+import { Pressure } from "../../src/base/memory-gauge.js";
+import { oldGenerationBytes } from "../../src/base/process-memory.js";
+import { FakeMemory } from "../support/fake-memory.js";
 
 const mib = 2 ** 20;
 
-function budgetOf100() {
-  const budget = new MemoryBudget(100 * mib);
+function heapOf100() {
+  const memory = new FakeMemory(100 * mib);
   const evicted: string[] = [];
-  return { budget, evicted, open: (name: string) => budget.open(() => evicted.push(name)) };
+  const open = (name = "") => memory.budget.open(() => evicted.push(name));
+  const hold = (account: MemoryAccount, bytes: number): void => {
+    memory.live.heap += bytes;
+    memory.timeMs++;
+    account.count(MemoryUse.Watches, bytes);
+  };
+  /** Takes memory until it is refused. Returns the MiB that the account then holds. */
+  const leak = (account: MemoryAccount): number => {
+    while (!account.isRefused) hold(account, mib / 64);
+    return account.heldBytes / mib;
+  };
+  return { memory, budget: memory.budget, evicted, open, hold, leak };
 }
 
-/** Takes memory until it is refused. Returns the MiB that the account then holds. */
-function leak(account: MemoryAccount, stepBytes = mib / 64): number {
-  while (account.admits(stepBytes)) account.charge(MemoryUse.Watches, stepBytes);
-  return account.heldBytes / mib;
+test("a greedy connection gets what is measured to be free, and a modest one is served after it", () => {
+  const { memory, open, leak, hold } = heapOf100();
+  memory.live.heap = 10 * mib;
+  const greedy = open();
+  expect(leak(greedy)).toBeCloseTo(70, 0);
+  expect(greedy.refusal().shown).toEqual(["Unavailable", expect.stringContaining("holds about 70.0 MiB")]);
+  expect(leak(open())).toBeLessThan(0.3);
+  const modest = open();
+  hold(modest, 4_096);
+  expect(modest.isRefused).toBe(false);
+});
+
+test("garbage is no reason to refuse", () => {
+  const { memory, budget, open, hold } = heapOf100();
+  const account = open();
+  memory.garbageBytes = 70 * mib;
+  hold(account, 20 * mib);
+  expect([account.isRefused, budget.pressure, memory.collections]).toEqual([false, Pressure.None, 1]);
+});
+
+test("whoever asks for the live heap shares the rest after a collection", () => {
+  const { memory, budget } = heapOf100();
+  memory.live.heap = 60 * mib;
+  memory.garbageBytes = 10 * mib;
+  const asked = () => [budget.gauge.liveHeapBytes() / mib, memory.collections];
+  expect(asked()).toEqual([60, 1]);
+  memory.live.heap += mib;
+  expect(asked()).toEqual([60, 1]);
+  memory.timeMs += 1_000;
+  expect(asked()).toEqual([61, 2]);
+});
+
+test("dead buffers are collected before they fill the container", () => {
+  const { memory, budget } = heapOf100();
+  memory.live.outside = 120 * mib;
+  memory.garbageBytes = 40 * mib;
+  budget.look();
+  expect([budget.pressure, memory.collections]).toEqual([Pressure.None, 1]);
+});
+
+test("memory that no client holds refuses nobody and closes nothing, and a full heap is then not collected", async () => {
+  const { memory, budget, open, hold } = heapOf100();
+  memory.live.heap = 95 * mib;
+  const account = open();
+  hold(account, 2 * mib);
+  budget.look();
+  expect([account.isRefused, budget.evictions, memory.collections]).toEqual([false, 0, 0]);
+  expect(account.turn({}, 50 * mib)).toBeUndefined();
+});
+
+test("a measurement is made for thousands of small calls, and more often as memory fills", () => {
+  const measurementsAt = (heapBytes: number): number => {
+    const memory = new FakeMemory(4_096 * mib);
+    memory.live.heap = heapBytes;
+    const { account } = memory.call();
+    for (let call = 0; call < 10_000; call++) account.note(2_048);
+    return memory.measurements;
+  };
+  expect(measurementsAt(0)).toBe(5);
+  expect(measurementsAt(3_270 * mib)).toBeGreaterThan(500);
+});
+
+test("memory that cannot be refused closes the largest holder, and no second one before a collection", async () => {
+  const { memory, budget, open, hold, evicted } = heapOf100();
+  const [large, other] = [open("large"), open("other")];
+  hold(other, 20 * mib);
+  hold(large, 70 * mib);
+  memory.live.heap -= 70 * mib;
+  memory.garbageBytes = 70 * mib;
+  budget.look();
+  memory.timeMs += 1_000;
+  budget.look();
+  await Promise.resolve();
+  expect([evicted, large.isRefused, other.isRefused]).toEqual([["large"], true, false]);
+});
+
+test("while memory is critical, a new connection is accepted, and closes one that came as late", async () => {
+  const { memory, budget, open, evicted } = heapOf100();
+  memory.live.heap = 90 * mib;
+  open("early").count(MemoryUse.Connections, 50 * mib);
+  for (let number = 0; number <= limits.lateConnectionsMax; number++)
+    expect(open(`${number}`).isRefused).toBe(false);
+  budget.look();
+  await Promise.resolve();
+  expect(evicted).toEqual(["0"]);
+});
+
+function jobs(memory: FakeMemory) {
+  const begun: string[] = [];
+  const byName = new Map<string, object>();
+  const ask = (account: MemoryAccount, name: string, bytes = 5 * mib): void => {
+    byName.set(name, {});
+    void Promise.resolve(account.turn(byName.get(name)!, bytes)).then(() => begun.push(name));
+  };
+  return { begun, ask, end: (name: string) => memory.budget.turns.end(byName.get(name)!) };
 }
 
-test("a greedy connection gets three quarters, the next one a fifth of the rest, and a modest one is served", async () => {
-  const { open, evicted } = budgetOf100();
-  const greedy = open("greedy");
-  expect(leak(greedy)).toBe(75);
-  expect(leak(open("second"))).toBe(5);
-  expect(() => greedy.take(MemoryUse.Sorts, 1)).toThrow(
-    "memory budget of 100 MiB: 80 MiB are in use, 75 MiB by this connection",
-  );
-  open("modest").take(MemoryUse.Requests, 2 * mib);
+test("large work takes turns by connection, and a job that hangs holds up the others only for a while", async () => {
+  const { memory, budget, open } = heapOf100();
+  const { begun, ask, end } = jobs(memory);
+  const [greedy, modest] = [open(), open()];
+  for (const name of ["g1", "g2", "g3"]) ask(greedy, name);
+  ask(modest, "m");
+  end("g1");
+  end("g2");
   await Promise.resolve();
-  expect(evicted).toEqual([]);
-});
-
-test("however many greedy connections come, a small request is served, at the cost of the largest", async () => {
-  const { budget, open, evicted } = budgetOf100();
-  for (let number = 0; budget.evictions === 0; number++) leak(open(`greedy ${number}`));
-  expect(open("modest").admits(4_096)).toBe(true);
+  expect(begun).toEqual(["g1", "g2", "m"]);
+  memory.timeMs += limits.turnMsMax;
+  budget.look();
   await Promise.resolve();
-  expect(evicted).toEqual(["greedy 0"]);
+  expect(begun.at(-1)).toBe("g3");
 });
 
-test("connections of equal size are refused, and close no other", () => {
-  const { budget, open } = budgetOf100();
-  for (let account = open(""); account.admits(mib / 8); account = open(""))
-    account.charge(MemoryUse.Requests, mib / 8);
-  expect(budget.evictions).toBe(0);
-  expect(budget.usedBytes).toBeLessThan(100 * mib);
+test("while memory stays tight, writes of some kilobytes still run side by side, and large ones alone", () => {
+  const { memory, budget, open } = heapOf100();
+  memory.live.outside = 155 * mib;
+  budget.look();
+  const account = open();
+  account.count(MemoryUse.Requests, 64 * 5_000);
+  expect([account.pressure, account.isFlooded]).toEqual([Pressure.Tight, false]);
+  for (let put = 0; put < 64; put++) expect(account.turn({}, 15_000)).toBeUndefined();
+  expect(account.turn({}, 3 * mib)).toBeDefined();
 });
 
-test("memory that cannot be refused closes the largest holder, and no second one while the first is being freed", async () => {
-  const { budget, open, evicted } = budgetOf100();
-  const [large, small] = [open("large"), open("small")];
-  const answers = new Reservation(large, MemoryUse.Answers);
-  answers.force(90 * mib);
-  for (let step = 0; step < 20; step++) small.charge(MemoryUse.Answers, mib);
-  expect(evicted).toEqual([]);
+test("a small job does not wait for the large ones of many connections, and does not starve them", async () => {
+  const { memory, open } = heapOf100();
+  const { begun, ask, end } = jobs(memory);
+  for (const name of ["a", "b", "c", "d", "e"]) ask(open(), name);
+  end("a");
+  const modest = open();
+  for (const name of ["m1", "m2", "m3"]) ask(modest, name, 1.5 * mib);
+  for (const name of ["b", "m1", "m2"]) end(name);
   await Promise.resolve();
-  expect(evicted).toEqual(["large"]);
-  expect(large.admits(1)).toBe(false);
-  answers.release();
-  expect(budget.usedBytes).toBe(20 * mib);
+  expect(begun).toEqual(["a", "b", "m1", "m2", "c"]);
 });
 
-test("an event that waits for a thousand watchers counts once", () => {
-  const { budget, open } = budgetOf100();
-  const event = new Uint8Array(mib);
-  const watchers = Array.from({ length: 1_000 }, () => open(""));
-  for (const watcher of watchers) watcher.chargePart(event);
-  expect(budget.usedBytes).toBeGreaterThan(mib);
-  expect(budget.usedBytes).toBeLessThan(1.2 * mib);
-  for (const watcher of watchers) watcher.releasePart(event);
-  expect(budget.usedBytes).toBe(0);
+test("a client that does not read is slowed first, but does not wait for ever", async () => {
+  const { memory, budget, open } = heapOf100();
+  const { begun, ask, end } = jobs(memory);
+  const [stalled, reading] = [open(), open()];
+  stalled.count(MemoryUse.Answers, 10 * mib);
+  for (const name of ["s1", "s2"]) ask(stalled, name);
+  ask(reading, "r");
+  budget.look();
+  end("s1");
+  end("r");
+  await Promise.resolve();
+  expect(begun).toEqual(["s1", "r"]);
+  memory.timeMs += limits.backedUpTurnMs;
+  budget.look();
+  await Promise.resolve();
+  expect([begun.at(-1), budget.turns.hasWaiting]).toEqual(["s2", false]);
 });
 
-test("one message at a time may be larger than the budget", () => {
-  const { budget, open } = budgetOf100();
-  const end = budget.overdraw(200 * mib)!;
-  open("watcher").charge(MemoryUse.Answers, 200 * mib);
-  expect(open("modest").admits(mib)).toBe(true);
-  expect(budget.evictions).toBe(0);
-  expect(budget.overdraw(200 * mib)).toBeUndefined();
-  end();
-  expect(budget.overdraw(200 * mib)).toBeDefined();
-});
-
-test("a connection that leaks leases is refused, also for those on their way, and another one still gets a lease", async () => {
-  const { budget, open } = budgetOf100();
-  const grant = (account: MemoryAccount) =>
-    account.store(mib / 2, async () => {
-      await Promise.resolve();
-      budget.storedBytes += mib / 2;
-    });
-  const greedy = open("greedy");
-  const grants = await Promise.allSettled(Array.from({ length: 200 }, () => grant(greedy)));
-  expect(grants.filter(({ status }) => status === "fulfilled").length).toBe(125);
-  await expect(grant(greedy)).rejects.toThrow("leases, users and roles take 63 MiB");
-  await grant(open("modest"));
-});
-
-test("a member that has more leases than its whole budget still serves requests, so that they can be revoked", () => {
-  const { budget, open } = budgetOf100();
-  budget.storedBytes = 300 * mib;
-  expect(open("modest").admits(10 * mib)).toBe(true);
+test.each([
+  ["bin/etcd", 177, "--max-old-space-size=999 --max-old-space-size=153 --max-semi-space-size=8", 153],
+  ["Node.js 24 with a small heap", 256, "--max_old_space_size=64", 64],
+  ["Node.js 24 without flags", 4_288, "", 4_096],
+  ["a large young generation", 1_384, "--max-semi-space-size=128", 1_000],
+])("the limit of the old generation: %s", (_name, heapMib, flags, oldMib) => {
+  expect(oldGenerationBytes(heapMib * mib, flags)).toBe(oldMib * mib);
 });

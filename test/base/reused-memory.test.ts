@@ -1,6 +1,7 @@
-/** If two owners had the same piece, the value of one client would change into that of another. */
+/** If two owners had the same buffer, the value of one client would change into that of another. */
+
 import { expect, test } from "vitest";
-import { limits } from "../../src/base/limits.js";
+import { memoryShares } from "../../src/base/memory-shares.js";
 import { ReusedMemory } from "../../src/base/reused-memory.js";
 
 const kib = 1024;
@@ -17,7 +18,7 @@ test("memory that was given back serves the next request of about the same size,
   expect(third.buffer).not.toBe(other.buffer);
 });
 
-test("a piece that is given back twice stops the process", () => {
+test("a buffer that is given back twice stops the process", () => {
   const memory = new ReusedMemory();
   const piece = memory.take(100_000);
   memory.giveBack(piece);
@@ -26,7 +27,7 @@ test("a piece that is given back twice stops the process", () => {
 
 test("after a burst, free memory is bounded, and goes back when nobody needs it", () => {
   const memory = new ReusedMemory();
-  const count = (2 * limits.reusedBytesMax) / (256 * kib);
+  const count = (2 * memoryShares.reusedBytesMax) / (256 * kib);
   const burst = Array.from({ length: count }, () => memory.take(256 * kib));
   for (const piece of burst) memory.giveBack(piece);
   const buffers = new Set(burst.map(({ buffer }) => buffer));

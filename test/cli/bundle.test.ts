@@ -46,7 +46,7 @@ test("a command runs without a code cache of its own release of Node.js", () => 
   expect(text).toMatch(/^etcdctl version: /);
 });
 
-test("etcdctl trusts the authorities in NODE_EXTRA_CA_CERTS, though its start script hides them from Node.js", async () => {
+test("etcdctl trusts the CAs in NODE_EXTRA_CA_CERTS, though its start script hides them from Node.js", async () => {
   const { ca, server } = makeCertificates();
   const credentials = ServerCredentials.createSsl(null, [
     { cert_chain: server.cert, private_key: server.key },

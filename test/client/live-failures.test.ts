@@ -34,7 +34,7 @@ async function checkOrder(copy: LiveCopy<number>): Promise<void> {
   }
 }
 
-test("a copy goes on through kills and partitions, and never back", async () => {
+test("a copy continues through kills and partitions, and never back", async () => {
   await using cluster = await startCluster({ flags: { electionTimeout: 500, heartbeatInterval: 50 } });
   await using client = cluster.client({ timeouts: { callMs: 1_000 } });
   await using copy = await client.live("n/", { decode: Number });

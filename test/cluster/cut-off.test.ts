@@ -26,7 +26,7 @@ async function why({ members, tls }: ClusterPlan): Promise<readonly string[]> {
 const everywhere = (...texts: readonly string[]) =>
   [0, 1, 2].map(() => expect.stringMatching(new RegExp(texts.join("[^]*"))));
 
-test("a member with a certificate of another authority is named at each member, with the reason that both ends know", async () => {
+test("a member with a certificate of another CA is named at each member, with the reason that both ends know", async () => {
   const plan = await planCluster(3, { withTls: true });
   onTestFinished(() => plan.directory.remove());
   const [, , third] = [0, 1, 2].map((at) => start(plan, at));

@@ -242,7 +242,7 @@ test("a member joins although another one has found half a certificate at its st
   expect(report.faults).toBe(8);
 });
 
-test("the watch of Go's client goes on when its connection ends after the authority was replaced", async () => {
+test("the watch of Go's client continues when its connection ends after the CA was replaced", async () => {
   const { report } = await runPlan("a new authority", {
     setting: { tls: true },
     // With one member, the watch shares its client with other workloads, and those renew it.

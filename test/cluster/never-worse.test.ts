@@ -9,9 +9,9 @@ function disturbance(name: string, lastsMs: number, compacts: boolean): Disturba
   return { fault: faultsNamed([name])[0]!, lastsMs, compacts };
 }
 
-/** Without a relay, cuts of 3 to 5 s lose writes in some runs that etcd keeps: docs/operate/degraded-members.md, "What clients see". */
+/** No fault causes an election, whose random time would set equal clusters apart now and then. */
 const plan: Plan = new Map([
-  ["passwords", [disturbance("cut-off-follower", 2_500, true), disturbance("lost-quorum", 2_500, false)]],
+  ["passwords", [disturbance("cut-off-follower", 4_000, true), disturbance("lost-quorum", 2_500, false)]],
   ["certificates", [disturbance("cut-link", 4_000, false), disturbance("cut-off-leader", 2_500, true)]],
 ]);
 

@@ -77,7 +77,7 @@ async function type(heading: string, page = "failover"): Promise<string> {
   return output;
 }
 
-/** Resolves when it knows its role: a cluster that takes no writes is not healthy. */
+/** Resolves when it knows its role: a cluster that accepts no writes is not healthy. */
 async function startFirst(role: string): Promise<void> {
   const [member] = plan.members;
   const { process } = startMember(requireOurBinary(), member!, {

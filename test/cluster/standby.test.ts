@@ -7,7 +7,7 @@ import { requireOurBinary } from "../support/server-binary.js";
 
 const log = (): void => {};
 
-test("a standby takes over when all members of the first cluster are killed, and the old members come back without a loss", async () => {
+test("a standby takes over when all members of the primary are killed, and the old members come back without a loss", async () => {
   const binary = requireOurBinary();
   const report = await runStandby(binary, { writers: 4, restMs: 5, putsBetween: 300, log });
   expect(report.puts).toBeGreaterThan(1_200);
@@ -18,7 +18,7 @@ test("a standby that is killed while it takes the store, follows, is promoted or
   expect(report).toEqual({ inImage: 1, later: 2, inPromotion: 6, onTheWayBack: 6 });
 });
 
-test("a standby goes on by itself after its line was broken, also when the first cluster has dropped its log meanwhile", async () => {
+test("a standby continues by itself after its replication link was broken, also when the primary has dropped its log meanwhile", async () => {
   const report = await runStandbyLine(requireOurBinary(), { puts: 300, log });
   expect(report.afterLongMs).toBeGreaterThan(0);
 });

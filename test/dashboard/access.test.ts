@@ -115,7 +115,7 @@ async function logIn(page: Page, user: string, password: string): Promise<void> 
   await page.getByRole("button", { name: "Log in" }).click();
 }
 
-test("with users, the page begins with the log-in; a reload stays logged in, and no password is stored", async () => {
+test("with users, the page begins with the login; a reload stays logged in, and no password is stored", async () => {
   await using server = await startWithUsers();
   const page = await dashboard.visit(`${server.endpoint}/dashboard/#keys`);
   await page.getByRole("heading", { name: "Log in" }).waitFor();
@@ -170,7 +170,7 @@ test("what one user has typed is not shown to the next one, and comes back", asy
   expect(await value.inputValue()).toBe("secret");
 });
 
-test("a session that has ended asks for the password alone, and without users there is no log-in", async () => {
+test("a session that has ended asks for the password alone, and without users there is no login", async () => {
   await using server = await startWithUsers();
   const page = await dashboard.visit(`${server.endpoint}/dashboard/#leases`);
   await logIn(page, "root", "root's");

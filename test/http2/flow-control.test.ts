@@ -2,12 +2,13 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { unlimitedAccount } from "../../src/base/memory-budget.js";
+import { MemoryUse, unlimitedAccount } from "../../src/base/memory-budget.js";
 import { FlowWindows } from "../../src/http2/flow-control.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { ConnectionError, ErrorCode, StreamError } from "../../src/http2/protocol.js";
-import { ReceiveBudget } from "../../src/http2/receive-budget.js";
+import { Receiver } from "../../src/http2/receiver.js";
 import { Stream } from "../../src/http2/stream.js";
+import { FakeMemory } from "../support/fake-memory.js";
 
 test("a send window grows up to 2^31-1 and no further", () => {
   expect(new FlowWindows(1, 0).growSend(0x7fff_fffe)).toBe(true);
@@ -55,11 +56,14 @@ describe("the budget of a connection", () => {
   function budget() {
     const updates: [number, number][] = [];
     const windows = new FlowWindows(65_535, http2Limits.connectionWindowBytes);
-    const receiving = new ReceiveBudget(
+    const receiving = new Receiver({
       windows,
-      (streamId, increment) => updates.push([streamId, increment]),
-      unlimitedAccount,
-    );
+      streams: new Map(),
+      reads: { stall: () => {} },
+      account: unlimitedAccount,
+      writeWindowUpdate: (streamId, increment) => updates.push([streamId, increment]),
+      writeSettings: () => {},
+    });
     const stream = (id: number): Stream => new Stream(id, 65_535, http2Limits.streamWindowBytes);
     return { updates, receiving, stream };
   }
@@ -122,4 +126,38 @@ describe("the budget of a connection", () => {
     receiving.release(holders[0]!);
     receiving.receive(stream(10_001), bytes);
   });
+});
+
+test("during congestion, windows narrow: a stream that is read continues, and a long request waits until it is let in", () => {
+  const { streamWindowBytes, narrowWindowBytes } = http2Limits;
+  const memory = new FakeMemory(16 * 2 ** 20);
+  const { account } = memory.call();
+  const [small, long] = [new Stream(1, 0, streamWindowBytes), new Stream(3, 0, streamWindowBytes)];
+  /** As the peer sees them: the initial window, and the changes of each stream. */
+  const peer = { initial: streamWindowBytes, changes: [0, 0, 0, 0] };
+  const receiving = new Receiver({
+    windows: new FlowWindows(0, http2Limits.connectionWindowBytes),
+    streams: new Map([small, long].map((stream) => [stream.id, stream])),
+    account,
+    reads: { stall: () => {} },
+    writeWindowUpdate: (id, increment) => (peer.changes[id]! += increment),
+    writeSettings: ([setting]) => (peer.initial = setting![1]),
+  });
+  const send = (stream: Stream, bytes: number): void => {
+    peer.changes[stream.id]! -= bytes;
+    receiving.receive(stream, bytes);
+  };
+  const windowOf = ({ id }: Stream): number => peer.initial + peer.changes[id]!;
+  send(small, 100_000);
+  receiving.consume(small, 100_000);
+  memory.live.heap = 0.75 * memory.heapLimitBytes;
+  account.count(MemoryUse.Watches, 2 ** 20);
+  send(long, 500_000);
+  expect([windowOf(small), windowOf(long)]).toEqual([narrowWindowBytes, narrowWindowBytes - 500_000]);
+  receiving.admit(long);
+  expect(windowOf(long)).toBe(streamWindowBytes);
+  memory.live.heap = 0;
+  memory.budget.look();
+  receiving.sweep(performance.now() + http2Limits.narrowMsMin + 1);
+  expect(windowOf(small)).toBe(streamWindowBytes);
 });

@@ -3,6 +3,8 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2, constants } from "node:http2";
 import { request as httpsRequest } from "node:https";
+import { connect } from "node:net";
+import { text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { ChannelCredentials } from "@grpc/grpc-js";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -86,7 +88,7 @@ describe("without TLS", () => {
     });
   });
 
-  test("HTTP/1.1 is understood if it arrives in tiny pieces", async () => {
+  test("HTTP/1.1 is understood if it arrives in tiny chunks", async () => {
     const peer = await RawPeer.connect(server.port);
     let text = "";
     peer.socket.on("data", (chunk: Buffer) => {
@@ -103,6 +105,11 @@ describe("without TLS", () => {
     }
     await peer.whenClosed();
     expect(text).toContain('"bytes":1');
+  });
+
+  test("pipelined requests are all answered to a client that has closed its side, as in etcd", async () => {
+    const socket = connect(server.port, "127.0.0.1").end("GET / HTTP/1.1\r\nHost: a\r\n\r\n".repeat(8));
+    expect((await text(socket)).match(/HTTP\/1.1 200/g)).toHaveLength(8);
   });
 
   test("an HTTP/1.1 connection waits for its next request without a time limit, as in etcd", async () => {

@@ -1,8 +1,11 @@
 /**
  * When we ping, when we close the connection, and how many pings of the peer are too many (gRPC proposals A8 and A9).
  */
-import { describe, expect, test } from "vitest";
-import { Keepalive } from "../../src/http2/keepalive.js";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { GrpcChannel } from "../../src/http2/client.js";
+import { type AcrossCuts, Keepalive } from "../../src/http2/keepalive.js";
 
 const hourMs = 3_600_000;
 
@@ -32,6 +35,58 @@ describe("our own pings", () => {
     expect(keepalive.sweep(2_100)).toBe("none");
     expect(keepalive.sweep(3_099)).toBe("none");
     expect(keepalive.sweep(3_100)).toBe("ping");
+  });
+
+  test("an answer is overdue after a third of the timeout, until anything is received", () => {
+    const keepalive = server();
+    const isOverdueAt = (ms: number): boolean => keepalive.sweep(ms) !== "close" && keepalive.isOverdue;
+    expect([1_000, 1_060, 1_070].map(isOverdueAt)).toEqual([false, false, true]);
+    keepalive.noteHeard();
+    expect(keepalive.isOverdue).toBe(false);
+  });
+
+  test.each([
+    [undefined, false, "none"],
+    [{ lingerMs: 1 }, false, "close"],
+    [{ lingerMs: 1 }, true, "none"],
+  ])(
+    "with acrossCuts %j, a ping of the peer (after an answer: %s) leads to: %s",
+    (acrossCuts, answers, action) => {
+      const keepalive = new Keepalive(
+        { intervalMs: 1_000, timeoutMs: 200, peerPingMinMs: undefined, acrossCuts },
+        0,
+      );
+      keepalive.sweep(1_000);
+      keepalive.noteHeard();
+      if (answers) keepalive.notePingAnswered();
+      keepalive.peerPing(1, 1_100);
+      expect(keepalive.sweep(1_200)).toBe(action);
+    },
+  );
+
+  test("across cuts, the socket of a connection that has timed out stays open for longer", async () => {
+    const sockets: Socket[] = [];
+    const silent = createServer({ pauseOnConnect: true }, (socket) => sockets.push(socket));
+    await once(silent.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => {
+      silent.close();
+      for (const socket of sockets) socket.destroy();
+    });
+    const address = { host: "127.0.0.1", port: (silent.address() as AddressInfo).port };
+    const timedOut = async (more: { readonly acrossCuts?: AcrossCuts }): Promise<Socket> => {
+      const socket = connect(address);
+      sockets.push(socket);
+      const times = { connectTimeoutMs: hourMs, keepaliveIntervalMs: 1, keepaliveTimeoutMs: 1 };
+      const channel = new GrpcChannel(
+        { ...address, ...times, ...more, tls: undefined, receiveBytesMax: 1 },
+        socket,
+      );
+      await expect(channel.whenGreeted(new AbortController().signal)).rejects.toThrow();
+      return socket;
+    };
+    const lingering = await timedOut({ acrossCuts: { lingerMs: hourMs } });
+    await once(await timedOut({}), "close");
+    expect([lingering.writableEnded, lingering.destroyed]).toEqual([true, false]);
   });
 });
 

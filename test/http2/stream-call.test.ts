@@ -1,6 +1,7 @@
 /** The way of requests to the handler of a stream, and the back-pressure in both directions. */
 
 import { describe, expect, test } from "vitest";
+import { MemoryUse, unlimitedAccount } from "../../src/base/memory-budget.js";
 import { callMeter } from "../../src/http2/call-meter.js";
 import type { Connection } from "../../src/http2/connection.js";
 import { messagePrefix } from "../../src/http2/grpc-framing.js";
@@ -11,9 +12,10 @@ import type { RequestHead } from "../../src/http2/request-head.js";
 import { type BidiMethod, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { cancelledStatus } from "../../src/http2/served-call.js";
 import { Stream } from "../../src/http2/stream.js";
+import { FakeMemory } from "../support/fake-memory.js";
 
 /** A call whose client has room or not. Its handler runs until the test ends. */
-function call() {
+function call(account = unlimitedAccount) {
   const sent: string[] = [];
   /** Requests that the handler has taken, as the client hears it. */
   const client = { hasRoom: false, consumed: 0 };
@@ -24,6 +26,7 @@ function call() {
     return client.hasRoom;
   };
   const connection = {
+    account,
     sender: { head: () => {}, data },
     receiving: { consume: () => client.consumed++, grantEarly: () => {} },
   } as unknown as Connection;
@@ -68,6 +71,14 @@ function call() {
 }
 
 describe("requests", () => {
+  test("during congestion only one is decoded ahead, and the others wait as bytes", () => {
+    const { account } = new FakeMemory(2 ** 20).call();
+    account.count(MemoryUse.Answers, 2 ** 19);
+    const { send, decoded } = call(account);
+    send("a", "b", "c");
+    expect(decoded.count).toBe(1);
+  });
+
   test("count as consumed only when the handler takes them, so that the client cannot overtake it", async () => {
     const { opened, client, send, end } = call();
     const seen: string[] = [];

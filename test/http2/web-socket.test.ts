@@ -3,7 +3,8 @@ import { connect, type Socket } from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { clientMemory, MemoryUse } from "../../src/base/memory-budget.js";
+import { MemoryUse } from "../../src/base/memory-budget.js";
+import { clientMemory } from "../../src/http2/client-memory.js";
 import type { HttpExchange, HttpHandler } from "../../src/http2/server-contract.js";
 import { openPost } from "../support/http-post.js";
 import { clientFrame, TestWebSocket, upgradeRequest } from "../support/web-socket.js";
@@ -45,7 +46,7 @@ afterEach(() => server.close());
 
 const open = (path = "/lines") => TestWebSocket.open(`http://127.0.0.1:${server.port}${path}`);
 
-const chargedBytes = (): number => clientMemory.bytesOf(MemoryUse.Requests);
+const countedBytes = (): number => clientMemory.bytesByUse[MemoryUse.Requests]!;
 
 describe("a WebSocket", () => {
   test("carries messages of any length, until the handler ends it", async () => {
@@ -95,35 +96,35 @@ describe("a WebSocket", () => {
     expect([...(await buffer(socket))]).toEqual([0x88, 2, 1009 >> 8, 1009 & 0xff]);
   });
 
-  test("charges an incomplete message to the memory budget, also between pings, until it ends", async () => {
+  test("counts an incomplete message in its account, also between pings, until it ends", async () => {
     const socket = await open();
     const messages = socket.messages();
-    const before = chargedBytes();
+    const before = countedBytes();
     socket.socket.write(clientFrame("x".repeat(1_000_000)).fill(0x01, 0, 1));
     socket.send("", "ping");
     await messages.next();
-    expect(chargedBytes() - before).toBeGreaterThan(1_000_000);
+    expect(countedBytes() - before).toBeGreaterThan(1_000_000);
     socket.socket.write(clientFrame("\n").fill(0x80, 0, 1));
     expect((await messages.next()).value!.text).toHaveLength(1_000_000);
     socket.send("", "ping");
     await messages.next();
-    expect(chargedBytes()).toBe(before);
+    expect(countedBytes()).toBe(before);
   });
 
-  test("stops reading while its handler does not read, and charges what waits", async () => {
+  test("stops reading while its handler does not read, and counts what waits", async () => {
     const socket = await open("/lines?unread");
-    const before = chargedBytes();
+    const before = countedBytes();
     const { request } = served;
     for (let count = 0; count < 5; count++) socket.send("x".repeat(1_000_000));
     await expect.poll(() => request.readableLength).toBeGreaterThan(0);
     expect((request.socket as Socket).isPaused()).toBe(true);
-    expect(chargedBytes() - before).toBeGreaterThanOrEqual(1_000_000);
+    expect(countedBytes() - before).toBeGreaterThanOrEqual(1_000_000);
     let bytes = 0;
     request.on("data", (chunk: Buffer) => {
       bytes += chunk.length;
     });
     await expect.poll(() => bytes).toBe(5_000_000);
-    expect(chargedBytes()).toBe(before);
+    expect(countedBytes()).toBe(before);
   });
 
   test("makes its handler wait while the client does not read", async () => {

@@ -164,10 +164,13 @@ test("beforePublishing: at each start, before the member sends any request", asy
   ]);
 });
 
-test("applyAfterOpenSnapshot: the image is installed as the store, and the state in memory is still the old one", async () => {
+test("applyAfterOpenSnapshot: the snapshot is installed as the store, and the state in memory is still the old one", async () => {
   const order: string[] = [];
   record(order, "applyBeforeOpenSnapshot", "applyAfterOpenSnapshot");
-  const old = { close: async () => void order.push("old store closed") } as unknown as RevisionStore;
+  const old = {
+    close: async () => void order.push("old store closed"),
+    freeState: () => {},
+  } as unknown as RevisionStore;
   const installed = { durableApplied: { index: 9, term: 2 } } as RevisionStore;
   const cluster = ledCluster();
   const { core } = cluster.leader;
@@ -206,7 +209,7 @@ test("applyAfterOpenSnapshot: the image is installed as the store, and the state
   ]);
 });
 
-// etcd's fault tests stop a member here after an image from the leader. A member that stops at its own cuts never gets that far.
+// etcd's fault tests stop a member here after a snapshot from the leader. A member that stops at its own log compactions never gets that far.
 test("a member that cuts its own log reaches no failpoint of a received snapshot", async () => {
   const order: string[] = [];
   record(order, "raftBeforeSaveSnap", "raftAfterSaveSnap", "raftAfterWALRelease");

@@ -21,6 +21,7 @@ export function fakeDriver(push: (event: CoreEvent) => unknown = () => {}): Fake
   const driver: Partial<FakeDriver> = {
     push,
     take: push,
+    schedule: () => {},
     isPaused: false,
     on: (step, listener) => void listeners.push([step, listener]),
     onTick: (listener) => void tickListeners.push(listener),

@@ -1,4 +1,4 @@
-/** Which member a leader that stops hands over to. A wrong choice costs an election timeout without writes. */
+/** To which member a leader that stops transfers its leadership. A wrong choice costs an election timeout without writes. */
 import { expect, test } from "vitest";
 import type { CoreEvent } from "../../src/core/member/events.js";
 import { ClusterControl } from "../../src/member/cluster/cluster-control.js";
@@ -56,7 +56,7 @@ function leaderOf(members: {
   return { control, asked, waitsMs };
 }
 
-test("a leader hands over to no member that has just ended, even with the longest log", async () => {
+test("a leader transfers its leadership to no member that has just exited, even with the longest log", async () => {
   const { control, asked } = leaderOf({
     match: { 1: 9, 2: 9, 3: 7, 4: 8 },
     answering: [3n, 4n],

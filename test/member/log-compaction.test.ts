@@ -1,10 +1,11 @@
 /**
  * When the log is cut, and which entries stay. If the log is cut too late, it fills the disk and a start takes long. If too
- * few entries stay, a follower that receives an image never catches up.
+ * few entries stay, a follower that receives a snapshot never catches up.
  */
+
 import { describe, expect, it } from "vitest";
 import { emptyBytes } from "../../src/base/bytes.js";
-import { limits } from "../../src/base/limits.js";
+import { memoryShares } from "../../src/base/memory-shares.js";
 import { LogCompaction, retainedFrom } from "../../src/core/member/log-compaction.js";
 import { MemoryLog } from "../../src/core/raft/log-store.js";
 import type { Progress } from "../../src/core/raft/tracker/progress.js";
@@ -39,7 +40,7 @@ const ours = { etcdSince: 0 };
 const upToDate = follower("replicate", { match: cutAt, next: cutAt + 1 });
 
 describe("the log is cut", () => {
-  const entryBytes = limits.logCompactionBytes / 32;
+  const entryBytes = memoryShares.logCompactionBytes / 32;
 
   it("after --snapshot-count entries", () => {
     const cuts = new LogCompaction({ ...options, snapshotCount: 20 }, logOf(0), 0);
@@ -126,7 +127,7 @@ describe("a cut keeps in memory", () => {
   });
 
   it("fewer entries if they are large", () => {
-    const log = logOf(limits.catchUpBytesMax / 4);
+    const log = logOf(memoryShares.catchUpBytesMax / 4);
     expect(retainedFrom(cutAt, options, { log, followers: [upToDate], archivedIndex })).toBe(96);
   });
 
@@ -173,7 +174,7 @@ describe("a cut keeps in memory", () => {
   });
 
   it("at most lateFollowerBytesMax for a follower that needs more", () => {
-    const log = logOf(limits.lateFollowerBytesMax / 20);
+    const log = logOf(memoryShares.lateFollowerBytesMax / 20);
     expect(
       retainedFrom(cutAt, options, { log, followers: [follower("snapshot", { next: 11 })], archivedIndex }),
     ).toBe(80);

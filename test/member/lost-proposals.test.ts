@@ -61,6 +61,16 @@ function ledByFirst(): { cluster: CoreCluster; leader: TestMember; follower: Tes
 }
 
 describe("a write is applied once", () => {
+  test("if its follower hears the leader before the connection for entries is back", () => {
+    const { cluster, follower } = ledByFirst();
+    follower.carriesEntries = false;
+    const answers = put(follower);
+    cluster.settle();
+    follower.carriesEntries = true;
+    cluster.settle();
+    expectAppliedOnce(cluster, answers);
+  });
+
   test("if its follower sent it to a leader that never got it", () => {
     const { cluster, leader, follower } = ledByFirst();
     leader.cutOff = true;
@@ -101,7 +111,7 @@ describe("a write is applied once", () => {
     expectAppliedOnce(cluster, answers);
   });
 
-  test("if it came to a leader while that tried to hand over to a member that does not answer", () => {
+  test("if it came to a leader while that tried to transfer its leadership to a member that does not answer", () => {
     const { cluster, leader, follower } = ledByFirst();
     const heir = cluster.members[2]!;
     heir.cutOff = true;

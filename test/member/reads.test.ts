@@ -22,7 +22,7 @@ function answer(reads: ReadTable, context: Uint8Array): number[] {
 }
 
 describe("linearizable reads", () => {
-  test("one question serves all reads that wait when it is asked, and no later ones", () => {
+  test("one ReadIndex request serves all reads that wait when it is sent, and no later ones", () => {
     const reads = table();
     reads.add(1);
     reads.add(2);
@@ -115,7 +115,7 @@ describe("linearizable reads", () => {
     expect(ready).toEqual([2, 4, 6]);
   });
 
-  test("reads whose question was lost with the leader come first in the next question", () => {
+  test("reads whose ReadIndex request was lost with the leader come first in the next one", () => {
     const reads = table();
     reads.add(1);
     reads.begin();

@@ -1,7 +1,8 @@
 /** A snapshot replaces the entries that wait to be applied. If this fails, a member counts other voters than its cluster, or crashes. */
+
 import { expect, test } from "vitest";
 import { emptyBytes } from "../../src/base/bytes.js";
-import { limits } from "../../src/base/limits.js";
+import { memoryShares } from "../../src/base/memory-shares.js";
 import { encodeChangeContext } from "../../src/core/membership/member-record.js";
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
@@ -23,7 +24,7 @@ test.each<[string, ConfChange]>([
   // Its store is full, so committed entries wait.
   const setPendingBytes = (value: number): unknown =>
     Object.defineProperty(core.state.records, "pendingBytes", { value, configurable: true });
-  setPendingBytes(limits.pendingRevisionBytesMax + 1);
+  setPendingBytes(memoryShares.pendingRevisionBytesMax + 1);
   leader.core.step({ type: "proposeConfChange", id: 0n, change });
   cluster.put("key", 0n);
   expect([core.applied, core.raft.state.log.committed]).toEqual([applied, applied + 2]);

@@ -1,6 +1,6 @@
 /**
- * A member stops when its store can not be written or read. If these fail, a leader with a broken store goes on
- * leading. It has no image to send, so a member that needs one never catches up.
+ * A member stops when its store can not be written or read. If these fail, a leader with a broken store stays
+ * the leader. It has no snapshot to send, so a member that needs one never catches up.
  */
 import { expect, test } from "vitest";
 import { DamageError } from "../../src/base/etcd/errors.js";
@@ -114,7 +114,7 @@ test("a log that fills the disk is cut each time it is large again, but seldom i
   expect(cuts).toEqual([0, 20, 22]);
 });
 
-test("damage found while an image is sent stops the member, so that another one can lead", async () => {
+test("damage found while a snapshot is sent stops the member, so that another one can lead", async () => {
   const damage = new DamageError("a record is damaged");
   const damaged: Partial<StoreSnapshot> = {
     applied: { index: 10, term: 1 },
@@ -168,6 +168,7 @@ test("`etcdctl defrag` at a member that is receiving another store defragments t
     pendingBytes: 0,
     durableApplied: { index: 9, term: 1 },
     close: async () => {},
+    freeState: () => {},
     defragment: async () => {
       defragmented.push(name);
     },

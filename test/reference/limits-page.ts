@@ -1,6 +1,6 @@
 /** docs/reference/limits.md, from the constants of the code. */
 import { failures, type PlainErrorCode } from "../../src/base/etcd/errors.js";
-import { limits } from "../../src/base/limits.js";
+import { limits, pressureParts } from "../../src/base/limits.js";
 import { clientLimits } from "../../src/client/limits.js";
 import { auditLimits } from "../../src/extensions/audit/limits.js";
 import { dnsLimits } from "../../src/extensions/dns/limits.js";
@@ -68,7 +68,7 @@ const requests: readonly Row[] = [
   ["wait for a quorum (5 s plus two election timeouts)", seconds(requestTimeoutMs), error("Timeout")],
   ["writes, or linearizable reads, that wait at one member", count(member.waitingRequestsMax), tooMany],
   ["requests that arrive while the oldest one waits", count(member.waitPlacesMax), tooMany],
-  ["writes that are not committed yet", size(member.uncommittedBytesMax), tooMany],
+  ["writes that are not committed yet", size(member.waitingWriteBytesMax), tooMany],
   ["TTL of a lease", `${count(member.leaseTtlSecondsMax)} s`, error("LeaseTTLTooLarge")],
   ["passwords that wait to be checked", count(member.passwordsWaitingMax), tooMany],
   ["the same from one address", count(member.passwordsOfAddressMax), tooMany],
@@ -81,7 +81,11 @@ const requests: readonly Row[] = [
 
 const data: readonly Row[] = [
   ["live data (`--quota-backend-bytes`)", size(quotaBytes), error("NoSpace")],
-  ["keys", "about two thirds of the heap", "the same, with `the memory for keys is nearly full`"],
+  [
+    "keys, leases, users and roles",
+    "about two thirds of the heap",
+    "the same, with `the memory for keys is nearly full`",
+  ],
   [
     "free disk space",
     `${size(member.diskMarginBytesMin)} to ${size(member.diskMarginBytesMax)}`,
@@ -202,42 +206,58 @@ ${limitTable(data)}
 
 ## The memory budget
 
-One budget covers what clients can make a member hold: connections, requests, answers, sorts, watches, leases, users and roles. It is
-${percent(member.memoryHeapPart)} of the JavaScript heap, whose limit is 60 % of the memory of the host or container. For a larger budget, give the member more memory,
-or set \`NODE_OPTIONS=--max-old-space-size=<MiB>\`. Members that are embedded in one program share one budget.
+A member measures two figures: its resident anonymous memory against the limit of its container or host, and the JavaScript heap against its
+own limit. That is 60 % of the container, or \`NODE_OPTIONS=--max-old-space-size=<MiB>\`; a lower one makes the member assume a smaller
+container, down to 256 MiB. An embedded member measures the whole program. Work is slowed down before any is refused:
 
-${limitTable([
-  [
-    "answers that wait for their clients",
-    `${percent(member.answersKeptPart)} of the budget, at most ${size(member.answersKeptBytesMax)}`,
-    "no error: ranges are read from the store as fast as each client takes them",
-  ],
-  [
-    "leases, users and roles",
-    percent(member.memoryStoredPart),
-    "new ones are refused, first to the connections that made many",
-  ],
-  [
-    "everything",
-    percent(member.memoryOpenPart),
-    "a connection may hold a quarter of what is free; its further calls and watches are refused",
-  ],
-  ["everything", "100 %", "the connection that holds most is closed, and the member logs its address"],
-  ["the events of one revision for a watch", "100 %", "the watch is cancelled as after a compaction"],
-])}
+| Memory is | Container | Heap | What happens |
+|---|---|---|---|
+| tight | ${pressureCells(0)} | Large work takes turns, with equal shares for all connections: requests from ${size(member.turnBytesMin)}, HTTP/1.1 headers from ${size(http2.narrowWindowBytes)}, long ranges, sorts. HTTP/2 windows narrow to ${size(http2.narrowWindowBytes)}. A connection that had already sent much is not read until its turn. Ranges are read as fast as each client takes them. |
+| full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call. Its new watches wait; after ${member.watchWaitMsMax / 1_000} s, or beyond ${size(http2.earlyMessageBytesMax)} of requests, their stream ends. |
+| critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The connections that hold most are closed, and the member logs their addresses. Of new connections, the newest ${member.lateConnectionsMax} stay open. |
 
-So a greedy client is refused while the others are served. A refused call gets ResourceExhausted, and a refused watch is cancelled, with
-this text:
+Work also takes turns while requests and answers on their way exceed ${percent(member.passingPart)} of the heap's limit, or ${size(member.passingBytesMax)}. Memory is full or
+critical only if a garbage collection confirms it, and if clients hold at least a 32nd of that limit.
+
+A refused call had no effect. It gets Unavailable (JSON: status 503), after which Go's clients repeat reads and open watches again. Python's pass the error on:
 
 \`\`\`
-etcdserver: too many requests for the memory budget of 46 MiB: 35 MiB are in use, 34 MiB by this connection
+etcdserver: too many requests for the memory of this member: this connection holds about 34.0 MiB
 \`\`\`
 
-A refused call had no effect, unless the text ends with \`the transaction was applied\`. A watch counts as ${member.watchBytes} bytes plus its keys, a
-lease as ${member.leaseBytes} bytes, an open call as ${size(http2.streamBytes)} plus its request, and a connection as ${size(http2.connectionBytes)}, or ${size(http2.tlsConnectionBytes)} with TLS.
+Go's clientv3 gets \`there is no connection available\` instead, after which it also repeats writes. **Never refused** are probes, metrics,
+\`Status\`, \`Alarm\`, keep-alives, \`LeaseRevoke\`, \`DeleteRange\` and \`Compact\`. They end only with their connection.
 
-The metrics \`quorate_client_memory_budget_bytes\` and \`quorate_client_memory_used_bytes\` show the budget and its use.
-\`quorate_client_memory_refusals_total\` and \`quorate_client_memory_evictions_total\` count refusals and closed connections.
+| Always bounded | How |
+|---|---|
+| requests of an HTTP/1.1 connection | one at a time; the next begins when the answer to the last is sent |
+| events for a client that does not read | they stay in the history |
+| the events of one revision | above ${percent(member.watchKeptHeapPart)} of the heap, they are read from the store while they are sent; the watch gets one response, or fragments |
+| a transaction, at ${member.txnOpBytes} bytes for each operation plus the values that it keeps | half of the heap; beyond it ResourceExhausted: \`the transaction is too large for the memory of this member\` |
+| keys, leases, users and roles | see Data above. A connection that keeps adding leases, users or roles is refused first, then other connections that add them, and keys last. DNS records count with their values |
+| the deletion of a role | if its holders take more than a quarter of the heap, the role is first revoked from them one by one. After a failure, delete it again |
+| the values of all reboot groups | 10 MiB in a container of 256 MiB, up to 256 MiB; beyond it, their metrics and the warnings about overdue machines are missing |
+| the log in memory | 20 MiB there, up to 256 MiB; beyond it, a lagging follower gets a snapshot |
+| entries that are not applied | 15 MiB there, up to 256 MiB; proposals wait |
+| revisions that are not flushed | 7.5 MiB there, up to 64 MiB; applying waits |
+| the block cache | 20 MiB there, up to 512 MiB |
+
+**Not bounded** by the member:
+
+- What arrives between two measurements, and TLS handshakes until they end.
+- What Node.js has read ahead on an HTTP/1.1 connection that waits: up to 192 KiB each.
+- The socket buffers of the kernel, which cgroup v2 counts for the container.
+- Data that another member with more memory has accepted. Give all members the same.
+- Leases with their keys, users and roles while a member loads a snapshot, and DNS records while it reads them all again. The old ones
+  stay in memory until then. A full member may exit at that point, and starts again with the new data.
+- The same records during the full resync of a standby, and in a snapshot from an etcd member. The heap needs room for the old and the new ones.
+- The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
+  "ineffective mark-compacts", but only when its heap is full.
+
+\`quorate_client_memory_used_bytes\` is a rough account that only chooses whom to slow down: a watch counts as ${member.watchBytes} bytes plus its keys, a call
+as ${size(http2.streamBytes)} plus its request, a connection as ${size(http2.connectionBytes)}, and an unsent event once for each watcher. \`quorate_client_memory_budget_bytes\` is that
+plus what is free until memory is full. \`quorate_client_memory_refusals_total\` and \`quorate_client_memory_evictions_total\` count refusals and
+closed connections.
 
 ## Connections
 
@@ -247,3 +267,7 @@ ${limitTable(connections)}
 
 ${limitTable(extensions)}`,
 );
+
+function pressureCells(level: 0 | 1 | 2): string {
+  return `${percent(pressureParts.container[level])} | ${percent(pressureParts.heap[level])}`;
+}

@@ -1,6 +1,6 @@
 /**
  * Certificates that etcd accepts and OpenSSL refuses. If these fail, a cluster whose certificates come from an old script cannot move
- * here, or a member lets somebody in whom no authority knows.
+ * here, or a member lets somebody in whom no CA knows.
  */
 import type { X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -4,11 +4,11 @@
  */
 
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { addUsers } from "../../cluster-test/greedy/users.js";
+import { addUsers, User } from "../../cluster-test/greedy/users.js";
 import { newMessage } from "../../src/base/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { StandbyWaitRequest, StandbyWaitResponse } from "../../src/gen/quorate.js";
-import { RawClient } from "../net/api/raw-client.js";
+import { inParallel, RawClient } from "../net/api/raw-client.js";
 import { TestProcess } from "../support/child-process.js";
 import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../support/cluster.js";
 import { requireOurBinary } from "../support/server-binary.js";
@@ -59,7 +59,7 @@ async function fill(prefix: string): Promise<number> {
   throw new Error("the member took more keys than its heap holds");
 }
 
-test("a member with a full heap refuses keys, starts again, and goes on when the keys are deleted", async () => {
+test("a member with a full heap refuses keys, starts again, and continues when the keys are deleted", async () => {
   await start();
   const count = await fill("a");
   expect(count).toBeGreaterThan(50_000);
@@ -69,6 +69,10 @@ test("a member with a full heap refuses keys, starts again, and goes on when the
     expect.stringContaining("NOSPACE: the memory for keys"),
   ]);
   expect(member.process.stderr.text).toContain("refusing requests that add data");
+
+  const administrator = await User.connect(member.endpoint);
+  await administrator.call(pb.AuthDefinition, "roleAdd", { name: "cleaner" });
+  administrator.close();
 
   await member.process.kill();
   await start();
@@ -83,6 +87,45 @@ test("a member with a full heap refuses keys, starts again, and goes on when the
   await client.call(paths.compact, pb.CompactionRequest, pb.CompactionResponse, compaction);
   expect(await fill("b")).toBeGreaterThan(20_000);
   expect(member.process.running).toBe(true);
+});
+
+test("leaked leases are refused before they fill the heap, and then users too, but not the writes of another client", async () => {
+  await start();
+  const greedy = await User.connect(member.endpoint);
+  const leak = inParallel(500_000, 200, () => greedy.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n }));
+  await expect(leak).rejects.toThrow("nearly full");
+  const user = { name: "a", options: { noPassword: true } };
+  await expect(greedy.call(pb.AuthDefinition, "userAdd", user)).rejects.toThrow("nearly full");
+  greedy.close();
+  const modest = await User.connect(member.endpoint);
+  await modest.call(pb.AuthDefinition, "userAdd", user);
+  await modest.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n });
+  modest.close();
+  expect(await fill("a")).toBeGreaterThan(5_000);
+});
+
+test("a role whose holders fill much of the heap is taken from them in several entries, and another role in one", async () => {
+  await start();
+  const root = await User.connect(member.endpoint);
+  const [common, rare] = ["c".repeat(100_000), "rare"];
+  const holders = 100;
+  for (const name of [common, rare]) await root.call(pb.AuthDefinition, "roleAdd", { name });
+  for (let at = 0; at < holders; at++) {
+    await root.call(pb.AuthDefinition, "userAdd", { name: `u${at}`, options: { noPassword: true } });
+    for (const role of at < 5 ? [common, rare] : [common])
+      await root.call(pb.AuthDefinition, "userGrantRole", { user: `u${at}`, role });
+  }
+  const revision = async () => Number((await root.call(pb.AuthDefinition, "authStatus", {})).authRevision);
+  const entriesToDelete = async (role: string): Promise<number> => {
+    const before = await revision();
+    await root.call(pb.AuthDefinition, "roleDelete", { role });
+    return (await revision()) - before;
+  };
+  expect(await entriesToDelete(rare)).toBe(1);
+  expect(await entriesToDelete(common)).toBeGreaterThan(holders / 2);
+  for (const name of ["u0", `u${holders - 1}`])
+    expect((await root.call(pb.AuthDefinition, "userGet", { name })).roles).toEqual([]);
+  root.close();
 });
 
 test("an error that quotes a long request does not fill the heap", async () => {

@@ -15,7 +15,7 @@ import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
-import { limits } from "../../src/base/limits.js";
+import { memoryShares } from "../../src/base/memory-shares.js";
 import { formatConsoleLine, formatJsonLine, LogTimestamps } from "../../src/server/log/log-format.js";
 import { openLogOutput, StreamOutput } from "../../src/server/log/log-output.js";
 import { LogWriter, openLogWriter } from "../../src/server/log/log-writer.js";
@@ -137,7 +137,7 @@ describe("the writer", () => {
     const output = new MemoryOutput();
     const log = new LogWriter({ level: "info", format: "json" }, [output]);
     const large = "x".repeat(1024 * 1024);
-    const count = Math.ceil(limits.logBacklogBytesMax / large.length) + 3;
+    const count = Math.ceil(memoryShares.logBacklogBytesMax / large.length) + 3;
     for (let at = 0; at < count; at++) log.info("a", large);
     await nextTurn();
     await nextTurn();
@@ -175,7 +175,7 @@ describe("the writer", () => {
 
   test("keeps a bounded backlog for a file whose disk does not answer", () => {
     const output = openLogOutput(join(directory.path, "slow.log"), undefined);
-    const half = Buffer.alloc(limits.logBacklogBytesMax / 2);
+    const half = Buffer.alloc(memoryShares.logBacklogBytesMax / 2);
     expect([half, half, half].map((batch) => output.write(batch))).toEqual([true, true, false]);
   });
 
@@ -305,7 +305,7 @@ describe("rotation", () => {
     }
   });
 
-  test("goes on in the same file if the old one cannot be renamed", async () => {
+  test("continues in the same file if the old one cannot be renamed", async () => {
     const folder = join(directory.path, "gone");
     mkdirSync(folder);
     const file = openLogOutput(join(folder, "a.log"), rotation);

@@ -1,5 +1,6 @@
 /** A member with a small heap, and one greedy client in each test. If one fails, that client can end the member or starve the others. */
 import { once } from "node:events";
+import { connect as connectHttp2 } from "node:http2";
 import { connect, type Socket } from "node:net";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { Crowd } from "../../cluster-test/greedy/crowd.js";
@@ -7,14 +8,15 @@ import { beModest, User } from "../../cluster-test/greedy/users.js";
 import { utf8Bytes } from "../../src/base/bytes.js";
 import { newMessage } from "../../src/base/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
-import { inParallel, until } from "../net/api/raw-client.js";
+import { type RpcStatus, StatusCode } from "../../src/http2/rpc.js";
+import { until } from "../net/api/raw-client.js";
 import { TestProcess } from "../support/child-process.js";
 import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../support/cluster.js";
 import { openChannel } from "../support/open-channel.js";
+import { patienceMs } from "../support/patience.js";
 import { schema } from "../support/schema.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
-const refusal = "too many requests for the memory budget of 19 MiB";
 const large = (number: number): Uint8Array => utf8Bytes(`large/${number}`);
 
 let plan: ClusterPlan;
@@ -27,10 +29,9 @@ beforeAll(async () => {
   plan = await planCluster(1);
   const own = plan.members[0]!;
   const env = { NODE_OPTIONS: "--max-old-space-size=64" };
-  member = new RunningMember(
-    own,
-    new TestProcess(binary.path, memberArgs(binary, own, plan.members), { env }),
-  );
+  // Requests may take twice the election timeout.
+  const args = [...memberArgs(binary, own, plan.members), "--election-timeout=50000"];
+  member = new RunningMember(own, new TestProcess(binary.path, args, { env }));
   await member.healthy();
   modest = await User.connect(member.endpoint);
   for (let number = 0; number < 30; number++)
@@ -89,54 +90,173 @@ function gets(reads: boolean): Crowd {
   return crowd;
 }
 
-test("leaked watches are refused with the limit, and a cancelled one makes room", async () => {
+/** A stream of watches, with the answers that have come and the status at its end. */
+async function watchStream(onAnswer = (): void => {}) {
   const channel = await openChannel(member.endpoint);
   closers.push(() => channel.close());
   const answers: pb.WatchResponse[] = [];
-  const events = {
-    onMessage: (bytes: Uint8Array) => answers.push(pb.WatchResponse.decode(bytes)),
-    onDrain() {},
-    onEnd() {},
+  let onEnd: (status: RpcStatus) => void = () => {};
+  const ended = new Promise<RpcStatus>((resolve) => {
+    onEnd = resolve;
+  });
+  const onMessage = (bytes: Uint8Array): void => {
+    answers.push(pb.WatchResponse.decode(bytes));
+    onAnswer();
   };
-  const stream = channel.openStream("/etcdserverpb.Watch/Watch", {}, events);
-  const send = (requestUnion: pb.WatchRequest["requestUnion"]) =>
-    stream.write(pb.WatchRequest.encode({ requestUnion }).finish());
-  const create = () =>
-    send({
-      $case: "createRequest",
-      value: newMessage(pb.WatchCreateRequest, { key: Buffer.alloc(1_000, "w") }),
-    });
-  for (let count = 0; count < 8_000; count++) create();
-  await expect.poll(() => answers.length).toBe(8_000);
-  expect(answers.at(-1)!.cancelReason).toContain(refusal);
-  for (let watchId = 0n; watchId < 500n; watchId++) send({ $case: "cancelRequest", value: { watchId } });
-  create();
-  await expect.poll(() => answers.length).toBe(8_501);
-  expect(answers.at(-1)).toMatchObject({ created: true, canceled: false });
+  const stream = channel.openStream("/etcdserverpb.Watch/Watch", {}, { onMessage, onDrain() {}, onEnd });
+  const create = (fields: Partial<pb.WatchCreateRequest>) => {
+    const value = newMessage(pb.WatchCreateRequest, fields);
+    stream.write(pb.WatchRequest.encode({ requestUnion: { $case: "createRequest", value } }).finish());
+  };
+  return { channel, answers, ended, create };
+}
+
+test("leaked watches wait, and then their stream ends for a retry; essential calls and other clients are served meanwhile", async () => {
+  let count = 0;
+  const leak = (): void => create({ key: Buffer.alloc(10_000, `${count++} `) });
+  const { channel, answers, ended, create } = await watchStream(leak);
+  // A few at a time: a stream on which many requests wait is ended at once.
+  while (count < 4) leak();
+  const key = Uint8Array.of(10, 1, 120);
+  const call = (path: string, request: Uint8Array, metadata = {}) =>
+    channel.unary(path, request, { metadata, timeoutMs: patienceMs }).then(() => "", String);
+  const essential = [
+    "/etcdserverpb.KV/Compact",
+    "/etcdserverpb.Maintenance/Status",
+    "/etcdserverpb.Maintenance/Alarm",
+    "/etcdserverpb.Lease/LeaseRevoke",
+    "/etcdserverpb.Lease/LeaseKeepAlive",
+    "/grpc.health.v1.Health/Check",
+  ];
+  let hasEnded = false;
+  void ended.then(() => (hasEnded = true));
+  // Memory stays at the threshold, so each collection may end the refusals for a moment.
+  const [reads, writes] = [new Set<string>(), new Set<string>()];
+  await until(async () => {
+    const [read, write, deletion, ...others] = await Promise.all([
+      call("/etcdserverpb.KV/Range", key),
+      call("/etcdserverpb.KV/Put", key, { "client-api-version": "3.6" }),
+      call("/etcdserverpb.KV/DeleteRange", key),
+      ...essential.map((path) => call(path, new Uint8Array())),
+    ]);
+    reads.add(read!);
+    writes.add(write!);
+    expect(deletion).toBe("");
+    for (const outcome of others) expect(outcome).toMatch(/^$|compacted|lease not found/);
+    expect((await member.get("/livez")).status).toBe(200);
+    await beModest(modest);
+    return hasEnded;
+  });
+  expect([...reads].join()).toContain("too many requests for the memory of this member");
+  expect([...writes].join()).toContain("there is no connection available");
+  expect(await ended).toMatchObject({ code: StatusCode.Unavailable });
+  expect(answers.length).toBeGreaterThan(2_000);
+  expect(answers.filter(({ canceled }) => canceled)).toEqual([]);
 });
 
-test("gets of five times the budget wait for clients that do not read, and are all served to clients that do", async () => {
+test.each([false, true])(
+  "a revision that is too large to keep reaches its watch in spite of a compaction (fragment: %s)",
+  async (fragment) => {
+    const range = { key: utf8Bytes("wide/"), rangeEnd: utf8Bytes("wide0") };
+    for (let number = 0; number < 8; number++)
+      await modest.call(pb.KVDefinition, "put", {
+        key: utf8Bytes(`wide/${number}`),
+        value: Buffer.alloc(1_000_000),
+      });
+    const { answers, create } = await watchStream();
+    create({ ...range, prevKv: true, fragment });
+    await expect.poll(() => answers.length).toBe(1);
+    const { header } = await modest.call(pb.KVDefinition, "deleteRange", range);
+    create({ key: utf8Bytes("other") });
+    await modest.call(pb.KVDefinition, "compact", { revision: header!.revision, physical: true });
+    await expect.poll(() => answers.filter(({ created }) => created).length).toBe(2);
+    const parts = answers.slice(1, -1);
+    expect(parts.map((part) => part.fragment)).toEqual([...Array(fragment ? 7 : 0).fill(true), false]);
+    const sizes = parts.flatMap(({ events }) => events.map(({ prevKv }) => prevKv?.value.length));
+    expect(sizes).toEqual(Array(8).fill(1_000_000));
+  },
+);
+
+test("puts of more than the whole heap, all at once, wait for their windows, and none is refused", async () => {
+  const refusals = await metric("refusals_total");
+  const put = pb.PutRequest.encode(
+    newMessage(pb.PutRequest, { key: large(0), value: Buffer.alloc(1_000_000) }),
+  ).finish();
+  const method = schema.getService("etcdserverpb.KV")!.method.put!;
+  const burst = { method, token: "", connections: 2, calls: 80, requests: 1, reads: true, next: () => put };
+  const crowd = new Crowd(member.url(""), burst);
+  closers.push(() => crowd.close());
+  await crowd.ended;
+  expect([crowd.statuses, await metric("refusals_total")]).toEqual([new Map([["0", 80]]), refusals]);
+});
+
+test("gets of more than the whole heap wait for clients that do not read, and are all served to clients that do", async () => {
   const evictions = await metric("evictions_total");
   gets(false);
-  await until(async () => (await metric('used_bytes{use="answers"}')) > 4_000_000);
+  await until(async () => (await metric('used_bytes{use="answers"}')) > 2_000_000);
   const reading = gets(true);
   await reading.ended;
   expect(reading.statuses).toEqual(new Map([["0", 100]]));
   expect(await metric("evictions_total")).toBe(evictions);
 });
 
-test("clients of the JSON API that do not read are refused or closed when they fill the budget", async () => {
-  const turnedAway = async () => (await metric("evictions_total")) + (await metric("refusals_total"));
-  const before = await turnedAway();
+test("a JSON answer counts in full until its client has read it, so that hundreds of them take turns", async () => {
+  const session = connectHttp2(member.url("")).on("error", () => {});
+  closers.push(() => session.destroy());
+  const stream = session.request({ ":method": "POST", ":path": "/v3/kv/range" }).on("error", () => {});
+  await once(stream.end(JSON.stringify({ key: btoa("large/1") })), "response");
+  expect(await metric('used_bytes{use="answers"}')).toBeGreaterThan(1_000_000);
+});
+
+test("an HTTP/1.1 connection gets its next answer when it has read the last one", async () => {
+  const started = async () => {
+    const { body } = await member.get("/metrics");
+    return Number(/^grpc_server_started_total\{[^}]*"Range"[^}]*\} (\d+)/m.exec(body)![1]);
+  };
+  const before = await started();
   const ranges = post("kv/range", { key: btoa("large/"), range_end: btoa("large0") });
-  for (let count = 0; count < 20; count++) (await rawSocket()).pause().write(ranges.repeat(20));
-  await until(async () => (await turnedAway()) > before);
+  (await rawSocket()).pause().write(ranges.repeat(100));
+  await until(async () => (await metric('used_bytes{use="answers"}')) > 0);
+  expect(await started()).toBe(before + 1);
+});
+
+test("pipelines of more requests than the heap holds stay unparsed, and end with their clients", async () => {
+  const watch = post("watch", { create_request: { key: btoa("k") } });
+  const others = [watch, "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n"];
+  const sockets = await Promise.all(Array.from({ length: 64 }, rawSocket));
+  sockets.forEach((socket, at) => void socket.write(watch + others[at % 2]!.repeat(5_000)));
+  await Promise.all(sockets.map((socket) => once(socket, "readable")));
+  expect(await metric('used_bytes{use="requests"}')).toBeLessThan(8 * 2 ** 20);
+  for (const socket of sockets) socket.resetAndDestroy();
+});
+
+test("long heads take turns, and all are answered", async () => {
+  const sockets = await Promise.all(Array.from({ length: 12 }, rawSocket));
+  for (const socket of sockets) socket.write(`GET /version HTTP/1.1\r\nHost: a\r\nA: ${"x".repeat(1e6)}`);
+  await until(async () => (await metric('used_bytes{use="requests"}')) > 4 * 2 ** 20);
+  const answers = sockets.map((socket) => once(socket, "data"));
+  for (const socket of sockets) socket.write("\r\n\r\n");
+  for (const answer of await Promise.all(answers)) expect(String(answer)).toContain("HTTP/1.1 200");
+});
+
+test("all requests of a long pipeline are answered", async () => {
+  const socket = await rawSocket();
+  socket.write(`GET /version HTTP/1.1\r\nHost: a\r\nCookie: ${"x".repeat(1_000)}\r\n\r\n`.repeat(500));
+  let text = "";
+  socket.on("data", (chunk) => (text += chunk));
+  await expect.poll(() => text.split("HTTP/1.1 200").length - 1).toBe(500);
 });
 
 test("a watch that waits behind another response ends with its connection", async () => {
   const watch = post("watch", { create_request: { key: btoa("k") } });
   (await rawSocket()).write(watch.repeat(3));
-  await until(async () => (await metric('used_bytes{use="watches"}')) > 1_500);
+  await until(async () => (await metric('used_bytes{use="watches"}')) > 0);
+});
+
+test("a JSON list of a million items gets its error", async () => {
+  const body = `{"compare":[${Array(1_000_000).fill("{}")}]}`;
+  const answer = await fetch(member.url("/v3/kv/txn"), { method: "POST", body });
+  expect(await answer.text()).toContain("too ");
 });
 
 test.each([
@@ -146,14 +266,4 @@ test.each([
   const socket = await rawSocket();
   socket.write(`GET /version HTTP/1.1\r\nHost: a\r\nCookie: ${"x".repeat(bytes)}\r\n\r\n`);
   expect(String((await once(socket, "data"))[0])).toContain(`HTTP/1.1 ${status} `);
-});
-
-test("leaked leases are refused, and then users too, but not those of another client", async () => {
-  const greedy = await User.connect(member.endpoint);
-  closers.push(() => greedy.close());
-  const leak = inParallel(100_000, 500, () => greedy.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n }));
-  await expect(leak).rejects.toThrow(`${refusal}: leases, users and roles take`);
-  const user = { name: "a", options: { noPassword: true } };
-  await expect(greedy.call(pb.AuthDefinition, "userAdd", user)).rejects.toThrow(refusal);
-  await modest.call(pb.AuthDefinition, "userAdd", user);
 });

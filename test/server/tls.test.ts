@@ -213,7 +213,7 @@ describe("a listener", () => {
     return channel;
   }
 
-  /** Issues a certificate through a new authority below ours. */
+  /** Issues a certificate through a new CA below ours. */
   function issueBelow(): { readonly authority: KeyPair; readonly leaf: KeyPair; readonly chain: KeyPair } {
     const intermediate = authority.issue("intermediate", "basicConstraints=critical,CA:TRUE");
     const below = makeAuthority(intermediate);
@@ -249,7 +249,7 @@ describe("a listener", () => {
     open.close();
   });
 
-  test("sends the issuers of its certificate, also if only the file of authorities has them", async () => {
+  test("sends the issuers of its certificate, also if only the CA file has them", async () => {
     const { authority: issuer, leaf } = issueBelow();
     writePair(leaf);
     writeFileSync(path("all.crt"), Buffer.concat([authority.ca, issuer.cert]));
@@ -269,7 +269,7 @@ describe("a listener", () => {
     (await call(alice)).close();
   });
 
-  test("trusts only the new authority as soon as the file of authorities was replaced", async () => {
+  test("trusts only the new CA as soon as the CA file was replaced", async () => {
     writePair(server);
     await listen("client");
     (await call(alice)).close();
@@ -359,7 +359,7 @@ describe("a listener", () => {
       },
     );
 
-    test("knows a revoked authority from the file of authorities if the client does not send it", async () => {
+    test("knows a revoked CA from the CA file if the client does not send it", async () => {
       const carol = issueBelow();
       writePair(server);
       writeFileSync(path("all.crt"), Buffer.concat([authority.ca, carol.authority.cert]));
@@ -370,7 +370,7 @@ describe("a listener", () => {
       expect((await attempt(carol.leaf, "TLSv1.3")).accepted).toBe(false);
     });
 
-    test("finds a revoked authority behind many other certificates that the client sends", async () => {
+    test("finds a revoked CA behind many other certificates that the client sends", async () => {
       const { authority: revoked, leaf } = issueBelow();
       writePair(server);
       writeFileSync(path("crl"), authority.revoke([revoked]));
@@ -403,7 +403,7 @@ describe("a listener", () => {
   });
 });
 
-test("members without a file of authorities trust those of the system, in both directions", async () => {
+test("members without a CA file trust those of the system, in both directions", async () => {
   vi.stubEnv("SSL_CERT_FILE", path("ca.crt"));
   writePair(server);
   const tls = tlsConfig({ trustedCaFile: "" });

@@ -1,6 +1,6 @@
 /**
- * As in etcd, each certificate in a file of authorities is trusted, also one that is not a root. If this fails, a cluster
- * that has only the certificate of an intermediate authority cannot use TLS, or an expired one locks everybody out.
+ * As in etcd, each certificate in a CA file is trusted, also one that is not a root. If this fails, a cluster
+ * that has only the certificate of an intermediate CA cannot use TLS, or an expired one locks everybody out.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -150,7 +150,7 @@ describe.each(["client", "peer"] as const)("for a %s", (endpoint) => {
   );
 });
 
-test("when an authority in the file expires, the list is made again without it", async () => {
+test("when a CA in the file expires, the list is made again without it", async () => {
   const dial = dialTls(tlsConfig("root and intermediate"), policy, silentLogger);
   const before = (await dial("127.0.0.1")).secureContext;
   expect((await dial("127.0.0.1")).secureContext).toBe(before);
@@ -162,7 +162,7 @@ test("when an authority in the file expires, the list is made again without it",
   }
 });
 
-test("members that know only the intermediate authority accept each other", async () => {
+test("members that know only the intermediate CA accept each other", async () => {
   const tls = tlsConfig("intermediate");
   await listen(tls, "peer");
   const channel = await openChannel(`127.0.0.1:${running!.port}`, {

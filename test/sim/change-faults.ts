@@ -25,7 +25,7 @@ type Episode = Generator<() => boolean, void, void>;
 const stepUsMax = 6_000_000;
 const lookUs = 10_000;
 const meanPauseUs = 1_000_000;
-/** Above the ids of the founders. */
+/** Above the ids of the initial members. */
 const firstId = 0x100n;
 
 export class ChangeFaults {

@@ -11,6 +11,7 @@ import type { Caller } from "../../src/core/auth/caller.js";
 import { decodeKeyValue } from "../../src/core/mvcc/key-value.js";
 import type { RangeResult } from "../../src/core/mvcc/range-result.js";
 import { type RangeRequest, wholeRange } from "../../src/core/mvcc/requests.js";
+import type { ProposalWindow } from "../../src/member/requests/proposal-window.js";
 import { type ClientChecks, checkRead, type OpenWrite } from "./client-checks.js";
 import type { Coverage } from "./coverage.js";
 import { Dice } from "./dice.js";
@@ -265,19 +266,21 @@ interface Asked {
 
 /** Runs `call`, and reports the id of the request that it proposes. The proposal must be made synchronously. */
 export function withProposal<Value>(
-  { driver }: Running,
+  { requests }: Running,
   proposed: (id: bigint) => void,
   call: () => Value,
 ): Value {
-  const { push } = driver;
-  driver.push = (event) => {
-    if (event.type === "propose") proposed(event.id);
-    push.call(driver, event);
+  // A request may wait in the window, so the core need not get it in this call.
+  const { window } = requests as unknown as { readonly window: ProposalWindow };
+  const { add } = window;
+  window.add = (id, data) => {
+    proposed(id);
+    add.call(window, id, data);
   };
   try {
     return call();
   } finally {
-    driver.push = push;
+    window.add = add;
   }
 }
 

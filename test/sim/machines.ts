@@ -239,7 +239,7 @@ export class Machines {
     throw new SimulatedCrash(name);
   }
 
-  /** Images are rarely installed, so failpoints during an installation crash at random without being armed. */
+  /** Snapshots are rarely installed, so failpoints during an installation crash at random without being armed. */
   private crashesInstalling(name: string): boolean {
     return (
       installing.has(name) &&

@@ -7,6 +7,7 @@ import { DamageError } from "../../src/base/etcd/errors.js";
 import { Histogram, MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { limits } from "../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
+import { memoryShares } from "../../src/base/memory-shares.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
 import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import type { Effects } from "../../src/core/member/events.js";
@@ -120,7 +121,7 @@ export class MemberProcess implements Process {
   }
 
   openStore(store: SimulatedStore): Promise<LevelRevisionStore> {
-    const options = { blockCacheBytesMax: limits.blockCacheBytesMax };
+    const options = { blockCacheBytesMax: memoryShares.blockCacheBytesMax };
     const yieldTurn = (): Promise<void> => this.sleep(100);
     return LevelRevisionStore.open(options, {
       logger: silentLogger,

@@ -46,9 +46,9 @@ export interface NetworkDeps {
   readonly processOf: (id: MemberId) => Process | undefined;
 }
 
-/** Virtual time to transfer 1 KiB of an image. */
+/** Virtual time to transfer 1 KiB of a snapshot. */
 const imageUsPerKilobyte = 300;
-/** Interval, in virtual time, at which the sender of an image checks if the receiver is still alive. */
+/** Interval, in virtual time, at which the sender of a snapshot checks if the receiver is still alive. */
 const brokenAfterUs = 100_000;
 
 export class Network {
@@ -127,7 +127,7 @@ export class Network {
     this.deliverAfter(this.delay() + dice.exponential(20_000), from, to, batch, route);
   }
 
-  /** Streams an image. It arrives complete, or the transfer is interrupted. Resolves with true if the receiver works on it. */
+  /** Streams a snapshot. It arrives complete, or the transfer is interrupted. Resolves with true if the receiver works on it. */
   streamSnapshot(
     from: Process,
     encoded: Uint8Array,
@@ -151,7 +151,7 @@ export class Network {
         const process = this.deps.processOf(message.to);
         if (arrives && process?.running !== undefined) {
           scheduler.as(process, () => this.takeSnapshot(process, encoded, chunks, report));
-          // A receiver that ends while it is paused never takes the image. Its connection breaks.
+          // A receiver that ends while it is paused never takes the snapshot. Its connection breaks.
           if (process.pausedUntilUs > scheduler.nowUs)
             scheduler.after(process.pausedUntilUs - scheduler.nowUs, undefined, () => {
               if (!process.alive) this.cutImage(report);
@@ -294,7 +294,7 @@ export class Network {
     running.peers.heard(from.machine.id);
     const { trace, coverage } = this.deps;
     for (const bytes of batch) {
-      // As long messages do, which arrive in several pieces.
+      // As long messages do, which arrive in several chunks.
       const received = messageMemory(bytes.length);
       received.set(bytes);
       takeMessage(received, (message) => {

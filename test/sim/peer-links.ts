@@ -1,5 +1,5 @@
 /**
- * The links of one process to its peers: encoded messages and streamed images over the simulated network. All messages of
+ * The links of one process to its peers: encoded messages and streamed snapshots over the simulated network. All messages of
  * one turn to one peer are sent together, like in a real frame.
  */
 
@@ -79,6 +79,11 @@ export class PeerLinks implements Links {
       batches.set(message.to, batch);
     }
     for (const [to, batch] of batches) this.network.send(this.process, to, batch, this.route(to).current);
+  }
+
+  /** The simulated network has no connections that could be missing. */
+  carriesEntries(): boolean {
+    return true;
   }
 
   async sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean> {

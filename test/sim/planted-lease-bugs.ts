@@ -3,8 +3,9 @@
 import { encodeLeaseId } from "../../src/core/apply/lease-requests.js";
 import { encodeRaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
 import type { Countdown, Lease } from "../../src/core/lease/lease.js";
-import type { LeaseCountdowns, RenewalAnswer } from "../../src/core/lease/lease-countdowns.js";
+import type { LeaseCountdowns } from "../../src/core/lease/lease-countdowns.js";
 import type { LeaseTable } from "../../src/core/lease/lease-table.js";
+import type { WaitingKeepAlives } from "../../src/core/lease/waiting-keep-alives.js";
 import type { MemberCore } from "../../src/core/member/core.js";
 import type { LeaderLeases } from "../../src/core/member/leader-leases.js";
 import type { Sabotage } from "./sabotage.js";
@@ -34,7 +35,7 @@ interface CountdownsInside {
   expired: { readonly lease: Lease }[];
   takeOverMs(lease: Lease): number;
   toClear: Countdown[];
-  answers: RenewalAnswer[];
+  keepAlives: WaitingKeepAlives;
 }
 
 function leaderLeasesOf(core: MemberCore): LeaderLeasesInside {
@@ -137,7 +138,7 @@ export const leaseSabotages: Readonly<Record<(typeof plantedLeaseBugs)[number], 
           if (lease === undefined || countdown?.clearing?.includes(ticket) !== true) return;
           countdown.clearing = undefined;
           inside.toClear = inside.toClear.filter((other) => other !== countdown);
-          inside.answers.push({ ticket, outcome: lease.ttlSeconds });
+          inside.keepAlives.answer(ticket, lease.ttlSeconds);
         };
       }),
   },

@@ -54,6 +54,6 @@ export interface Process extends Owner {
   readonly running: Running | undefined;
   readonly sleep: (delayUs: number) => Promise<void>;
   mayCrash(where: Branch, probability: number): void;
-  /** Opens a store for this process: the current one, or an image that replaces it. */
+  /** Opens a store for this process: the current one, or a snapshot that replaces it. */
   openStore(store: SimulatedStore): Promise<LevelRevisionStore>;
 }

@@ -209,7 +209,7 @@ describe("the reserve", () => {
   });
 });
 
-test("a large log is cut on a disk that it fills, and not on a disk with room", async () => {
+test("a large log is compacted on a disk that it fills, and not on a disk with free space", async () => {
   disk.log = 3 * limits.walSegmentBytes;
   disk.usedBytes = disk.log;
   await headroom.check();

@@ -28,7 +28,7 @@ export const patientCall: CallContext = {
   abort: () => {},
   sendAway: () => {},
   account: unlimitedAccount,
-  reserve: () => {},
+  turn: () => undefined,
   way: "grpc",
 };
 

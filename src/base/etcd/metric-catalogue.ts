@@ -243,12 +243,14 @@ export const metricCatalogue = {
     "reason",
     "route",
   ]),
-  quorate_client_memory_budget_bytes: gauge("The memory that clients can make this member hold"),
+  quorate_client_memory_budget_bytes: gauge(
+    "The memory that clients hold, plus what is free before this member refuses them",
+  ),
   quorate_client_memory_used_bytes: gauge(
-    "The part of that budget in use: for requests, answers, sorts, watches, or stored leases and users",
+    "The memory that clients hold, roughly: for requests, answers, sorts, watches, or stored leases and users",
     ["use"],
   ),
-  quorate_client_memory_refusals_total: counter("Requests and watches that the memory budget refused"),
+  quorate_client_memory_refusals_total: counter("Calls and watches that were refused for lack of memory"),
   quorate_client_memory_evictions_total: counter(
     "Connections that were closed because they held the most memory",
   ),

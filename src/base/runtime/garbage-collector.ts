@@ -32,8 +32,30 @@ export function garbageCollector(): () => void {
 /**
  * Returns V8's `gc`. Without options it frees all garbage before it returns, which pauses the process and discards compiled code.
  * That is for exact figures: a collection in steps keeps whatever was allocated while it ran.
+ *
+ * V8 ends a process after four collections in close succession that leave 80 % of the heap in use. Near the limit its own follow that
+ * closely, within half a second: before memory can be confirmed as full and given up. So from now on only a full heap ends the process.
  */
 export function exposedCollector(): (options?: { readonly type: "minor" }) => void {
+  setFlagsFromString("--no-detect-ineffective-gcs-near-heap-limit");
   setFlagsFromString("--expose-gc");
   return runInNewContext("gc");
+}
+
+const collectors: { now?: ReturnType<typeof exposedCollector>; inSteps?: () => void } = {};
+const afterCollection = new FinalizationRegistry<() => void>((done) => done());
+
+/** Pauses the process. Afterwards only live memory is counted. */
+export function collectNow(): void {
+  collectors.now ??= exposedCollector();
+  collectors.now();
+  // Another thread frees dead buffers. The next collection waits for it.
+  collectors.now({ type: "minor" });
+}
+
+/** Without a long pause. The garbage that is made meanwhile stays. */
+export function collectInSteps(done: () => void): void {
+  collectors.inSteps ??= garbageCollector();
+  afterCollection.register({}, done);
+  collectors.inSteps();
 }

@@ -1,6 +1,8 @@
 /** The store of a member that is not running. */
+import { containerBytes } from "../../base/container-memory.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
+import { fitShares, memoryShares } from "../../base/memory-shares.js";
 import { nextTurn } from "../../base/next-turn.js";
 import { ampleRoom } from "../../core/ports/disk-headroom.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
@@ -14,9 +16,10 @@ export async function withClosedStore<Result>(
   logger: Logger,
   use: (store: RevisionStore) => Promise<Result>,
 ): Promise<Result> {
+  fitShares(containerBytes());
   const store = await openRevisionStore(
     directory,
-    { blockCacheBytesMax: limits.restoreCacheBytesMax },
+    { blockCacheBytesMax: Math.min(limits.restoreCacheBytesMax, memoryShares.blockCacheBytesMax) },
     {
       logger,
       clock: nodeClock,

@@ -159,7 +159,7 @@ export class Applier {
    * Undefined for requests that never take long.
    */
   prepare(data: Uint8Array, index: Index, awaited = always): LongEntry | undefined {
-    // A cluster that has handed over refuses it.
+    // A cluster that was demoted refuses it.
     if (!mayTakeLong(data) || this.deps.replication.isReadOnly) return undefined;
     const request = decodeRaftRequest(data);
     const outcome = outcomeOf(() => this.dispatch(request, index, awaited));

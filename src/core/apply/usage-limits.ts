@@ -167,7 +167,7 @@ export class UsageLimits {
   private useOf(ranges: readonly KeyInterval[]): Use {
     const { index, revision } = this.deps.store;
     let [keys, bytes] = [0, 0];
-    for (const range of ranges) {
+    for (const range of index.isClosed ? [] : ranges) {
       keys += index.count(range, revision);
       bytes += index.bytesOf(range);
     }

@@ -10,10 +10,11 @@ import type { Revision } from "../../base/brand.js";
 import { copyBytes, emptyBytes } from "../../base/bytes.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { isPermissionRange, type KeySpan } from "../../base/key-interval.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type Permission, Permission_Type } from "../../gen/auth.js";
-import { everything, type Grants, grantsOfRoles } from "./grants.js";
+import { everything, type Grants, grantsBytes, grantsOfRoles } from "./grants.js";
 import { isSameRange, mergeAsEtcd } from "./merge-permission.js";
 import {
   authRecords,
@@ -40,7 +41,7 @@ const rootPermission: Permission = {
 /** The first one; every cluster begins with it. */
 const firstAuthRevision: Revision = 1;
 
-const userCodec = { encode: encodeUser, decode: decodeUser, listed: ({ roles }: User) => roles.length };
+const userCodec = { encode: encodeUser, listed: ({ roles }: User) => roles.length };
 const roleCodec = {
   encode: encodeRole,
   decode: decodeRole,
@@ -62,6 +63,8 @@ export class AuthStore {
   private readonly grants = new Map<string, Grants>();
   /** The same by the list of roles. Thousands of users may share a role with thousands of permissions. */
   private readonly grantsByRoles = new Map<string, Grants>();
+  /** Of these. Users with different lists have a copy each of the permissions that they share. */
+  private grantsBytes = 0;
 
   constructor(private readonly deps: AuthStoreDeps) {
     this.reload();
@@ -73,8 +76,12 @@ export class AuthStore {
     this.forgetGrants();
     this.isEnabled = records.getState(authRecords.enabled) !== undefined;
     this.currentRevision = decodeRevision(records.getState(authRecords.revision));
-    this.users = new StoredTable(authRecords.users, userCodec, records);
     this.roles = new StoredTable(authRecords.roles, roleCodec, records);
+    const decode = (bytes: Uint8Array): User => {
+      const user = decodeUser(bytes);
+      return { ...user, roles: user.roles.map((role) => this.sharedName(role)) };
+    };
+    this.users = new StoredTable(authRecords.users, { ...userCodec, decode }, records);
     sessions.endAll();
   }
 
@@ -108,8 +115,12 @@ export class AuthStore {
 
   private grantsOfRoles(names: readonly string[]): Grants {
     const key = JSON.stringify(names);
-    const grants =
-      this.grantsByRoles.get(key) ?? grantsOfRoles(names.flatMap((name) => this.roles.get(name) ?? []));
+    const known = this.grantsByRoles.get(key);
+    if (known !== undefined) return known;
+    const roles = names.flatMap((name) => this.roles.get(name) ?? []);
+    if (this.grantsBytes > memoryShares.grantsCacheBytesMax) this.forgetGrants();
+    this.grantsBytes += key.length + grantsBytes(roles);
+    const grants = grantsOfRoles(roles);
     this.grantsByRoles.set(key, grants);
     return grants;
   }
@@ -117,6 +128,7 @@ export class AuthStore {
   private forgetGrants(): void {
     this.grants.clear();
     this.grantsByRoles.clear();
+    this.grantsBytes = 0;
   }
 
   /** Errors: RootUserNotExist, RootRoleNotExist. */
@@ -179,7 +191,8 @@ export class AuthStore {
   grantRole(name: string, role: string): void {
     const user = this.requireUser(name);
     if (role !== rootName) this.requireRole(role);
-    if (!user.roles.includes(role)) this.setUser({ ...user, roles: sortedNames([...user.roles, role]) });
+    if (!user.roles.includes(role))
+      this.setUser({ ...user, roles: sortedNames([...user.roles, this.sharedName(role)]) });
   }
 
   /** Errors: InvalidAuthMgmt for root's own role while authentication is on, UserNotFound, RoleNotGranted. */
@@ -208,6 +221,19 @@ export class AuthStore {
       this.users.set({ ...user, roles: user.roles.filter((held) => held !== name) }, this.currentRevision);
     }
     this.changed();
+  }
+
+  /** The holders of a role, without the first ones that take `bytes` of memory. None if the role cannot be deleted. */
+  holdersBeyond(role: string, bytes: number): string[] {
+    if (this.roles.get(role) === undefined || (this.isEnabled && role === rootName)) return [];
+    const names: string[] = [];
+    let bytesLeft = bytes;
+    for (const { name, roles } of this.users.all()) {
+      if (!roles.includes(role)) continue;
+      bytesLeft -= this.users.memoryBytesOf(name);
+      if (bytesLeft < 0) names.push(name);
+    }
+    return names;
   }
 
   /** Replaces the type of a permission for the same range. Errors: PermissionNotGiven, InvalidAuthMgmt, RoleNotFound. */
@@ -250,6 +276,11 @@ export class AuthStore {
 
   roleNames(): readonly string[] {
     return this.roles.names();
+  }
+
+  /** All holders of a role keep the same string. */
+  private sharedName(role: string): string {
+    return this.roles.get(role)?.name ?? role;
   }
 
   private setUser(user: User): void {

@@ -29,6 +29,7 @@ export interface Caller {
 
 export interface OneStepCall {
   readonly way: "grpc" | "json";
+  readonly cancelled: boolean;
   metadata(key: string): string | undefined;
 }
 

@@ -35,3 +35,14 @@ export function grantsOfRoles(roles: readonly Role[]): Grants {
     writable: writable.ranges,
   };
 }
+
+/** The objects of one permission in one of the two sets. */
+const intervalBytes = 120;
+
+/** About the memory that `grantsOfRoles` takes. */
+export function grantsBytes(roles: readonly Role[]): number {
+  let bytes = 0;
+  for (const { permissions } of roles)
+    for (const { key, rangeEnd } of permissions) bytes += 2 * (intervalBytes + key.length + rangeEnd.length);
+  return bytes;
+}

@@ -2,7 +2,6 @@
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { compareBytes, utf8Bytes } from "../../base/bytes.js";
-import { limits } from "../../base/limits.js";
 import type { StateRecords } from "../../base/state-records.js";
 
 interface Row<Item> {
@@ -18,15 +17,18 @@ export interface RecordCodec<Item> {
   readonly listed: (item: Item) => number;
 }
 
+/** A user, a role or a permission, beside its names and keys. */
+const itemBytes = 600;
+
 /** Estimates the memory of `items` users, roles or permissions with so many encoded bytes: they are kept encoded and decoded. */
-export function authMemoryBytes(items: number, encodedBytes: number): number {
-  return items * limits.authItemBytes + 3 * encodedBytes;
+function authMemoryBytes(items: number, encodedBytes: number): number {
+  return items * itemBytes + 3 * encodedBytes;
 }
 
 export class StoredTable<Item extends { readonly name: string }> {
   private readonly rows = new Map<string, Row<Item>>();
   private sorted: readonly string[] | undefined;
-  /** Of all items, for the memory budget. */
+  /** Of all items, for the metrics, and to know when to measure the heap again. */
   memoryBytes = 0;
 
   constructor(
@@ -46,6 +48,10 @@ export class StoredTable<Item extends { readonly name: string }> {
   names(): readonly string[] {
     this.sorted ??= sortedNames([...this.rows.keys()]);
     return this.sorted;
+  }
+
+  memoryBytesOf(name: string): number {
+    return this.rows.get(name)?.memoryBytes ?? 0;
   }
 
   *all(): Iterable<Item> {

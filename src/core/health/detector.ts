@@ -33,7 +33,7 @@ export const healthFigures = {
   enterSteps: 10,
   /** It has recovered after this many good steps in a row, so a fault that comes every few seconds is reported once. */
   exitSteps: 50,
-  /** A leader hands over after about this many steps with a slow disk. No client waits for that disk, so there is no hurry. */
+  /** A leader transfers its leadership after about this many steps with a slow disk. No client waits for that disk, so there is no hurry. */
   diskTransferSteps: 30,
   /** For this many steps after a slow disk or CPU, a member gets no leadership by an automatic transfer. So leadership cannot circle. */
   probationSteps: 300,

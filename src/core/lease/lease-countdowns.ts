@@ -23,13 +23,9 @@ import {
 } from "./checkpoints.js";
 import { Countdown, type Lease, type RenewalTicket } from "./lease.js";
 import type { LeaseMetrics } from "./lease-metrics.js";
-import type { KeptSeconds, RenewalOutcome } from "./renewal.js";
+import type { KeptSeconds } from "./renewal.js";
+import { type RenewalAnswer, WaitingKeepAlives } from "./waiting-keep-alives.js";
 import { WakeQueue } from "./wake-queue.js";
-
-export interface RenewalAnswer {
-  readonly ticket: RenewalTicket;
-  readonly outcome: RenewalOutcome;
-}
 
 export class LeaseCountdowns {
   private isLeading = false;
@@ -42,13 +38,11 @@ export class LeaseCountdowns {
   private expired: Countdown[] = [];
   private toCheckpoint: Countdown[] = [];
   private toClear: Countdown[] = [];
-  private answers: RenewalAnswer[] = [];
   private endingCount = 0;
   private extendMs = 0;
   /** Leases that still have to get their countdown: a slice at each tick, as there may be a million. */
   private sweep: Iterator<Lease> | undefined;
-  /** The few countdowns with a keep-alive that waits. */
-  private readonly waitedFor = new Set<Countdown>();
+  private readonly keepAlives = new WaitingKeepAlives();
 
   constructor(private readonly metrics: LeaseMetrics) {}
 
@@ -68,7 +62,7 @@ export class LeaseCountdowns {
   /** Ends all countdowns, and answers waiting keep-alives with "notLeader". */
   demote(): void {
     if (!this.isLeading) return;
-    for (const countdown of this.waitedFor) this.answerAll(countdown, "notLeader");
+    this.keepAlives.answerEvery("notLeader");
     this.isLeading = false;
     this.sweep = undefined;
     this.queue.clear();
@@ -98,7 +92,7 @@ export class LeaseCountdowns {
       this.metrics.expired.add();
     }
     // Lists that still hold this countdown skip it, as it is no longer the lease's.
-    this.answerAll(countdown, "gone");
+    this.keepAlives.answerAll(countdown, "gone");
   }
 
   /** A checkpoint of `lease` was applied. */
@@ -115,7 +109,7 @@ export class LeaseCountdowns {
   /** Takes a keep-alive, after the leader was confirmed. `takeAnswers` returns the answer. */
   renew(lease: Lease | undefined, ticket: RenewalTicket): void {
     const outcome = this.renewAtOnce(lease);
-    if (outcome !== "undecided") this.answers.push({ ticket, outcome });
+    if (outcome !== "undecided") this.keepAlives.answer(ticket, outcome);
     else this.renewLater(lease!, ticket);
   }
 
@@ -224,11 +218,7 @@ export class LeaseCountdowns {
       const countdown = find(id)?.countdown;
       if (countdown === undefined) continue;
       if (remainingSeconds > 0) countdown.checkpointsOut--;
-      else {
-        this.answer(countdown.clearing, "notLeader");
-        countdown.clearing = undefined;
-        if (countdown.late === undefined) this.waitedFor.delete(countdown);
-      }
+      else this.keepAlives.answerClearing(countdown, "notLeader");
     }
   }
 
@@ -252,10 +242,7 @@ export class LeaseCountdowns {
   }
 
   takeAnswers(): readonly RenewalAnswer[] {
-    if (this.answers.length === 0) return noAnswers;
-    const { answers } = this;
-    this.answers = [];
-    return answers;
+    return this.keepAlives.takeAnswers();
   }
 
   /** The lease's countdown of the present era, if it has one yet. */
@@ -267,14 +254,12 @@ export class LeaseCountdowns {
   private renewLater(lease: Lease, ticket: RenewalTicket): void {
     const countdown = this.current(lease);
     assert(countdown !== undefined, "a lease has a countdown before a keep-alive waits for it");
-    this.waitedFor.add(countdown);
     if (countdown.hasRunOut(this.nowMs)) {
-      countdown.late = [...(countdown.late ?? []).slice(1 - limits.lateKeepAlivesMax), ticket];
+      this.keepAlives.waitForEnd(countdown, ticket);
       return;
     }
     this.hold(lease);
-    assert(countdown.clearing !== undefined, "a keep-alive that came in time waits only for a checkpoint");
-    countdown.clearing.push(ticket);
+    this.keepAlives.waitForClearing(countdown, ticket);
   }
 
   private countAnew(countdown: Countdown): void {
@@ -362,28 +347,14 @@ export class LeaseCountdowns {
    */
   private cleared(countdown: Countdown, waiting: readonly RenewalTicket[]): void {
     const { lease } = countdown;
-    countdown.clearing = undefined;
     if (countdown.hasRunOut(this.nowMs)) {
-      countdown.late = [...(countdown.late ?? []), ...waiting];
+      this.keepAlives.missClearing(countdown);
       return;
     }
     this.count(countdown, lease.ttlSeconds * 1_000);
     this.metrics.renewed.add(waiting.length);
-    this.answer(waiting, lease.ttlSeconds);
     assert(countdown.late === undefined, "a keep-alive is late only after the deadline");
-    this.waitedFor.delete(countdown);
-  }
-
-  private answerAll(countdown: Countdown, outcome: RenewalOutcome): void {
-    this.answer(countdown.late, outcome);
-    this.answer(countdown.clearing, outcome);
-    countdown.late = undefined;
-    countdown.clearing = undefined;
-    this.waitedFor.delete(countdown);
-  }
-
-  private answer(tickets: readonly RenewalTicket[] | undefined, outcome: RenewalOutcome): void {
-    for (const ticket of tickets ?? []) this.answers.push({ ticket, outcome });
+    this.keepAlives.answerClearing(countdown, lease.ttlSeconds);
   }
 
   /** Drops leases at the front that a client has revoked. */
@@ -393,5 +364,3 @@ export class LeaseCountdowns {
     if (gone > 0) this.expired.splice(0, gone);
   }
 }
-
-const noAnswers: readonly RenewalAnswer[] = [];

@@ -1,5 +1,5 @@
 /**
- * Applies committed entries in the order of the log. They come in pages, and each page becomes durable as a whole.
+ * Applies committed entries in the order of the log. They come in pages, and each page becomes durable as a whole, unless it fills the store's memory.
  *
  * A long entry is applied before it is committed: once a quorum has it, the leader holds it back until it is prepared. So reads
  * do not wait for it. Where a member is late, or after a change of leader, its steps run after the commit.
@@ -14,6 +14,7 @@
 import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { StorageApplyMessage } from "../raft/message.js";
@@ -145,10 +146,15 @@ export class ApplyQueue {
     return this.deps.raft.state.log.memory.installing !== undefined;
   }
 
-  /** A page that has begun must end before the store can write it, so it needs no room. */
+  private get isStoreFull(): boolean {
+    return this.deps.state().records.pendingBytes > memoryShares.pendingRevisionBytesMax;
+  }
+
+  /** The store can write only what is sealed, so work that is not needs no room. */
   private get hasRoom(): boolean {
-    const isFull = this.deps.state().records.pendingBytes > limits.pendingRevisionBytesMax;
-    return !this.isEmpty && !this.isInstalling && (this.isInPage || !isFull);
+    const isUnsealed =
+      this.long !== undefined || (this.done > 0 && this.deps.state().sealedIndex < this.appliedIndex);
+    return !this.isEmpty && !this.isInstalling && (isUnsealed || !this.isStoreFull);
   }
 
   private get keysTouched(): number {
@@ -168,6 +174,10 @@ export class ApplyQueue {
       this.appliedIndex = entry.index;
       this.deps.entryApplied(entry);
       this.entriesLeft = this.keysTouched < this.keysTouchedMax ? this.entriesLeft - 1 : 0;
+      // Short entries can write much, so a page may have to wait for the store in its middle.
+      if (!this.isStoreFull) continue;
+      this.seal(entry, effects);
+      this.entriesLeft = 0;
     }
     return this.done === entries.length;
   }
@@ -212,15 +222,19 @@ export class ApplyQueue {
       : (long.step() ?? long);
   }
 
+  private seal({ index, term }: Entry, effects: Effects): void {
+    const state = this.deps.state();
+    if (state.hasUnsealedCompaction) effects.compactionDue = true;
+    state.seal({ index, term });
+  }
+
   private endPage(effects: Effects): void {
     const page = this.pages.shift()!;
     this.done = 0;
     const last = page.entries.at(-1);
     if (last !== undefined) {
-      const { index, term } = last;
-      const state = this.deps.state();
-      if (state.hasUnsealedCompaction) effects.compactionDue = true;
-      state.seal({ index, term });
+      const { term } = last;
+      this.seal(last, effects);
       if (term > this.appliedTerm) effects.termBegun = term;
       this.appliedTerm = term;
     }

@@ -10,7 +10,7 @@
  */
 
 import { assert } from "../../base/assert.js";
-import type { Index, LeaseId, Term } from "../../base/brand.js";
+import type { Index, LeaseId, MemberId, Term } from "../../base/brand.js";
 import type { ApplyObserver, Awaited } from "../apply/applier.js";
 import { takesLong } from "../apply/long-requests.js";
 import { ownRequest } from "../apply/own-requests.js";
@@ -18,11 +18,13 @@ import { requestFieldOf } from "../apply/raft-request.js";
 import type { KeptSeconds } from "../lease/renewal.js";
 import type { SnapshotRecord } from "../ports/durable-log.js";
 import type { MemoryLog } from "../raft/log-store.js";
-import { isLocalTarget, type Message, noMember, type StorageAppendMessage } from "../raft/message.js";
+import { noMember } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
+import { ApplyBacklog } from "./apply-backlog.js";
 import { ApplyQueue } from "./apply-queue.js";
-import { addMessage, type CoreEvent, type Effects, noEffects, type ReadTicket } from "./events.js";
+import { dispatchMessages } from "./dispatch-messages.js";
+import { type CoreEvent, type Effects, noEffects, type ReadTicket } from "./events.js";
 import { ForwardedProposals } from "./forwarded-proposals.js";
 import { LeaderLeases } from "./leader-leases.js";
 import { LogCompaction, type LogCompactionOptions, type LogReaders } from "./log-compaction.js";
@@ -50,6 +52,8 @@ export interface CoreDeps {
   /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
   readonly mayApply: () => boolean;
   readonly awaited: Awaited;
+  /** As `PeerTransport.carriesEntries`. Raft repeats no proposal, so none may leave while it would be dropped. */
+  readonly carriesEntries: (peer: MemberId) => boolean;
 }
 
 /** After so many ticks without a heartbeat, something may be wrong with the leader. */
@@ -61,12 +65,7 @@ export class MemberCore {
   private readonly reads: ReadTable;
   private readonly leases: LeaderLeases;
   private readonly committed: ApplyQueue;
-  /**
-   * Requests for votes wait until the candidate's own term and vote are durable. Otherwise the others' votes could make
-   * it leader before that. After a crash it would not know the term, could win it a second time, and write other entries
-   * with the same index and term (Raft thesis, section 3.8).
-   */
-  private voteRequests: Message[] = [];
+  private readonly backlog: ApplyBacklog;
   private effects: Effects = { ...noEffects(), compactionDue: true };
   /** The entry for which `mayCommit` last returned false. */
   private heldIndex: Index = 0;
@@ -103,6 +102,7 @@ export class MemberCore {
         this.leases.applied(term);
       },
     });
+    this.backlog = new ApplyBacklog(deps.raft.state.log);
     this.forwarded = new ForwardedProposals(deps.raft, () => this.state.membership.hasEtcd);
     this.logCompaction = new LogCompaction(options, deps.log, durableApplied.index);
   }
@@ -209,10 +209,11 @@ export class MemberCore {
         this.leases.tick(event.nowMs);
         return;
       case "propose":
-        if (!this.proposals.add(event.id, event.data)) this.refuse([event.id]);
+        this.proposals.add(event.id, event.data);
         return;
       case "proposeConfChange":
-        if (raft.proposeConfChange(event.change).kind !== "accepted") this.refuse([event.id]);
+        if (raft.proposeConfChange(event.change).kind !== "accepted")
+          this.effects.refused.push({ id: event.id, reason: "tooManyRequests" });
         return;
       case "abandon":
         this.proposals.abandon(event.ids);
@@ -225,7 +226,7 @@ export class MemberCore {
         this.leases.renew(event);
         return;
       case "message":
-        this.forwarded.receive(event.message);
+        if (this.backlog.admits(event.message, this.applied)) this.forwarded.receive(event.message);
         return;
       case "persisted":
         for (const response of event.responses) raft.step(response);
@@ -290,6 +291,7 @@ export class MemberCore {
     this.propose();
     this.leases.propose();
     this.askForReads();
+    const { uncommittedBytes } = raft.state.leadership;
     this.committed.beginTurn();
     for (let goesOn = true; goesOn; ) {
       goesOn = this.committed.apply(this.effects);
@@ -301,6 +303,8 @@ export class MemberCore {
     this.releaseReads();
     this.effects.renewals = this.leases.takeAnswers();
     this.effects.more = this.leases.wantsTurn || raft.hasReady() || this.committed.wantsTurn;
+    if (this.forwarded.holds || !this.proposals.empty)
+      this.effects.more ||= raft.state.leadership.uncommittedBytes < uncommittedBytes;
     this.effects.logCompactionDue = this.logCompaction.isDue(this.applied, this.state.membership);
     this.effects.trimDue = this.logCompaction.isGrown;
     const effects = this.effects;
@@ -328,16 +332,9 @@ export class MemberCore {
   private propose(): void {
     if (this.forwarded.holds) this.forwarded.retry();
     if (this.proposals.empty) return;
-    const { raft } = this.deps;
-    const outcome = raft.propose(this.proposals.data());
-    if (outcome.kind === "accepted")
+    const { raft, carriesEntries } = this.deps;
+    if (carriesEntries(raft.state.leader) && raft.propose(this.proposals.data()).kind === "accepted")
       this.effects.proposed = { ids: this.proposals.clear(), term: raft.state.term };
-    else if (outcome.reason === "uncommittedBytes") this.refuse(this.proposals.clear());
-    // Without a leader, or while one hands over, the requests wait for the next leader.
-  }
-
-  private refuse(ids: readonly bigint[]): void {
-    for (const id of ids) this.effects.refused.push({ id, reason: "tooManyRequests" });
   }
 
   private askForReads(): void {
@@ -362,34 +359,8 @@ export class MemberCore {
       this.askForReads();
     }
     for (const read of ready.readStates) this.reads.confirm(read.context, read.index, this.raft.state.term);
-    for (const message of ready.messages) this.route(message, ready.mustSync);
-    assert(this.voteRequests.length === 0, "a candidate's new term comes with what it asks of others");
+    dispatchMessages(ready, this.effects, this.committed);
     this.askForReads();
-  }
-
-  private route(message: Message, mustSync: boolean): void {
-    if (message.type === "MsgStorageAppend") this.queueAppend(message, mustSync);
-    else if (message.type === "MsgVote") this.voteRequests.push(message);
-    else if (message.type === "MsgStorageApply") this.committed.add(message);
-    else if (message.type === "MsgSnap") this.effects.snapshotMessages.push(message);
-    else {
-      assert(!isLocalTarget(message.to), "only storage messages go to a local target");
-      addMessage(this.effects, message);
-    }
-  }
-
-  private queueAppend(message: StorageAppendMessage, mustSync: boolean): void {
-    const { snapshot, entries, hardState, responses } = message;
-    const snapshotRecord = snapshot?.metadata;
-    if (snapshot !== undefined) this.committed.drop();
-    const dependent = responses.concat(this.voteRequests);
-    this.voteRequests = [];
-    this.effects.appends.push({
-      append: { entries, hardState, snapshotRecord },
-      mustSync: mustSync || snapshot !== undefined,
-      snapshot,
-      responses: dependent,
-    });
   }
 
   private logReaders({ archivedIndex }: Pick<LogReaders, "archivedIndex">): LogReaders {

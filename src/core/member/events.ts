@@ -5,8 +5,8 @@
 
 import type { Index, MemberId, RequestId, Term } from "../../base/brand.js";
 import type { AppliedRequest } from "../apply/applier.js";
-import type { RenewalAnswer } from "../lease/lease-countdowns.js";
 import type { Renewal } from "../lease/renewal.js";
+import type { RenewalAnswer } from "../lease/waiting-keep-alives.js";
 import type { LogAppend, SnapshotRecord } from "../ports/durable-log.js";
 import type { ConfChange, ConfChangeV2 } from "../raft/changes/conf-change.js";
 import type { Message } from "../raft/message.js";

@@ -1,5 +1,5 @@
 /** Proposals that other members have forwarded to this one. Some must wait until raft takes them, and some must not reach the log. */
-import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { canonicalEntry } from "../apply/canonical-request.js";
 import { dataBytes } from "../raft/entry-page.js";
 import type { Message, Proposal, ProposeMessage } from "../raft/message.js";
@@ -40,7 +40,8 @@ export class ForwardedProposals {
       return;
     }
     const outcome = this.raft.step(admitted);
-    if (outcome.kind === "dropped" && outcome.reason === "transferring") this.hold(admitted);
+    if (outcome.kind !== "dropped") return;
+    if (outcome.reason === "transferring" || outcome.reason === "uncommittedBytes") this.hold(admitted);
   }
 
   /** True if some wait. */
@@ -74,7 +75,7 @@ export class ForwardedProposals {
   /** Keeps a proposal. One that does not fit is lost: its caller gets an error after its time limit. */
   private hold(message: ProposeMessage): void {
     const bytes = dataBytes(message.entries);
-    if (this.heldBytes + bytes > limits.proposalBytesMax) return;
+    if (this.holds && this.heldBytes + bytes > memoryShares.uncommittedBytesMax) return;
     this.held.push(message);
     this.heldBytes += bytes;
   }

@@ -29,9 +29,9 @@ import { rootName } from "../auth/auth-store.js";
 import type { LoggedIdentity } from "../auth/caller.js";
 import type { LeaseCheckpoint } from "../lease/checkpoints.js";
 import type { Lease, RenewalTicket } from "../lease/lease.js";
-import type { RenewalAnswer } from "../lease/lease-countdowns.js";
 import type { LeaseTable } from "../lease/lease-table.js";
 import type { KeptSeconds, Renewal } from "../lease/renewal.js";
+import type { RenewalAnswer } from "../lease/waiting-keep-alives.js";
 import type { RaftNode } from "../raft/node.js";
 import type { ReadTicket } from "./events.js";
 import type { ReadTable } from "./reads.js";
@@ -220,7 +220,7 @@ export class LeaderLeases {
     return this.mayPropose() && this.table.countdowns.hasWork(this.confirmedMs);
   }
 
-  /** Before leadership is handed over: writes the time left of each lease into the log, for the next leader. */
+  /** Before a leadership transfer: writes the time left of each lease into the log, for the next leader. */
   handOver(): void {
     if (!this.mayPropose()) return;
     this.table.countdowns.checkpointAll(this.table.all());

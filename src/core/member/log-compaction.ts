@@ -2,8 +2,10 @@
  * When the log is compacted, and which entries stay in memory then. Both have a bound in bytes beside the number of entries that a
  * flag gives, because an entry can have some bytes or some megabytes.
  */
+
 import type { Index } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import type { MemoryLog } from "../raft/log-store.js";
 import type { Progress } from "../raft/tracker/progress.js";
 
@@ -55,7 +57,7 @@ export class LogCompaction {
     if (this.etcdSince === 0 && etcdSince > 0 && !this.open) this.closedTo = etcdSince;
     this.etcdSince = etcdSince;
     const isFull =
-      applied - this.last >= this.options.snapshotCount || this.bytes >= limits.logCompactionBytes;
+      applied - this.last >= this.options.snapshotCount || this.bytes >= memoryShares.logCompactionBytes;
     return isFull || this.last < this.closedTo;
   }
 
@@ -134,8 +136,8 @@ export function retainedFrom(
     if (isActive) needed = Math.min(needed, state === "replicate" ? match : next - 1);
   }
   return Math.min(
-    Math.max(compactAt - catchUpEntries, lowestWithin(limits.catchUpBytesMax, compactAt, log)),
-    Math.max(needed, lowestWithin(limits.lateFollowerBytesMax, compactAt, log)),
+    Math.max(compactAt - catchUpEntries, lowestWithin(memoryShares.catchUpBytesMax, compactAt, log)),
+    Math.max(needed, lowestWithin(memoryShares.lateFollowerBytesMax, compactAt, log)),
   );
 }
 

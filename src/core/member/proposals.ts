@@ -1,27 +1,21 @@
 /**
- * Requests that wait to be proposed. All requests of one turn are proposed together. Without a leader they wait for
- * one; their callers have a time limit.
+ * Requests that wait to be proposed. All requests of one turn are proposed together. They wait while there is no leader, or
+ * while its log has no room. Their callers have a time limit, and bound their bytes (member/requests/proposal-window.ts).
  */
 import type { RequestId } from "../../base/brand.js";
-import { limits } from "../../base/limits.js";
 
 export class ProposalQueue {
   private ids: RequestId[] = [];
   /** In the same order. */
   private waiting: Uint8Array[] = [];
-  private bytes = 0;
 
   get empty(): boolean {
     return this.waiting.length === 0;
   }
 
-  /** Returns false when the queue is full. */
-  add(id: RequestId, data: Uint8Array): boolean {
-    if (this.bytes + data.length > limits.proposalBytesMax) return false;
+  add(id: RequestId, data: Uint8Array): void {
     this.ids.push(id);
     this.waiting.push(data);
-    this.bytes += data.length;
-    return true;
   }
 
   /** Withdraws requests. Those that were proposed already stay in the log. */
@@ -35,7 +29,6 @@ export class ProposalQueue {
       if (gone.has(id)) continue;
       this.ids.push(id);
       this.waiting.push(waiting[at]!);
-      this.bytes += waiting[at]!.length;
     }
   }
 
@@ -48,7 +41,6 @@ export class ProposalQueue {
     const { ids } = this;
     this.ids = [];
     this.waiting = [];
-    this.bytes = 0;
     return ids;
   }
 }

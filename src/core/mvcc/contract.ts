@@ -37,8 +37,14 @@ export interface RevisionLog {
    * Appends the next revision. `read` finds it at once. It becomes durable later; until then the Raft log has
    * it. The value is copied, unless it lies in the memory that `allocate` has just returned.
    */
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array): void;
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void;
 }
+
+/**
+ * Where the bytes of a revision come from, if not from its request: the key (latin1) of a tombstone, or the revision whose value a put
+ * keeps. A request of a few bytes can write any amount of these, so a log that is full keeps the origin instead of the bytes.
+ */
+export type ValueOrigin = string | RevisionId;
 
 /** One stored revision, as a walk over the store returns it. */
 export interface RevisionRecord {
@@ -73,9 +79,9 @@ export interface RevisionHistory {
   /**
    * Visits the revisions from main revision `fromMain` on, in ascending order and synchronously, until
    * `visit` returns false. Revisions that a compaction dropped are missing. The values are shared: never
-   * write to them. A block that fails its checksum is a DamageError.
+   * write to them. A block that fails its checksum is a DamageError. `fromSub` skips the writes of `fromMain` before it.
    */
-  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean): void;
+  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub?: number): void;
 }
 
 /**

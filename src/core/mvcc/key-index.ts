@@ -7,7 +7,7 @@ import type { Revision } from "../../base/brand.js";
 import type { KeyInterval } from "../../base/key-interval.js";
 import type { RevisionRecord } from "./contract.js";
 import { type KeyRevision, KeyUse } from "./key-leaf.js";
-import { KeyTree } from "./key-tree.js";
+import { ClosedTree, KeyTree } from "./key-tree.js";
 import { storedKey } from "./key-value.js";
 
 /** Gets a key that exists at the requested revision. Return false to end the visit. */
@@ -17,13 +17,27 @@ export type KeyVisitor = (key: string, revision: KeyRevision) => boolean;
 export type KeyUseVisitor = (key: string, use: Readonly<KeyUse>) => void;
 
 export class KeyIndex {
-  private readonly tree = new KeyTree();
+  private tree = new KeyTree();
   /** Bytes of all keys that puts have added. It never falls. */
   addedKeyBytes = 0;
 
   /** Number of keys that exist now, after the part of a transaction that has run. */
   get live(): number {
     return this.tree.live;
+  }
+
+  /** True if all keys are deleted, and some still take memory. */
+  get hasOnlyTombstones(): boolean {
+    return this.live === 0 && this.tree.leaf.size > 0;
+  }
+
+  get isClosed(): boolean {
+    return this.tree instanceof ClosedTree;
+  }
+
+  /** Frees the keys, because two full indexes do not fit into one heap. Reads then fail with StoreError Stopped. */
+  close(): void {
+    this.tree = new ClosedTree();
   }
 
   /** True if the keys that exist now are those that exist at `atMain`. */
@@ -73,7 +87,8 @@ export class KeyIndex {
     let sizeBefore = 0;
     if (tree.seek(key)) {
       sizeBefore = tree.leaf.sizeAt(tree.slot);
-      previous = this.retireNewest(main, sub);
+      previous = this.newestBefore(main, sub);
+      tree.leaf.retire(tree.slot);
       if (previous.version === 0) previous = undefined;
     } else {
       tree.insert(key);
@@ -97,10 +112,10 @@ export class KeyIndex {
     const { tree } = this;
     // The keys of a range come in order.
     assert(tree.seekNear(key), "only an existing key can be deleted");
-    const previous = this.retireNewest(main, sub);
+    const previous = this.newestBefore(main, sub);
     assert(previous.version > 0, "only an existing key can be deleted");
     const sizeBytes = tree.leaf.sizeAt(tree.slot);
-    tree.leaf.set(tree.slot, main, sub, 0, 0);
+    tree.leaf.delete(tree.slot, main, sub);
     tree.changeLive(-1, main);
     tree.changeBytes(-sizeBytes);
     return previous;
@@ -123,9 +138,16 @@ export class KeyIndex {
     let sizeBefore = 0;
     if (tree.seekNear(key)) {
       sizeBefore = tree.leaf.sizeAt(tree.slot);
-      wasLive = this.retireNewest(main, sub).version > 0;
-    } else tree.insert(key);
-    tree.leaf.set(tree.slot, main, sub, create, version, sizeBytes);
+      wasLive = this.newestBefore(main, sub).version > 0;
+      if (version === 0) tree.leaf.delete(tree.slot, main, sub);
+      else {
+        tree.leaf.retire(tree.slot);
+        tree.leaf.set(tree.slot, main, sub, create, version, sizeBytes);
+      }
+    } else {
+      tree.insert(key);
+      tree.leaf.set(tree.slot, main, sub, create, version, sizeBytes);
+    }
     if (wasLive !== version > 0) tree.changeLive(wasLive ? -1 : 1, main);
     tree.changeBytes(sizeBytes - sizeBefore);
   }
@@ -230,17 +252,19 @@ export class KeyIndex {
       // Removing an emptied leaf takes time too, even if no key was looked at.
       examined += Math.max(step.examined, 1);
     }
+    // The tree has changed, and `seekNear` relies on the path of the last `seek`.
+    this.tree.seek("");
     return next;
   }
 
-  private retireNewest(main: Revision, sub: number): KeyRevision {
+  /** The newest revision of the key of the last `seek`, which a revision at `main`.`sub` is about to follow. */
+  private newestBefore(main: Revision, sub: number): KeyRevision {
     const { leaf, slot } = this.tree;
     const newest = leaf.newest(slot);
     assert(
       newest.main < main || (newest.main === main && newest.sub < sub),
       "revisions of a key are added in ascending order",
     );
-    leaf.retire(slot);
     return newest;
   }
 }

@@ -15,6 +15,9 @@
  *
  * A compaction at 6 leaves 6,1,4,2 | 7,0,0,0 and the cell. A compaction at 7 leaves the tombstone and the
  * cell; the tombstone stays as long as 7 is the compacted revision. A compaction at 8 leaves only the cell.
+ *
+ * A full member must be able to delete all its keys. So the tombstone of a key with one revision takes no memory: that revision
+ * is *folded* into the three numbers that a tombstone does not need. A negative version marks such a cell.
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
@@ -30,6 +33,9 @@ const shortListNumbers = 32;
 
 /** Numbers of a cell: main, sub, create, version, size. */
 export const cellSize = 5;
+
+/** Two numbers share a place of a folded cell: version and sub, and size and the distance from create to main. Both stay below 2^53. */
+const foldBase = 2 ** 26;
 
 /**
  * The cells of this many leaves share one allocation of 80 KiB. Each leaf needs its part for a long time.
@@ -128,7 +134,37 @@ export class KeyLeaf {
 
   /** Returns the size of the key and its newest value; 0 if the key was deleted. */
   sizeAt(slot: number): number {
-    return this.cells[slot * cellSize + 4]!;
+    return this.isLive(slot) ? this.cells[slot * cellSize + 4]! : 0;
+  }
+
+  /** False if the newest revision is a tombstone. */
+  isLive(slot: number): boolean {
+    return this.cells[slot * cellSize + 3]! > 0;
+  }
+
+  /** Adds a tombstone as the newest revision of `slot`. */
+  delete(slot: number, main: Revision, sub: number): void {
+    const last = this.newest(slot);
+    const sizeBytes = this.sizeAt(slot);
+    const age = last.main - last.create;
+    const fits = age >= 0 && Math.max(last.sub, last.version, sizeBytes, age / 2) < foldBase;
+    if (last.version > 0 && fits && this.older?.[slot] === undefined) {
+      this.set(slot, main, sub, last.main, -(last.version * foldBase + last.sub), age * foldBase + sizeBytes);
+      return;
+    }
+    this.retire(slot);
+    this.set(slot, main, sub, 0, 0);
+  }
+
+  /** The older revisions of `slot`. A folded one gets a new list. */
+  private olderOf(slot: number): number[] | undefined {
+    const { cells } = this;
+    const at = slot * cellSize;
+    const folded = -cells[at + 3]!;
+    if (folded <= 0) return this.older?.[slot];
+    const main = cells[at + 2]!;
+    const create = main - Math.floor(cells[at + 4]! / foldBase);
+    return [main, folded % foldBase, create, Math.floor(folded / foldBase), cells[at + 4]! % foldBase];
   }
 
   /** Returns the sum of these sizes. */
@@ -143,8 +179,10 @@ export class KeyLeaf {
     const { cells } = this;
     const at = slot * cellSize;
     this.older ??= new Array<number[] | undefined>(this.size).fill(undefined);
-    const list = this.older[slot];
-    const revision = [cells[at]!, cells[at + 1]!, cells[at + 2]!, cells[at + 3]!, cells[at + 4]!];
+    const list = this.olderOf(slot);
+    const revision = this.isLive(slot)
+      ? [cells[at]!, cells[at + 1]!, cells[at + 2]!, cells[at + 3]!, cells[at + 4]!]
+      : [cells[at]!, cells[at + 1]!, 0, 0, 0];
     if (list === undefined) this.older[slot] = revision;
     else if (list.length > shortListNumbers) list.push(...revision);
     else this.older[slot] = list.concat(revision);
@@ -157,7 +195,7 @@ export class KeyLeaf {
   /** Returns the newest revision of `slot` at or below `atMain`, which may be a tombstone. */
   revisionAt(slot: number, atMain: Revision): KeyRevision | undefined {
     if (this.cells[slot * cellSize]! <= atMain) return this.newest(slot);
-    const list = this.older?.[slot];
+    const list = this.olderOf(slot);
     if (list === undefined) return undefined;
     const count = olderUpTo(list, atMain);
     return count === 0 ? undefined : revisionIn(list, (count - 1) * cellSize);
@@ -165,7 +203,7 @@ export class KeyLeaf {
 
   /** The same among the revisions before `main`.`sub`. */
   revisionBefore(slot: number, main: Revision, sub: number): KeyRevision | undefined {
-    const list = this.older?.[slot] ?? [];
+    const list = this.olderOf(slot) ?? [];
     let found = this.revisionAt(slot, main);
     for (let count = olderUpTo(list, main); found?.main === main && found.sub >= sub; count--)
       found = count === 0 ? undefined : revisionIn(list, (count - 1) * cellSize);
@@ -175,7 +213,7 @@ export class KeyLeaf {
   /** Returns the size of the key and its value at `atMain`; 0 if the key does not exist there. */
   sizeAtRevision(slot: number, atMain: Revision): number {
     if (this.cells[slot * cellSize]! <= atMain) return this.sizeAt(slot);
-    const list = this.older?.[slot] ?? [];
+    const list = this.olderOf(slot) ?? [];
     return list[olderUpTo(list, atMain) * cellSize - 1] ?? 0;
   }
 
@@ -189,8 +227,8 @@ export class KeyLeaf {
   private isLiveAt(slot: number, atMain: Revision): boolean {
     const { cells } = this;
     const at = slot * cellSize;
-    if (cells[at]! <= atMain) return cells[at + 3] !== 0;
-    const list = this.older?.[slot];
+    if (cells[at]! <= atMain) return cells[at + 3]! > 0;
+    const list = this.olderOf(slot);
     if (list === undefined) return false;
     const count = olderUpTo(list, atMain);
     return count > 0 && list[count * cellSize - 2] !== 0;
@@ -200,7 +238,7 @@ export class KeyLeaf {
   useAt(slot: number, atMain: Revision, use: KeyUse): boolean {
     const { cells } = this;
     const at = slot * cellSize;
-    const list = this.older?.[slot];
+    const list = this.olderOf(slot);
     const isNewest = cells[at]! <= atMain;
     const olderCount =
       list === undefined ? 0 : isNewest ? list.length / cellSize : olderUpTo(list, atMain) - 1;
@@ -211,8 +249,8 @@ export class KeyLeaf {
       use.olderBytes += list![older * cellSize + 4]! || keyBytes;
     const [numbers, newest] = isNewest ? [cells, at] : [list!, olderCount * cellSize];
     use.main = numbers[newest]!;
-    use.exists = numbers[newest + 3] !== 0;
-    use.bytes = numbers[newest + 4]!;
+    use.exists = numbers[newest + 3]! > 0;
+    use.bytes = use.exists ? numbers[newest + 4]! : 0;
     // A tombstone is stored with its key.
     if (!use.exists) use.olderBytes += keyBytes;
     return true;
@@ -250,7 +288,9 @@ export class KeyLeaf {
     for (let slot = 0; slot < this.size; slot++) {
       const at = slot * cellSize;
       const main = cells[at]!;
-      if (cells[at + 3] === 0 && main < compacted) continue;
+      if (!this.isLive(slot) && main < compacted) continue;
+      // A read below the tombstone may see a folded revision, so it goes only now.
+      if (!this.isLive(slot) && main === compacted) cells.fill(0, at + 2, at + cellSize);
       const list = main <= compacted ? undefined : prunedOlder(this.older?.[slot], compacted);
       if (kept < slot) {
         keys[kept] = keys[slot]!;
@@ -286,7 +326,7 @@ export class KeyLeaf {
 
   private recount(): void {
     let live = 0;
-    for (let slot = 0; slot < this.size; slot++) if (this.cells[slot * cellSize + 3] !== 0) live++;
+    for (let slot = 0; slot < this.size; slot++) if (this.isLive(slot)) live++;
     this.live = live;
     this.bytes = this.sizeOf(0, this.size);
   }
@@ -294,7 +334,8 @@ export class KeyLeaf {
 
 /** `numbers`: cells, or older revisions. */
 function revisionIn(numbers: ArrayLike<number>, at: number): KeyRevision {
-  return { main: numbers[at]!, sub: numbers[at + 1]!, create: numbers[at + 2]!, version: numbers[at + 3]! };
+  const version = Math.max(numbers[at + 3]!, 0);
+  return { main: numbers[at]!, sub: numbers[at + 1]!, create: version === 0 ? 0 : numbers[at + 2]!, version };
 }
 
 /** Returns how many of the revisions in `list` have a main revision at or below `atMain`. */

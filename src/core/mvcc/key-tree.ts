@@ -11,8 +11,9 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { storeError } from "../../base/etcd/errors.js";
 import { KeyBranch, type Node } from "./key-branch.js";
-import { cellSize, KeyLeaf, leafKeysMax } from "./key-leaf.js";
+import { KeyLeaf, leafKeysMax } from "./key-leaf.js";
 
 const childrenMax = 64;
 
@@ -136,7 +137,7 @@ export class KeyTree {
     const leaf = node as KeyLeaf;
     let slot = 0;
     for (; ; slot++) {
-      if (leaf.cells[slot * cellSize + 3] === 0) continue;
+      if (!leaf.isLive(slot)) continue;
       if (rest === 0) break;
       rest--;
     }
@@ -247,6 +248,17 @@ export class KeyTree {
       this.root = (this.root as KeyBranch).children[0]!;
       this.height--;
     }
+  }
+}
+
+/** Stands in for a tree whose memory was freed. Whoever still reads it gets StoreError Stopped. */
+export class ClosedTree extends KeyTree {
+  override seek(): never {
+    throw storeError("Stopped");
+  }
+
+  override count(): never {
+    throw storeError("Stopped");
   }
 }
 

@@ -28,12 +28,6 @@ export class PairMeter implements PairSink {
   }
 }
 
-/** The account of the client in the memory budget (base/memory-budget.ts). */
-interface PartAccount {
-  chargePart(part: Uint8Array): void;
-  releasePart(part: Uint8Array): void;
-}
-
 export class LongAnswer extends LongMessage {
   readonly bytes: number;
   /** The parts before it are sent. */
@@ -44,13 +38,12 @@ export class LongAnswer extends LongMessage {
   /** Takes over `parts`. `closed` is called once. Errors: ResourceExhausted if the answer is longer than a gRPC message may be. */
   constructor(
     private readonly parts: AnswerPart[],
-    private readonly deps: { readonly account: PartAccount; readonly closed: () => void },
+    private readonly closed: () => void,
   ) {
     super();
     this.bytes = 0;
     for (const part of parts) this.bytes += part instanceof UnreadPairs ? part.bytes : part.length;
     if (this.bytes > limits.answerBytesMax) throw tooLong(this.bytes);
-    for (const part of parts) if (!(part instanceof UnreadPairs)) deps.account.chargePart(part);
   }
 
   next(): readonly Uint8Array[] {
@@ -62,7 +55,6 @@ export class LongAnswer extends LongMessage {
         return taken;
       }
       this.parts[this.position++] = emptyBytes;
-      this.deps.account.releasePart(part);
       taken.push(part);
       bytes += part.length;
     }
@@ -70,10 +62,8 @@ export class LongAnswer extends LongMessage {
   }
 
   close(): void {
-    for (const part of this.parts.slice(this.position))
-      if (!(part instanceof UnreadPairs)) this.deps.account.releasePart(part);
     this.position = this.parts.length;
-    this.deps.closed();
+    this.closed();
   }
 
   private read({ cursor, bytes, field }: UnreadPairs, bytesMax: number): readonly Uint8Array[] {

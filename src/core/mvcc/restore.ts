@@ -1,11 +1,13 @@
 /**
  * Fills the key index from the stored revisions at start. Revisions are stored in the order of their writes, so their
  * keys come in random order, and to find a random key in the tree is slow. So this sorts runs of revisions by key
- * (limits.restoreRunRevisions) and adds them in that order. Most keys then lie near the key before them.
+ * (limits.restoreRunRevisions, memoryShares.restoreRunBytes)
+ * and adds them in that order. Most keys then lie near the key before them.
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { finish, type Steps } from "../../base/steps.js";
 import type { RevisionSlice } from "./contract.js";
 import type { KeyIndex } from "./key-index.js";
@@ -21,17 +23,26 @@ const keysPerStep = 4_096;
 /** Main, sub, create, version, and the size of key and value. */
 const numbersOfRevision = 5;
 
+/** Memory of a revision in a run, beside the characters of its key: its numbers, its string, and its place in the sort. */
+const revisionBytes = 112;
+
 export class Restore {
   /** Main revision of the newest record so far. */
   newestMain: Revision = 0;
   private readonly head = new KeyValueHead();
   private readonly keys: string[] = [];
+  private runBytes = 0;
   /** Of each revision. The array is larger than needed. */
   private numbers = new Float64Array(firstRoomRevisions * numbersOfRevision);
 
   constructor(
     private readonly index: KeyIndex,
     private readonly leased: LeasedKeys,
+    /**
+     * A compaction whose revisions are still on disk. The last process had dropped them from its index, and may have filled their
+     * memory with other keys.
+     */
+    private readonly unfinished: Revision | undefined,
   ) {}
 
   /** Takes the next revisions, which must be in ascending order. */
@@ -77,7 +88,9 @@ export class Restore {
     numbers[at + 3] = version;
     numbers[at + 4] = sizeBytes;
     this.keys.push(key);
-    if (this.keys.length === limits.restoreRunRevisions) finish(this.moveToIndex());
+    this.runBytes += revisionBytes + key.length;
+    if (this.keys.length === limits.restoreRunRevisions || this.runBytes >= memoryShares.restoreRunBytes)
+      finish(this.moveToIndex());
   }
 
   private makeRoom(): void {
@@ -98,5 +111,10 @@ export class Restore {
       if ((order + 1) % keysPerStep === 0) yield;
     }
     keys.length = 0;
+    this.runBytes = 0;
+    const { unfinished } = this;
+    if (unfinished === undefined) return;
+    for (let from: string | undefined = ""; from !== undefined; yield)
+      from = index.prune(from, unfinished, keysPerStep);
   }
 }

@@ -106,7 +106,7 @@ export class MvccStore {
 
   /** Number of keys that exist now. */
   get keyCount(): number {
-    return this.index.count(allKeys, this.currentRevision);
+    return this.index.isClosed ? 0 : this.index.count(allKeys, this.currentRevision);
   }
 
   /** Errors: LeaseNotFound; with ignore_value or ignore_lease also KeyNotFound. */
@@ -228,10 +228,13 @@ export class MvccStore {
     return this.index.keeps(record, upTo);
   }
 
-  /** Adds stored records to a new store. The caller passes all records in ascending order, in one or more calls. */
-  restoreSlice(slice: RevisionSlice): void {
+  /**
+   * Adds stored records to a new store. The caller passes all records in ascending order, in one or more calls. `unfinished`: a durable
+   * compaction that has not freed all its records.
+   */
+  restoreSlice(slice: RevisionSlice, unfinished?: Revision): void {
     assert(this.currentRevision === 1, "only a new store is restored");
-    this.restore ??= new Restore(this.index, this.leased);
+    this.restore ??= new Restore(this.index, this.leased, unfinished);
     this.restore.take(slice);
   }
 

@@ -93,7 +93,8 @@ export class Transaction {
       value: request.ignoreValue && before !== undefined ? storedValue(before) : request.value,
       lease,
     };
-    log.append(main, sub, false, encodeKeyValue(pair, log));
+    if (request.ignoreValue) log.append(main, sub, false, encodeKeyValue(pair), previous);
+    else log.append(main, sub, false, encodeKeyValue(pair, log));
     leased.move(key, lease);
     this.operations++;
     this.source.counts.puts++;
@@ -201,7 +202,7 @@ export class Transaction {
     const main = this.baseRevision + 1;
     const sub = this.writes++;
     index.tombstone(key, main, sub);
-    log.append(main, sub, true, encodeTombstone(latin1ToBytes(key)));
+    log.append(main, sub, true, encodeTombstone(latin1ToBytes(key)), key);
     leased.move(key, 0n);
   }
 }

@@ -70,6 +70,8 @@ export interface PeerTransport {
   setPeers(peers: readonly Peer[]): void;
   /** Queues messages, each for `message.to`. Bounded (limits.peerQueue…): what does not fit is dropped and reported. */
   send(messages: readonly Message[]): void;
+  /** False while a message with entries for this member would be dropped for lack of a connection. True for the own id. */
+  carriesEntries(id: MemberId): boolean;
   /**
    * Streams `snapshot` beside the snapshot message; closes the snapshot at the end, whatever happens. Resolves with true if the peer works on it,
    * and never rejects. If the message has data, these are the id under which the peer keeps the snapshot (`NextStores`).

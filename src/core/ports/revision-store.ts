@@ -48,7 +48,7 @@ export interface BlockTaker {
 export interface RevisionStore extends RevisionLog, RevisionHistory {
   /** The applied position in the newest durable batch; index 0 for a new store. */
   readonly durableApplied: AppliedPosition;
-  /** Bytes appended or set that are not durable yet. Above limits.pendingRevisionBytesMax the driver stops applying. */
+  /** Bytes appended or set that are not durable yet. Above memoryShares.pendingRevisionBytesMax the driver stops applying. */
   readonly pendingBytes: number;
   /** Bytes on disk, and the part of them in live blocks and state records. */
   readonly sizeBytes: number;
@@ -67,7 +67,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
    */
   setState(key: string, value: Uint8Array | undefined): void;
   /** All state records whose key starts with `prefix`, in key order, durable or not. */
-  listState(prefix: string): readonly (readonly [key: string, value: Uint8Array])[];
+  listState(prefix: string): Iterable<readonly [key: string, value: Uint8Array]>;
   /** All state records in no order, with their values as latin1 strings. A million of them takes some milliseconds. */
   allState(): readonly (readonly [key: string, value: string])[];
 
@@ -119,4 +119,6 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   /** Gives a new database the large values of this store, without copying them. */
   shareBlocks(target: BlockTaker): Promise<void>;
   close(): Promise<void>;
+  /** After `close`: drops the state records from memory, because they may not fit beside those of a snapshot. */
+  freeState(): void;
 }

@@ -169,7 +169,8 @@ export class MemoryLog {
     this.handedOutIndex = Math.max(this.handedOutIndex, index);
   }
 
-  private memoryBytes(after: Index, last: Index): number {
+  /** As `dataBytes`, with the objects of entries that are not packed. */
+  memoryBytes(after: Index, last: Index): number {
     return this.dataBytes(after, last) + (last - after) * limits.unsyncedEntryOverheadBytes;
   }
 

@@ -7,6 +7,7 @@ import { concatBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import type { Logger } from "../../base/logger.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { ExtensionContext } from "../../server/extension.js";
 import { LogTimestamps } from "../../server/log/log-format.js";
@@ -52,7 +53,7 @@ export class AuditWriter {
   /** `line` ends with a newline. */
   write(line: string): void {
     const bytesMax = characterBytesMax * line.length;
-    if (this.waitingBytes + bytesMax > auditLimits.backlogBytesMax) {
+    if (this.waitingBytes + bytesMax > memoryShares.extensionBacklogBytesMax) {
       this.lose(1, new Error("the disk is too slow"));
       return;
     }

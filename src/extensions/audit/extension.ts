@@ -1,8 +1,10 @@
 /** The audit log: a line for each change and each refused call, and a search in them. */
 
+import { limits } from "../../base/limits.js";
 import { RecordsDefinition } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { generatedHeader } from "../../net/api/header.js";
+import { turnOf } from "../../net/api/long-work.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { choiceFlag, flag } from "../../server/flags/flag-spec.js";
@@ -10,7 +12,6 @@ import { auditedMethod, logEndedLeases } from "./audit.js";
 import { searchAuditLog } from "./audit-reader.js";
 import { auditMetrics, openAudit } from "./audit-writer.js";
 import { AuditedRequests } from "./audited-requests.js";
-import { auditLimits } from "./limits.js";
 
 export const audit: Extension = {
   flags: {
@@ -69,8 +70,7 @@ function auditSearch(member: Member, path: string): ServiceMethod {
     effect: "read",
     logged: "refusals",
     handle: async (request, _caller, call) => {
-      // The bytes that are read at once, their text, and the lines that were found.
-      call.reserve(4 * auditLimits.readBytes);
+      await turnOf(call, limits.listingBytes);
       const header = generatedHeader(member);
       if (path !== "") return { header, hasLog: true, ...(await searchAuditLog(path, request)) };
       return { header, hasLog: false, lines: [], next: "", missing: 0n, unclear: 0n };

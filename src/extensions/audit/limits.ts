@@ -3,8 +3,6 @@ const kib = 1024;
 const mib = 1024 * kib;
 
 export const auditLimits = {
-  /** Audit lines that wait for the disk: two seconds of the fastest writing, at 200 bytes for each line. */
-  backlogBytesMax: 16 * mib,
   /** Audit lines that one write takes: 0.2 ms to copy. */
   writeBytes: 256 * kib,
   /** Pause before the next write of audit lines, in ms. Each write costs 20 µs, and a crash loses the lines of this time. */

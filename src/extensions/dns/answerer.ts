@@ -21,7 +21,7 @@ interface DnsAnswererDeps {
 const ttlSecondsDefault = 300;
 
 export class DnsAnswerer {
-  private readonly records: Records;
+  readonly records: Records;
   private readonly leases: LeaseTimes;
   private readonly problems: ProblemReports;
   /** Only for UDP: a client with a connection asks less often, and its answers may be long. */

@@ -8,12 +8,14 @@ import { Worker } from "node:worker_threads";
 import type { LeaseId } from "../../base/brand.js";
 import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
+import { processMemory } from "../../base/process-memory.js";
 import { ownServer } from "../../core/auth/caller.js";
+import { clientMemory } from "../../http2/client-memory.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
-import type { FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
+import type { DnsWorkerData, FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
 import { dnsLimits } from "./limits.js";
 import { RecordFeed } from "./record-feed.js";
-import type { FeedMessage } from "./records.js";
+import { changeBytes, type FeedMessage } from "./records.js";
 import type { DnsSettings } from "./settings.js";
 
 export const dnsMetrics = { quorate_dns_answers_total: counter("Responses to DNS queries", ["code"]) };
@@ -28,8 +30,10 @@ export class DnsThread {
   private worker: Worker | undefined;
   private feed: RecordFeed | undefined;
   private stopped = false;
-  /** Changes that the thread has not applied yet. */
-  private waitingChanges = 0;
+  /** Of the changes that the thread has not applied yet. */
+  private waitingBytes = 0;
+  /** Of the thread's copy of the records. */
+  private recordBytes = 0;
   private hasRoom: () => void = () => {};
 
   private readonly metrics: MetricRegistry<typeof dnsMetrics>;
@@ -44,7 +48,7 @@ export class DnsThread {
   /** Resolves when the ports are open. Rejects with the socket's error if one cannot be opened. */
   async start(): Promise<void> {
     const worker = new Worker(join(dirname(import.meta.filename), "dns-worker.js"), {
-      workerData: this.config,
+      workerData: { ...this.config, containerBytes: processMemory.containerBytes } satisfies DnsWorkerData,
       resourceLimits: { maxOldGenerationSizeMb: dnsLimits.heapMibMax },
     });
     // The thread alone does not keep the process alive.
@@ -57,7 +61,7 @@ export class DnsThread {
     }
     worker.on("message", (message: FromDnsWorker) => this.receive(message));
     worker.once("error", (error) => this.restart(error));
-    this.waitingChanges = 0;
+    this.waitingBytes = 0;
     this.feed = new RecordFeed(this.config.prefix, { ...this.deps, send: (message) => this.send(message) });
     this.feed.run().catch(this.deps.fail);
     const { listen, zones } = this.config;
@@ -70,6 +74,8 @@ export class DnsThread {
     this.feed?.stop();
     this.hasRoom();
     await this.worker?.terminate();
+    processMemory.copiedBytes -= this.recordBytes;
+    this.recordBytes = 0;
   }
 
   private restart(error: unknown): void {
@@ -85,8 +91,10 @@ export class DnsThread {
   private receive(message: FromDnsWorker): void {
     switch (message.kind) {
       case "applied":
-        this.waitingChanges -= message.changes;
-        if (this.waitingChanges <= dnsLimits.changesWaitingMax) this.hasRoom();
+        processMemory.copiedBytes += message.recordBytes - this.recordBytes;
+        this.recordBytes = message.recordBytes;
+        this.waitingBytes -= message.bytes;
+        if (this.waitingBytes <= dnsLimits.waitingBytesMax) this.hasRoom();
         return;
       case "answered":
         for (const [code, count] of message.counts)
@@ -105,8 +113,11 @@ export class DnsThread {
 
   private send(message: FeedMessage): Promise<void> {
     this.post(message);
-    if (message.kind === "changes") this.waitingChanges += message.changes.length;
-    if (this.waitingChanges <= dnsLimits.changesWaitingMax || this.stopped) return Promise.resolve();
+    const bytes = message.kind === "changes" ? changeBytes(message.changes) : 0;
+    this.waitingBytes += bytes;
+    // Reading the records leaves dead buffers, and at a start no client causes a measurement.
+    clientMemory.note(bytes);
+    if (this.waitingBytes <= dnsLimits.waitingBytesMax || this.stopped) return Promise.resolve();
     return new Promise((resolve) => {
       this.hasRoom = resolve;
     });

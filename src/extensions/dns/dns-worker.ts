@@ -2,12 +2,15 @@
 import { parentPort, workerData } from "node:worker_threads";
 import type { LeaseId } from "../../base/brand.js";
 import { nodeClock } from "../../server/process/node-clock.js";
+import { threadCollector } from "../../server/process/thread-garbage.js";
 import { DnsAnswerer } from "./answerer.js";
 import { responseCodeOf } from "./message.js";
 import type { Problem } from "./problem-reports.js";
-import type { FeedMessage } from "./records.js";
+import { changeBytes, type FeedMessage } from "./records.js";
 import type { DnsSettings } from "./settings.js";
 import { type Answerer, listen } from "./sockets.js";
+
+export type DnsWorkerData = DnsSettings & { readonly containerBytes: number };
 
 export type ToDnsWorker =
   | FeedMessage
@@ -16,7 +19,7 @@ export type ToDnsWorker =
 export type FromDnsWorker =
   | { readonly kind: "listening" }
   | { readonly kind: "refused"; readonly error: object }
-  | { readonly kind: "applied"; readonly changes: number }
+  | { readonly kind: "applied"; readonly bytes: number; readonly recordBytes: number }
   /** Numbers of answers since the last such message, by response code. */
   | { readonly kind: "answered"; readonly counts: ReadonlyMap<number, number> }
   | { readonly kind: "problem"; readonly problem: Problem }
@@ -26,7 +29,7 @@ export type FromDnsWorker =
 const countEveryMs = 1_000;
 
 const port = parentPort!;
-const config = workerData as DnsSettings;
+const config = workerData as DnsWorkerData;
 const send = (message: FromDnsWorker): void => port.postMessage(message);
 const answerer = new DnsAnswerer(config, {
   clock: nodeClock,
@@ -34,13 +37,17 @@ const answerer = new DnsAnswerer(config, {
   askLeases: (leases) => send({ kind: "askLeases", leases }),
 });
 
+const collectIfDue = threadCollector(config.containerBytes, () => answerer.records.bytes);
+
 port.on("message", (message: ToDnsWorker) => {
   if (message.kind === "lease") {
     answerer.learnLease(message.lease, message.leftSeconds);
     return;
   }
   answerer.apply(message);
-  if (message.kind === "changes") send({ kind: "applied", changes: message.changes.length });
+  collectIfDue();
+  if (message.kind === "changes")
+    send({ kind: "applied", bytes: changeBytes(message.changes), recordBytes: answerer.records.bytes });
 });
 
 const answered = new Map<number, number>();

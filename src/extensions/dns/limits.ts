@@ -20,8 +20,10 @@ export const dnsLimits = {
   leasesKnownMax: 100_000,
   /** Leases that the DNS server asks the leader about in 100 ms. */
   leasesAskedMax: 20,
-  /** Changes of DNS records on their way to the thread that answers. Above this, the watch waits, and so does the first read. */
-  changesWaitingMax: 10_000,
+  /** Bytes of changes on their way to the thread that answers: 10,000 usual records. Above this, the watch and the first read wait. */
+  waitingBytesMax: 2 * mib,
+  /** What a change counts beside its key and value. */
+  changeBytes: 100,
   /** JavaScript heap of the thread that answers DNS, in MiB: about a million records. */
   heapMibMax: 512,
   /** Log lines about damaged DNS records in one minute. Then one line says how many more there were. */

@@ -1,7 +1,7 @@
 /** Answers one query from the records, with the same records in the same order as the etcd plugin of CoreDNS. */
 import type { Answer } from "dns-packet";
 import { dnsLimits } from "./limits.js";
-import { isWithin } from "./record-keys.js";
+import { isWithin, nameOfKey } from "./record-keys.js";
 import { type Found, findRecords, type Search, SearchBudget } from "./record-search.js";
 import type { RecordTable, StoredRecord } from "./record-table.js";
 
@@ -136,7 +136,7 @@ export class Lookup {
     for (const stored of found) {
       if (stored.record.kind === "name") return "damaged";
       if (!isAddress(stored)) continue;
-      const data = strippedName(stored.name, stored);
+      const data = strippedName(this.nameOf(stored), stored);
       const ttl = this.deps.ttlSeconds(stored);
       addresses.push(addressRecord(data, stored, ttl));
       if (!records.has(data)) records.set(data, { type: "NS", name, ttl, data });
@@ -149,6 +149,10 @@ export class Lookup {
     if (isWithin(zone, name)) return recordsOr(this.follow(name, "A", zone));
     const ipv6 = this.elsewhere(name, "AAAA", []).filter(({ type }) => type !== "CNAME");
     return [...this.elsewhere(name, "A", []), ...ipv6];
+  }
+
+  nameOf({ key }: StoredRecord): string {
+    return nameOfKey(this.options.prefix, key)!;
   }
 
   private followAlias(
@@ -204,7 +208,7 @@ class TargetCollector implements Located {
 
   /** `detail`: what distinguishes records with the same target. */
   add(stored: StoredRecord, detail: string, record: (target: string, ttl: number) => Answer): void {
-    const { record: service, name } = stored;
+    const { record: service } = stored;
     if (service.kind === "text") return;
     const ttl = this.ttlSeconds(stored);
     if (!isAddress(stored)) {
@@ -214,7 +218,7 @@ class TargetCollector implements Located {
       return;
     }
     // An address needs a name to point to: that of the record.
-    const target = strippedName(name, stored);
+    const target = strippedName(this.lookup.nameOf(stored), stored);
     if (this.isNew(`record ${target} ${detail}`)) this.records.push(record(target, ttl));
     if (this.isNew(`address ${target} ${service.host}`)) {
       this.addresses.push(addressRecord(target, stored, ttl));

@@ -3,9 +3,8 @@ import type { LeaseId } from "../../base/brand.js";
 import type { ServiceRecord } from "./service-record.js";
 
 export interface StoredRecord {
+  /** Can be written as a name (`nameOfKey`). */
   readonly key: string;
-  /** The name that belongs to the key. */
-  readonly name: string;
   readonly lease: LeaseId;
   readonly record: ServiceRecord;
 }
@@ -21,9 +20,18 @@ export type Entry = StoredRecord | BadRecord;
 /** Entries in a block after it was split; it has at most twice as many. Moving that many takes about a microsecond. */
 const blockEntries = 512;
 
+/** About its memory: its objects, its key, and its texts. */
+function bytesOf(entry: Entry | undefined): number {
+  if (entry === undefined) return 0;
+  const { host = "", text = "", group = "" } = "record" in entry ? entry.record : {};
+  return 165 + entry.key.length + host.length + text.length + group.length;
+}
+
 /** Sorted blocks of sorted entries, so that a change moves the entries of one block only. No block is empty. */
 export class RecordTable {
   private readonly blocks: Entry[][] = [];
+  /** About the memory of all entries. */
+  bytes = 0;
 
   get(key: string): Entry | undefined {
     const block = this.blocks[this.blockOf(key)];
@@ -34,12 +42,14 @@ export class RecordTable {
   set(entry: Entry): void {
     const index = this.blockOf(entry.key);
     const block = this.blocks[index];
+    this.bytes += bytesOf(entry);
     if (block === undefined) {
       this.blocks.push([entry]);
       return;
     }
     const at = positionIn(block, entry.key);
-    block.splice(at, block[at]?.key === entry.key ? 1 : 0, entry);
+    const [replaced] = block.splice(at, block[at]?.key === entry.key ? 1 : 0, entry);
+    this.bytes -= bytesOf(replaced);
     if (block.length > 2 * blockEntries) this.blocks.splice(index + 1, 0, block.splice(blockEntries));
   }
 
@@ -48,7 +58,7 @@ export class RecordTable {
     const block = this.blocks[index] ?? [];
     const at = positionIn(block, key);
     if (block[at]?.key !== key) return;
-    block.splice(at, 1);
+    this.bytes -= bytesOf(block.splice(at, 1)[0]);
     if (block.length === 0) this.blocks.splice(index, 1);
   }
 

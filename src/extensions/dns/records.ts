@@ -1,5 +1,6 @@
 /** The records of our zones, kept up to date by the messages of a `RecordFeed`. */
 import type { LeaseId } from "../../base/brand.js";
+import { dnsLimits } from "./limits.js";
 import type { LookupOptions } from "./lookup.js";
 import { keyOfName, nameOfKey } from "./record-keys.js";
 import { type Entry, RecordTable } from "./record-table.js";
@@ -12,6 +13,14 @@ export interface RecordChange {
   readonly value: string | undefined;
   /** 0: none. */
   readonly lease: LeaseId;
+}
+
+/** About the memory of these changes on their way to the thread. */
+export function changeBytes(changes: readonly RecordChange[]): number {
+  return changes.reduce(
+    (bytes, { key, value = "" }) => bytes + dnsLimits.changeBytes + key.length + value.length,
+    0,
+  );
 }
 
 /** First come "start", the present records and "loaded"; then each change. It may start again at any time. */
@@ -37,6 +46,11 @@ export class Records {
   /** Undefined until the records were loaded for the first time. */
   get table(): RecordTable | undefined {
     return this.current;
+  }
+
+  /** About their memory. */
+  get bytes(): number {
+    return (this.loading ?? this.current)?.bytes ?? 0;
   }
 
   apply(message: FeedMessage): void {
@@ -71,10 +85,10 @@ export class Records {
 
   private read({ key, value, lease }: RecordChange): Entry | undefined {
     if (value === undefined) return undefined;
-    const name = nameOfKey(this.options.prefix, key);
-    if (name === undefined) return { key, problem: "the key cannot be written as a name" };
+    if (nameOfKey(this.options.prefix, key) === undefined)
+      return { key, problem: "the key cannot be written as a name" };
     const record = parseServiceRecord(value);
-    return typeof record === "string" ? { key, problem: record } : { key, name, lease, record };
+    return typeof record === "string" ? { key, problem: record } : { key, lease, record };
   }
 
   private isInZone(key: string): boolean {

@@ -1,13 +1,13 @@
 /** The service quorate.v1.Keys: folders of keys with their sizes, and a search for names. */
 import { bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
 import { intervalOf, type KeySpan, oneKey, prefixSpan } from "../../base/key-interval.js";
+import { limits } from "../../base/limits.js";
 import { type KeyListEntry, KeyListOrder, type KeyListRequest, KeysDefinition } from "../../gen/quorate.js";
 import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { reading } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
-import { resultFor } from "../../net/api/long-work.js";
-import { heapCopiesBytes } from "../../net/api/request-memory.js";
+import { resultFor, turnOf } from "../../net/api/long-work.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension } from "../../server/extension.js";
 import * as listing from "./key-list.js";
@@ -41,10 +41,7 @@ function keyListMethod(member: Member): ServiceMethod {
     },
     handle: async (request, caller, call) => {
       const wanted = listingOf(request);
-      const { prefix, from, delimiter, contains } = request;
-      call.reserve(
-        wanted.limit * keyListLimits.entryBytes + heapCopiesBytes(prefix, from, delimiter, contains),
-      );
+      await turnOf(call, limits.listingBytes);
       const steps = listing.listKeys(member.keys.names(caller), wanted);
       const { entries, entryCount, total } = await resultFor(call, steps);
       return {

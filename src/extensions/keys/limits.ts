@@ -2,6 +2,4 @@
 export const keyListLimits = {
   /** Entries in one listing: as many as a person looks through. */
   entriesMax: 1_000,
-  /** What an entry is charged to the memory budget while its listing is made. */
-  entryBytes: 500,
 } as const;

@@ -8,12 +8,12 @@ import { anonymous, type Caller } from "../../core/auth/caller.js";
 import type { Member } from "../../member/contract.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
-import { memberRebootStore, readPairs, readWithoutWaiters } from "./member-store.js";
+import { memberRebootStore, readPairs } from "./member-store.js";
 import { changeStore, type RebootStore } from "./reboot-store.js";
-import { type Group, heldSinceMs, type Pair, readGroup } from "./rules/group.js";
+import { type Group, heldSinceMs, keysOf, type Pair, readGroup } from "./rules/group.js";
 import type { ClientIdentity } from "./rules/identity.js";
 import { isMemberMachine, quorumPrefix, type Voter } from "./rules/quorum.js";
-import { airlockFolder } from "./rules/semaphore.js";
+import { airlockFolder, airlockPrefix } from "./rules/semaphore.js";
 import { type Refusal, returnSlot, type Surroundings, takeSlot } from "./rules/slots.js";
 import type { RebootSettings } from "./settings.js";
 
@@ -84,7 +84,9 @@ export class FleetLock {
     const machines = readPairs(member, quorumPrefix, caller);
     return {
       nowMs: clock.nowMs(),
-      pairs: isMemberMachine(machine, voters, machines) ? readWithoutWaiters(member, caller) : machines,
+      pairs: isMemberMachine(machine, voters, machines)
+        ? readPairs(member, airlockPrefix, caller, keysOf.semaphores)
+        : machines,
       voters,
       heldForMs: (id) => this.ages.heldForMs(group, id, nowMs),
     };

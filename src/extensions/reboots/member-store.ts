@@ -1,16 +1,9 @@
 /** The reboot groups in a member's own store. Every read and write needs the permissions of the caller. */
 
-import {
-  bytesToLatin1,
-  concatBytes,
-  emptyBytes,
-  prefixEnd,
-  utf8Bytes,
-  utf8Text,
-  zeroByte,
-} from "../../base/bytes.js";
+import { emptyBytes, latin1ToBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
-import { prefixSpan } from "../../base/key-interval.js";
+import { intervalOf, prefixSpan } from "../../base/key-interval.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import { decodeKeyValue } from "../../core/mvcc/codec.js";
@@ -26,8 +19,9 @@ import type { Member } from "../../member/contract.js";
 import { deleteOp, putOp } from "../../net/api/lease-keys.js";
 import { isOverQuota, refuseForSpace } from "../../net/api/quota.js";
 import type { RebootStore } from "./reboot-store.js";
-import { type Pair, waitingFolder } from "./rules/group.js";
-import { airlockPrefix } from "./rules/semaphore.js";
+import { keysOf, type Pair } from "./rules/group.js";
+import { quorumPrefix } from "./rules/quorum.js";
+import { airlockPrefix, groupsPrefix, RebootDataError } from "./rules/semaphore.js";
 import type { Change } from "./rules/slots.js";
 
 /** `callerNow` is called for each step, because users may change between two. Errors of the store: StoreError. */
@@ -46,46 +40,45 @@ export function memberRebootStore(member: Member, callerNow: () => Caller): Rebo
   };
 }
 
-/** Lets `read` act as the member itself. Returns nothing while its store is being replaced. */
+/** Lets `read` act as the member itself. Returns nothing while its store is being replaced, or has too much below the prefix. */
 export function readOwn(read: (caller: Caller) => readonly Pair[]): readonly Pair[] {
   try {
     return read(ownServer);
   } catch (error) {
-    if (error instanceof StoreError) return [];
+    if (error instanceof StoreError || error instanceof RebootDataError) return [];
     throw error;
   }
 }
 
-/** Reads what this member has, without asking the others. */
-export function readPairs(member: Member, prefix: string, caller: Caller): readonly Pair[] {
-  const span = prefixSpan(utf8Bytes(prefix));
-  member.access.keys.checkRange(caller.identity, span);
-  return member.keys
-    .range({ ...wholeRange, ...span }, caller)
-    .kvs.map(decodeKeyValue)
-    .map(pairOf);
-}
-
-/** The semaphore, record and settings of a group, and the first waiting machine of the next one. */
-const pageKeys = 4;
-
-/** The same for all keys of airlock except those of waiting machines, which it skips without reading them. */
-export function readWithoutWaiters(member: Member, caller: Caller): readonly Pair[] {
-  const span = prefixSpan(utf8Bytes(airlockPrefix));
-  member.access.keys.checkRange(caller.identity, span);
-  const pairs: Pair[] = [];
-  for (let { key } = span; ; ) {
-    const page = member.keys.range({ ...wholeRange, ...span, key, limit: pageKeys }, caller).kvs;
-    for (const stored of page.map(decodeKeyValue)) {
-      const at = bytesToLatin1(stored.key).indexOf(`/${waitingFolder}`);
-      if (at < 0) pairs.push(pairOf(stored));
-      key =
-        at < 0
-          ? concatBytes([stored.key, zeroByte])
-          : prefixEnd(stored.key.subarray(0, at + 1 + waitingFolder.length));
-    }
-    if (page.length < pageKeys) return pairs;
+/**
+ * Reads what this member has, without asking the others. Clients may store anything below the prefix, so it reads only the `wanted` kinds
+ * of keys, and first takes their size from the index. Errors: StoreError; RebootDataError if they are too large.
+ */
+export function readPairs(
+  member: Member,
+  prefix: string,
+  caller: Caller,
+  wanted: RegExp = keysOf.everything,
+): readonly Pair[] {
+  member.access.keys.checkRange(caller.identity, prefixSpan(utf8Bytes(prefix)));
+  const { index, revision } = member.keys.names(caller);
+  const keys: string[] = [];
+  let bytesLeft = memoryShares.rebootGroupBytesMax;
+  for (const folder of prefix === airlockPrefix ? [groupsPrefix, quorumPrefix] : [prefix]) {
+    const interval = intervalOf(prefixSpan(utf8Bytes(folder)));
+    index.visitUse(interval, revision, Number.POSITIVE_INFINITY, (key, { exists, bytes }) => {
+      if (!exists || !wanted.test(key)) return;
+      bytesLeft -= bytes;
+      if (bytesLeft < 0)
+        throw new RebootDataError(`the values below ${prefix} are too large for reboot groups`);
+      keys.push(key);
+    });
   }
+  return keys.flatMap((key) =>
+    member.keys
+      .range({ ...wholeRange, key: latin1ToBytes(key), rangeEnd: emptyBytes }, caller)
+      .kvs.map((stored) => pairOf(decodeKeyValue(stored))),
+  );
 }
 
 function pairOf({ key, value, modRevision }: ReturnType<typeof decodeKeyValue>): Pair {

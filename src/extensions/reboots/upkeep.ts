@@ -5,7 +5,7 @@
  * - It writes down on which machine it runs, so that the lock keeps the store's quorum (extensions/reboots/rules/quorum.ts).
  * - It logs machines that did not come back.
  *
- * In a cluster without groups, it writes nothing.
+ * In a cluster without groups, it reads and writes nothing.
  */
 
 import { StoreError } from "../../base/etcd/errors.js";
@@ -13,11 +13,11 @@ import { formatId } from "../../member/ids.js";
 import { repeat } from "../../member/repeat.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 import { fleetLockCaller } from "./fleet-lock.js";
-import { memberRebootStore, readOwn, readWithoutWaiters } from "./member-store.js";
+import { memberRebootStore, readOwn, readPairs } from "./member-store.js";
 import { ConflictError, changeStore, type RebootStore } from "./reboot-store.js";
-import { type Group, heldSinceMs, type Pair, readGroup, readGroups } from "./rules/group.js";
+import { type Group, heldSinceMs, keysOf, type Pair, readGroup, readGroups } from "./rules/group.js";
 import { machineKey } from "./rules/quorum.js";
-import { airlockFolder, groupOfKey, RebootDataError } from "./rules/semaphore.js";
+import { airlockFolder, airlockPrefix, groupOfKey, RebootDataError } from "./rules/semaphore.js";
 import { ageText, changeSlots, overdueHolders } from "./rules/slots.js";
 import type { RebootSettings } from "./settings.js";
 
@@ -78,7 +78,7 @@ export class RebootUpkeep {
     const { member } = this.deps;
     const { revision } = member.header();
     if (this.stored?.revision === revision && this.stored.pairs.length > 0) return this.stored;
-    const pairs = readOwn((caller) => readWithoutWaiters(member, caller));
+    const pairs = readOwn((caller) => readPairs(member, airlockPrefix, caller, keysOf.withoutWaiters));
     this.stored = { revision, pairs, groups: readGroups(pairs).groups };
     return this.stored;
   }

@@ -2,9 +2,10 @@
  * Feeds the health detector (core/health/detector.ts) on the member's ticks, publishes its verdict, and transfers leadership off a
  * degraded leader. An idle, healthy member runs no timer and sends no message for this.
  */
+
 import { assert } from "../../base/assert.js";
 import type { Index, MemberId } from "../../base/brand.js";
-import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { HealthDetector, healthFigures, isSilent, type Symptoms } from "../../core/health/detector.js";
 import type { Vitals } from "../../core/health/vitals.js";
 import { noMember } from "../../core/raft/message.js";
@@ -147,8 +148,8 @@ export class HealthMonitor {
       syncMs: this.syncsMs.min(nowMs) ?? 0,
       writeAgeMs: this.writeAgeMs(nowMs),
       isNearBound:
-        2 * log.memory.unsyncedBytes > limits.unsyncedBytesMax ||
-        2 * core.state.records.pendingBytes > limits.pendingRevisionBytesMax,
+        2 * log.memory.unsyncedBytes > memoryShares.unsyncedBytesMax ||
+        2 * core.state.records.pendingBytes > memoryShares.pendingRevisionBytesMax,
       cpuWaitMs: this.cpu.waitsMs.median(nowMs) ?? 0,
       waitSteps: Math.max(applySteps, requests.longestWaitMs(nowMs) / this.stepMs),
       applied,

@@ -79,14 +79,6 @@ export class LeaseRouter implements Leases {
     );
   }
 
-  get count(): number {
-    return this.deps.core.state.leases.count;
-  }
-
-  keyCount(id: LeaseId): number {
-    return this.deps.core.state.leases.find(id)?.keyCount ?? 0;
-  }
-
   async list(): Promise<readonly LeaseId[]> {
     await this.deps.requests.applyAnnounced();
     return inSteps(listLeases(this.deps.core.state.leases, this.deps.clock.monotonicMs()));

@@ -28,6 +28,7 @@ import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";
 import { type Settings, stretched, type Timers } from "../settings.js";
+import { ProposalWindow } from "./proposal-window.js";
 import { RequestIds } from "./request-ids.js";
 import { Waiter, WaitTable } from "./waiters.js";
 
@@ -50,6 +51,8 @@ const announcedWaitMsMax = 1_000;
 class Proposal extends Request<ApplyResult> implements Measured {
   /** The term that the proposal is bound to (ProposedRequests); 0 while it waits to be proposed. */
   term: Term = 0;
+  /** Ticks since then in which other writes had to wait. */
+  ticksProposed = 0;
   /** False after the request was proposed twice: the first entry may still be on its way to a follower or to the disk. */
   ownsData = true;
 
@@ -75,8 +78,7 @@ export class MemberRequests implements Requests {
   private readonly reads = new WaitTable<void, Request<void>>();
   private readonly ids: RequestIds;
   private stopped = false;
-  /** Bytes of the encoded requests that are kept until their outcome is known. */
-  private bytesKept = 0;
+  private readonly window: ProposalWindow;
   /** Writes that ended without an answer from the log, and reads that no quorum confirmed in time. */
   readonly failures = { proposals: 0, reads: 0 };
 
@@ -87,6 +89,7 @@ export class MemberRequests implements Requests {
     },
   ) {
     this.ids = new RequestIds(options.memberId, deps.random);
+    this.window = new ProposalWindow((id, data) => deps.driver.push({ type: "propose", id, data }));
     deps.driver.on("answers", (effects) => this.observe(effects));
     deps.driver.onTick((nowMs) => this.expire(nowMs));
   }
@@ -158,11 +161,12 @@ export class MemberRequests implements Requests {
     // The primary of a standby has accepted its entries already.
     if (data.length > this.options.requestBytesMax && field !== RequestField.Standby)
       throw storeError("RequestTooLarge");
-    if (this.bytesKept + data.length > limits.uncommittedBytesMax) throw storeError("RequestTooManyRequests");
+    if (this.window.bytes + data.length > limits.waitingWriteBytesMax)
+      throw storeError("RequestTooManyRequests");
     const done = this.awaitProposal(field, data, caller);
-    this.bytesKept += data.length;
     caller.trace?.proposed(id);
-    this.deps.driver.push({ type: "propose", id, data });
+    this.window.add(id, data);
+    if (this.window.isSweepDue) this.deps.driver.schedule();
     return done;
   }
 
@@ -217,6 +221,11 @@ export class MemberRequests implements Requests {
     if (effects.applied.length + effects.refused.length > 0) this.answerProposals(effects);
     if (effects.termBegun !== undefined) this.proposeAgain(effects.termBegun);
     for (const ticket of effects.reads) this.reads.resolve(ticket, undefined);
+    if (this.window.isSweepDue) {
+      this.window.noteSweep();
+      this.withdraw(({ oneStepCall }) => oneStepCall?.cancelled === true);
+    }
+    this.window.refill();
   }
 
   /** Gives up the requests whose deadline has passed. */
@@ -231,6 +240,8 @@ export class MemberRequests implements Requests {
     if (expired.length + unconfirmed.length > 0)
       driver.push({ type: "abandon", ids: expired.map((ticket) => this.ids.of(ticket)), reads: unconfirmed });
     this.failures.reads += unconfirmed.length;
+    this.window.overdueBytes = this.window.isFull ? this.countOverdue() : 0;
+    this.window.refill();
   }
 
   /**
@@ -257,6 +268,7 @@ export class MemberRequests implements Requests {
       if (proposal !== undefined) this.release(proposal);
     }
     for (const ticket of reads) this.reads.reject(ticket, error);
+    this.window.refill();
   }
 
   /** Gives up all requests. What was proposed may still be applied by the other members. */
@@ -265,10 +277,21 @@ export class MemberRequests implements Requests {
     this.proposals.rejectAll(storeError("Stopped"));
   }
 
+  /** Counts a tick. Returns the bytes of the writes that have held up others for an election timeout. */
+  private countOverdue(): number {
+    let bytes = 0;
+    for (const [, proposal] of this.proposals.entries())
+      if (proposal.term > 0 && ++proposal.ticksProposed >= this.options.electionTicks)
+        bytes += proposal.data?.length ?? 0;
+    return bytes;
+  }
+
   private noteProposed({ ids, term }: ProposedRequests): void {
     for (const id of ids) {
       const proposal = this.proposals.get(this.ids.numberOf(id)!);
-      if (proposal !== undefined) proposal.term = term;
+      if (proposal === undefined) continue;
+      proposal.term = term;
+      proposal.ticksProposed = 0;
     }
   }
 
@@ -330,7 +353,7 @@ export class MemberRequests implements Requests {
   }
 
   private release({ data }: Proposal): void {
-    if (data !== undefined) this.bytesKept -= data.length;
+    if (data !== undefined) this.window.remove(data);
   }
 
   private failed(proposal: Proposal, nowMs: number): void {

@@ -1,5 +1,7 @@
 /** Makes the core of a member, and its raft, from what was loaded. */
+
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { draw48Bits } from "../../base/prng.js";
 import { type CoreDeps, MemberCore } from "../../core/member/core.js";
 import { RaftNode } from "../../core/raft/node.js";
@@ -11,7 +13,7 @@ export function makeCore(
   options: AssembleOptions & MemberIdentity,
   { store, random, logger, observer }: MemberPorts,
   { memoryLog, state }: Loaded,
-  { mayApply, awaited }: Pick<CoreDeps, "mayApply" | "awaited">,
+  asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries">,
 ): MemberCore {
   const { electionTicks } = options;
   const raft = new RaftNode({
@@ -27,10 +29,10 @@ export function makeCore(
     readOnlyOption: "safe",
     appendMessageBytesMax: limits.appendMessageBytesMax,
     committedBytesMax: limits.applyBatchBytesMax,
-    unsyncedBytesMax: limits.unsyncedBytesMax,
-    uncommittedBytesMax: limits.uncommittedBytesMax,
+    unsyncedBytesMax: memoryShares.unsyncedBytesMax,
+    uncommittedBytesMax: memoryShares.uncommittedBytesMax,
     inflightMessagesMax: limits.inflightMessagesMax,
-    inflightBytesMax: limits.inflightBytesMax,
+    inflightBytesMax: memoryShares.inflightBytesMax,
     bindForwardedProposals: true,
     quietNotices: true,
     earlyCommit: true,
@@ -52,8 +54,7 @@ export function makeCore(
       log: memoryLog,
       state,
       applyObserver: observer.apply,
-      mayApply,
-      awaited,
+      ...asked,
     },
   );
   return core;

@@ -7,6 +7,7 @@ import type { Sessions } from "../../core/auth/sessions.js";
 import { LeaseTable } from "../../core/lease/lease-table.js";
 import {
   decodeNumber,
+  finishedCompactionKey,
   ReplicatedState,
   revisionKey,
   scheduledCompactionKey,
@@ -33,8 +34,10 @@ export async function restoreState(
   const startedMs = clock.monotonicMs();
   let saidMs = startedMs;
   let count = 0;
+  const compactedRevision = decodeNumber(store.getState(scheduledCompactionKey), -1);
+  const isFinished = decodeNumber(store.getState(finishedCompactionKey), -1) >= compactedRevision;
   for await (const slice of store.heads()) {
-    mvcc.restoreSlice(slice);
+    mvcc.restoreSlice(slice, isFinished ? undefined : compactedRevision);
     count += slice.count;
     // The next slices may be there already.
     if (count % revisionsPerTurn < slice.count) await nextTurn();
@@ -47,7 +50,7 @@ export async function restoreState(
   await inSteps(
     mvcc.finishRestoreInSteps({
       revision: decodeNumber(store.getState(revisionKey), 1),
-      compactedRevision: decodeNumber(store.getState(scheduledCompactionKey), -1),
+      compactedRevision,
     }),
   );
   logger.info(caller, "restored the key index", {

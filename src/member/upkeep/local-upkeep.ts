@@ -5,7 +5,7 @@ import type { AlarmRecord } from "../../core/apply/alarms.js";
 import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
-import type { Hashed, PartContext } from "../context.js";
+import type { DataKind, Hashed, PartContext } from "../context.js";
 import type { Asker, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
 import type { Hashes } from "../corruption/hash.js";
 import type { MemberRequests } from "../requests/requests.js";
@@ -58,7 +58,14 @@ export class LocalUpkeep implements Upkeep {
   }
 
   shortage(bytes: number): string | undefined {
-    return this.deps.memoryShortage() ?? this.deps.headroom.shortage(bytes);
+    const { index, revision, compactedRevision } = this.deps.core.state.mvcc;
+    // Only a compaction above their revision frees deleted keys. With nothing left to delete, that revision needs one put.
+    const needsRevision = compactedRevision === revision && index.hasOnlyTombstones;
+    return (needsRevision ? undefined : this.memoryShortage("keys")) ?? this.deps.headroom.shortage(bytes);
+  }
+
+  memoryShortage(kind: DataKind): string | undefined {
+    return this.deps.memoryShortage(kind);
   }
 
   compactionFinished(): Promise<void> {

@@ -79,7 +79,7 @@ function campaignMethod(member: Member, options: LeaseOptions): ServiceMethod {
     ...entering,
     failsAsClient: true,
     handle: async ({ name, lease: given, value }, caller, call) => {
-      const lease = await leaseFor(member, given, options, { caller, call });
+      const lease = await leaseFor(member, given, options, caller);
       const key = candidateKey(name, lease);
       const entered = await enter(member, { key, value, lease }, caller);
       const { createRevision } = entered;
@@ -121,9 +121,9 @@ function proclaimMethod(member: Member, options: LeaseOptions): ServiceMethod {
     json: ["election/proclaim"],
     ...leading,
     failsAsClient: true,
-    handle: async ({ leader, value }, caller, call) => {
+    handle: async ({ leader, value }, caller) => {
       const { key, rev, lease: given } = requireLeaderKey(leader);
-      const lease = await leaseFor(member, given, options, { caller, call });
+      const lease = await leaseFor(member, given, options, caller);
       const revision = await proclaim(
         member,
         { key, createRevision: clampedNumber(rev), lease, value },

@@ -3,7 +3,7 @@
  * whether the server answers calls. It does not report whether the cluster has a leader; `/readyz` does. A learner refuses these
  * calls, as it refuses most others.
  *
- * A member whose cluster accepts no writes, because it follows another one or has handed over, is not serving. Nor is a member that
+ * A member whose cluster accepts no writes, because it follows another one or was demoted, is not serving. Nor is a member that
  * lags or is cut off, and knows a healthy one.
  */
 import type { Clock } from "../../core/ports/clock.js";
@@ -88,6 +88,7 @@ export function grpcHealthMethods(server: ServingStatus): readonly ServiceMethod
   };
   return [
     unary(HealthDefinition, "check", {
+      essential: true,
       ...row,
       handle: check,
     }),

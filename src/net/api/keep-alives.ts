@@ -10,7 +10,8 @@ import type { LeaseId } from "../../base/brand.js";
 import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import type { LaterListener } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
-import { type MemoryAccount, MemoryUse } from "../../base/memory-budget.js";
+import type { MemoryAccount } from "../../base/memory-budget.js";
+import { Pressure } from "../../base/memory-gauge.js";
 import { ProtoWriter } from "../../base/protowire.js";
 import { decodeLeaseId, encodeLeaseId } from "../../core/apply/lease-requests.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -23,9 +24,6 @@ import type { Admit, BidiService } from "./service.js";
 
 type Renewing = Pick<Member, "header" | "leases">;
 
-/** What a renewal is charged to the memory budget while it waits for the leader: mostly promises. */
-const renewalBytes = 2_048;
-
 export function keepAliveMethod(
   member: Renewing,
   needs: CallRow<LeaseId>["needs"] & { readonly voter: boolean },
@@ -35,6 +33,7 @@ export function keepAliveMethod(
     path: "/etcdserverpb.Lease/LeaseKeepAlive",
     json: ["lease/keepalive"],
     needs,
+    essential: true,
     limited: false, // A refused renewal would end the lease.
     effect: "read",
     logged: "refusals",
@@ -54,8 +53,6 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
   /** Undefined until it is known, and after a failure. */
   outcome: KeptSeconds | "gone" | undefined;
   failure: { readonly error: unknown } | undefined;
-  /** Set while the renewal waits for the leader, and is charged. */
-  account: MemoryAccount | undefined;
 
   constructor(
     private readonly stream: KeepAlives,
@@ -65,13 +62,11 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
 
   resolve(outcome: KeptSeconds | "gone"): void {
     this.outcome = outcome;
-    this.account?.release(MemoryUse.Requests, renewalBytes);
     this.stream.send();
   }
 
   reject(error: unknown): void {
     this.failure = { error };
-    this.account?.release(MemoryUse.Requests, renewalBytes);
     this.stream.send();
   }
 }
@@ -119,10 +114,9 @@ class KeepAlives implements RequestTaker<LeaseId> {
     this.count++;
     this.member.leases.renew(id, caller).settle(answer);
     if (answer.outcome === undefined && answer.failure === undefined) {
-      answer.account = this.account;
-      this.account.charge(MemoryUse.Requests, renewalBytes);
+      this.account.note(limits.turnBytesMin);
       // A refusal would end the lease. So the stream continues, one request at a time.
-      if (!this.account.admits(renewalBytes)) return this.fewerThan(1);
+      if (this.account.pressure >= Pressure.Full) return this.fewerThan(1);
     }
     const { keepAlivesPerStreamMax } = limits;
     return this.count < keepAlivesPerStreamMax ? undefined : this.fewerThan(keepAlivesPerStreamMax);

@@ -4,9 +4,11 @@ import { concatBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import { MemoryUse, Reservation } from "../../base/memory-budget.js";
+import { MemoryUse, Tally } from "../../base/memory-budget.js";
+import { nextShare } from "../../base/next-turn.js";
 import { finish } from "../../base/steps.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
+import { LongEvents } from "../../core/mvcc/watch/long-events.js";
 import { type Watch, watchMemoryBytes } from "../../core/mvcc/watch/watch.js";
 import type { WatchOutlet, WatchStream } from "../../core/mvcc/watch/watch-stream.js";
 import { WatchResponse } from "../../gen/etcdserver.js";
@@ -14,7 +16,7 @@ import type { Event } from "../../gen/kv.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 
-/** Events of one range. They cover whole revisions, up to `revision`. */
+/** Events of one range. With them, all up to `revision` have come. A very large revision comes in several batches. */
 export interface KeyEvents {
   readonly events: readonly Event[];
   readonly revision: Revision;
@@ -25,9 +27,8 @@ const eventBytes = 500;
 
 export class KeyEventReader implements WatchOutlet, Disposable {
   private readonly stream: WatchStream;
-  private readonly waiting: KeyEvents[] = [];
-  private readonly watches: Reservation;
-  private readonly backlog: Reservation;
+  private readonly waiting: (KeyEvents | { readonly long: LongEvents; readonly revision: Revision })[] = [];
+  private readonly watches: Tally;
   private backlogBytes = 0;
   private failure: Error | undefined;
   private wake: () => void = () => {};
@@ -39,12 +40,11 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     from: Revision,
     call: Pick<CallContext, "onCancel" | "account">,
   ) {
-    this.backlog = new Reservation(call.account, MemoryUse.Answers);
-    this.watches = new Reservation(call.account, MemoryUse.Watches);
+    this.watches = new Tally(call.account, MemoryUse.Watches);
     // The caller keeps copies of the keys too.
     const bytes = spans.reduce((sum, span) => sum + 2 * watchMemoryBytes(span), 0);
     this.stream = member.keys.watch(this);
-    this.watches.force(bytes);
+    this.watches.set(bytes);
     for (const span of spans) {
       const made = this.stream.create({ ...span, startRevision: from, watchId: 0, options: 0 });
       if (typeof made === "string") this.fail(storeError("RequestTooManyRequests"));
@@ -56,11 +56,20 @@ export class KeyEventReader implements WatchOutlet, Disposable {
   async next(): Promise<KeyEvents> {
     while (true) {
       if (this.failure !== undefined) throw this.failure;
-      const first = this.waiting.shift();
+      const [first] = this.waiting;
+      if (first !== undefined && "long" in first) {
+        await nextShare();
+        const events = decoded(first.long.next());
+        const { isDone } = first.long;
+        if (isDone) first.long.close();
+        if (isDone) this.waiting.shift();
+        if (events.length > 0) return { events, revision: isDone ? first.revision : first.revision - 1 };
+        continue;
+      }
+      this.waiting.shift();
       if (first !== undefined) return first;
       // The caller is done with all batches.
       this.backlogBytes = 0;
-      this.backlog.release();
       if (this.stream.behind) this.stream.resume();
       await new Promise<void>((resolve) => {
         this.wake = resolve;
@@ -68,11 +77,15 @@ export class KeyEventReader implements WatchOutlet, Disposable {
     }
   }
 
-  events(_watch: Watch, encoded: EncodedEvents, revision: Revision): boolean {
-    const { events } = WatchResponse.decode(concatBytes(encoded.parts));
+  events(_watch: Watch, encoded: EncodedEvents | LongEvents, revision: Revision): boolean {
+    if (encoded instanceof LongEvents) {
+      this.waiting.push({ long: encoded, revision });
+      this.wake();
+      return false;
+    }
+    const events = decoded(encoded);
     this.waiting.push({ events, revision });
     this.backlogBytes += encoded.bytes + events.length * eventBytes;
-    this.backlog.force(this.backlogBytes);
     this.wake();
     return this.backlogBytes < limits.keyEventsWaitingBytesMax;
   }
@@ -88,12 +101,16 @@ export class KeyEventReader implements WatchOutlet, Disposable {
 
   [Symbol.dispose](): void {
     finish(this.stream.close());
-    this.watches.release();
-    this.backlog.release();
+    this.watches.set(0);
+    for (const each of this.waiting) if ("long" in each) each.long.close();
   }
 
   private fail(reason: Error): void {
     this.failure ??= reason;
     this.wake();
   }
+}
+
+function decoded({ parts }: EncodedEvents): readonly Event[] {
+  return WatchResponse.decode(concatBytes(parts)).events;
 }

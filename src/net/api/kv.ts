@@ -45,7 +45,8 @@ import type {
 } from "../../core/mvcc/requests.js";
 import type { TxnResult } from "../../core/mvcc/results.js";
 import { isLongResult, TxnReading } from "../../core/mvcc/txn-reading.js";
-import type { Answered } from "../../http2/rpc.js";
+import type { Answered, CallContext } from "../../http2/rpc.js";
+import { cancelledStatus } from "../../http2/served-call.js";
 import type { Member } from "../../member/contract.js";
 import { changing, type NamedKeys, reading } from "./call-row.js";
 import { isOverQuota, refuseForSpace } from "./quota.js";
@@ -60,8 +61,8 @@ import {
 } from "./range.js";
 import { ReadTimes, type ReadTimesDeps } from "./read-times.js";
 import { keepBytes, type Received } from "./received.js";
-import { opsCounter, sayApplied, storedBytes, txnMemoryBytes } from "./request-memory.js";
 import type { ServiceMethod, UnaryService } from "./service.js";
+import { checkTxnBytes, opsCounter, putBytes, txnBytes } from "./write-size.js";
 
 export interface KvOptions {
   /** --max-txn-ops */
@@ -136,7 +137,7 @@ function answerRange(
   by: RangeBy,
   times: ReadTimes,
 ): Encoded | Promise<Answered<Encoded>> {
-  if (request.countOnly || (isShort(request) && !by.call.account.budget.isCongested)) {
+  if (request.countOnly || (isShort(request) && !by.call.account.isCongested)) {
     const result = times.atOnce("Range", () => member.keys.range(request, by.caller));
     return encodeRangeResponse(member.header(result.revision), result);
   }
@@ -146,6 +147,7 @@ function answerRange(
 function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> {
   const encode = ({ put }: ResultOf<typeof RequestField.Put>): Encoded =>
     encodePutResponse(member.header(put.revision), put);
+  const keep = copier(decodePutRequest);
   return {
     kind: "unary",
     path: "/etcdserverpb.KV/Put",
@@ -158,16 +160,30 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
     effect: "write",
     logged: "changes of keys",
     // The log keeps a copy of the bytes.
-    keep: copier(decodePutRequest),
+    keep,
     decode: keepBytes(decodePutRequest),
     checkShape: ({ message }) => checkPut(message),
     encode: passThrough,
-    handle: ({ message, body }, caller, call) => {
-      if (isOverQuota(member, body)) return refuseForSpace(member, caller);
-      if (message.prevKv || message.ignoreValue) call.reserve(storedBytes(member, message.key));
-      return member.requests.propose(RequestField.Put, body, caller).map(encode);
+    handle: (received, caller, call) => {
+      if (isOverQuota(member, received.body)) return refuseForSpace(member, caller);
+      const bytes = putBytes(member, received.message);
+      const turn = bytes > limits.answerShortBytesMax ? call.turn(bytes) : undefined;
+      if (turn === undefined)
+        return member.requests.propose(RequestField.Put, received.body, caller).map(encode);
+      const { body } = keep(received);
+      return afterTurn(turn, call, () => member.requests.propose(RequestField.Put, body, caller).map(encode));
     },
   };
+}
+
+async function afterTurn<Result>(
+  turn: Promise<void>,
+  call: CallContext,
+  work: () => Result,
+): Promise<Awaited<Result>> {
+  await turn;
+  if (call.cancelled) throw cancelledStatus();
+  return await work();
 }
 
 function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeRequest>, Encoded> {
@@ -175,6 +191,7 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
     kind: "unary",
     path: "/etcdserverpb.KV/DeleteRange",
     json: ["kv/deleterange"],
+    essential: true,
     needs: {
       voter: true,
       caller: ({ message }, identity, { keys }) => keys.checkDeleteRange(identity, message),
@@ -198,7 +215,7 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
 }
 
 /**
- * Returns the error for a transaction that is nested too deeply or has too many operations, by the flag or for the memory budget. If it were thrown here, the client
+ * Returns the error for a transaction that is nested too deeply or has too many operations, by the flag or for memory. If it were thrown here, the client
  * would get the status for malformed bytes and not etcd's.
  */
 function decodeTxn(bytes: Uint8Array, { txnOpsMax }: KvOptions): TxnRequest | StoreError {
@@ -241,6 +258,29 @@ function txnMethod(
 ): UnaryService<Received<TxnRequest | StoreError>, Encoded> {
   const decode = (bytes: Uint8Array): TxnRequest | StoreError => decodeTxn(bytes, options);
   const keep = copier(decode);
+  const run: UnaryService<Received<TxnRequest | StoreError>, Encoded>["handle"] = (
+    received,
+    caller,
+    call,
+    renew,
+  ) => {
+    const { body } = received;
+    const message = decodedTxn(received.message);
+    if (isTxnReadOnly(message)) {
+      // It may be read after this call.
+      const kept = keep(received);
+      const renewed = (): Caller => renew(kept, caller, call);
+      return readOnlyTxn(member, decodedTxn(kept.message), { caller, call, renewed }, times);
+    }
+    if (isOverQuota(member, body) && isTxnAdding(message)) return refuseForSpace(member, caller);
+    return member.requests
+      .propose(RequestField.Txn, body, caller)
+      .map(({ txn }) =>
+        isLongResult(txn)
+          ? lateAnswer(new TxnReading(txn), member.header(txn.revision), call)
+          : encodeTxn(member, txn),
+      );
+  };
   return {
     kind: "unary",
     path: "/etcdserverpb.KV/Txn",
@@ -261,23 +301,16 @@ function txnMethod(
     check: ({ message }) => checkTxnWrites(decodedTxn(message)),
     encode: passThrough,
     handle: (received, caller, call, renew) => {
-      const { body } = received;
-      const message = decodedTxn(received.message);
-      call.reserve(txnMemoryBytes(member, message));
-      if (isTxnReadOnly(message)) {
-        // It may be read after this call.
-        const kept = keep(received);
-        const renewed = (): Caller => renew(kept, caller, call);
-        return readOnlyTxn(member, decodedTxn(kept.message), { caller, call, renewed }, times);
-      }
-      if (isOverQuota(member, body) && isTxnAdding(message)) return refuseForSpace(member, caller);
-      return member.requests
-        .propose(RequestField.Txn, body, caller)
-        .map(({ txn }) =>
-          isLongResult(txn)
-            ? lateAnswer(new TxnReading(txn), member.header(txn.revision), call).catch(sayApplied)
-            : encodeTxn(member, txn),
-        );
+      const bytes = txnBytes(member, decodedTxn(received.message));
+      checkTxnBytes(bytes);
+      call.account.note(bytes);
+      const isLarge =
+        bytes > (call.account.isCongested ? limits.answerShortBytesMax : limits.listingBytes / 4);
+      const turn = isLarge ? call.turn(bytes) : undefined;
+      if (turn === undefined) return run(received, caller, call, renew);
+      // Only the bytes wait, which take far less than the decoded operations.
+      const body = copyBytes(received.body);
+      return afterTurn(turn, call, () => run({ body, message: decode(body) }, caller, call, renew));
     },
   };
 }
@@ -316,6 +349,7 @@ function compactMethod(member: Member): UnaryService<Received<CompactionRequest>
     kind: "unary",
     path: "/etcdserverpb.KV/Compact",
     json: ["kv/compaction"],
+    essential: true,
     needs: { voter: true, caller: "admin" },
     effect: "write",
     logged: "each",

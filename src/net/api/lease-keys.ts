@@ -34,7 +34,7 @@ import type { CallContext } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { type CallRow, changing } from "./call-row.js";
 import { KeyEventReader } from "./key-events.js";
-import { type Asker, grantLease, type LeaseOptions } from "./lease.js";
+import { grantLease, type LeaseOptions } from "./lease.js";
 import { isOverQuota, refuseForSpace } from "./quota.js";
 
 /** Time to live of a lease that is granted because the client sent none; the same as in etcd. */
@@ -76,11 +76,11 @@ export async function leaseFor(
   member: Member,
   lease: LeaseId,
   options: LeaseOptions,
-  asker: Asker,
+  caller: Caller,
 ): Promise<LeaseId> {
   if (lease !== 0n) return lease;
   const wanted = { id: 0n, ttlSeconds: ownLeaseTtlSeconds };
-  return (await grantLease(member, wanted, options, asker)).id;
+  return (await grantLease(member, wanted, options, caller)).id;
 }
 
 /** Runs `met` if `key` was created at `createRevision` (0: if it does not exist), else `unmet`, in one transaction. */

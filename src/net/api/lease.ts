@@ -19,11 +19,11 @@ import {
   LeaseTimeToLiveResponse,
 } from "../../gen/etcdserver.js";
 import { generatedCodec } from "../../http2/generated-codec.js";
-import type { CallContext } from "../../http2/rpc.js";
 import type { Access, Member } from "../../member/contract.js";
 import { generatedHeader } from "./header.js";
 import { keepAliveMethod } from "./keep-alives.js";
-import { isOverQuota, refuseForSpace } from "./quota.js";
+import { turnOf } from "./long-work.js";
+import { isOverQuota, refuseForSpace, refuseWithoutMemory } from "./quota.js";
 import { type ServiceMethod, type UnaryService, unary } from "./service.js";
 
 export interface LeaseOptions {
@@ -41,30 +41,23 @@ export function leaseMethods(member: Member, options: LeaseOptions): readonly Se
   ];
 }
 
-export interface Asker {
-  readonly caller: Caller;
-  readonly call: Pick<CallContext, "account">;
-}
-
 export interface GrantedLease {
   readonly id: LeaseId;
   readonly ttlSeconds: number;
 }
 
-/** Errors: LeaseTTLTooLarge, LeaseExist, NoSpace, that of the memory budget, and those of `propose`. */
+/** Errors: LeaseTTLTooLarge, LeaseExist, NoSpace, and those of `propose`. */
 export async function grantLease(
   member: Member,
   wanted: { readonly id: LeaseId; readonly ttlSeconds: number },
   options: LeaseOptions,
-  { caller, call }: Asker,
+  caller: Caller,
 ): Promise<GrantedLease> {
   // The minimum is applied before the log, so that members with different flags hold the same leases.
   const ttlSeconds = Math.max(wanted.ttlSeconds, options.ttlSecondsMin);
   const body = encodeLeaseGrant({ id: wanted.id === 0n ? randomLeaseId() : wanted.id, ttlSeconds });
   if (isOverQuota(member, body)) await refuseForSpace(member, caller);
-  return call.account.store(limits.leaseBytes, () =>
-    member.requests.propose(RequestField.LeaseGrant, body, caller),
-  );
+  return member.requests.propose(RequestField.LeaseGrant, body, caller);
 }
 
 /** Returns a random positive id of up to 63 bits. */
@@ -82,8 +75,9 @@ function grantMethod(member: Member, options: LeaseOptions): ServiceMethod {
     effect: "write",
     logged: "each",
     handle: async ({ ID, TTL }, caller, call) => {
+      refuseWithoutMemory(member, call);
       const wanted = { id: ID, ttlSeconds: clampedNumber(TTL) };
-      const lease = await grantLease(member, wanted, options, { caller, call });
+      const lease = await grantLease(member, wanted, options, caller);
       return { header: generatedHeader(member), ID: lease.id, TTL: BigInt(lease.ttlSeconds), error: "" };
     },
   });
@@ -97,6 +91,7 @@ function checkWrite(lease: LeaseId, identity: Identity, { auth, keys }: Access):
 function revokeMethod(member: Member): ServiceMethod {
   return unary(LeaseDefinition, "leaseRevoke", {
     json: ["lease/revoke", "kv/lease/revoke"],
+    essential: true,
     needs: { voter: true, caller: ({ ID }, identity, access) => checkWrite(ID, identity, access) },
     effect: "write",
     logged: "each",
@@ -120,14 +115,13 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     decode: generatedCodec(LeaseTimeToLiveRequest, LeaseTimeToLiveResponse).decode,
     encode: (parts) => parts,
     handle: async ({ ID, keys }, caller, call) => {
-      if (keys) call.reserve(member.leases.keyCount(ID) * listedKeyBytes);
+      if (keys) await turnOf(call, limits.listingBytes);
       const times = await member.leases.times(ID, { keys }, caller);
       const header = generatedHeader(member);
       const [TTL, grantedTTL] =
         times === "gone" ? [-1n, 0n] : [BigInt(times.remainingSeconds), BigInt(times.grantedSeconds)];
       const head = LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] }).finish();
       const attached = times === "gone" ? [] : times.keys;
-      call.reserve(attached.reduce((sum, key) => sum + 2 * key.length, 0));
       const list = await encodeList(attached, (writer, keys) => {
         // Only the leader surely knows all keys of a lease, so their names are checked here and not before.
         member.access.keys.checkKeysRead(
@@ -140,10 +134,6 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     },
   };
 }
-
-/** Memory of a key and of a lease id while their list is sorted and encoded, beside the bytes of the key. */
-const listedKeyBytes = 140;
-const listedLeaseBytes = 64;
 
 /** Encodes a list of an answer in steps: it may have a million items. */
 async function encodeList<Item>(
@@ -177,7 +167,7 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
     encode: (parts) => parts,
     handle: async (_request, _caller, call) => {
       const header = headerBytes(member.header());
-      call.reserve(member.leases.count * listedLeaseBytes);
+      await turnOf(call, limits.listingBytes);
       const leases = await member.leases.list();
       const list = await encodeList(leases, (writer, ids) => {
         for (const id of ids) writer.bytesFieldAlways(2, encodeLeaseId(id));

@@ -33,7 +33,7 @@ function lockMethod(member: Member, options: LeaseOptions): ServiceMethod {
     ...entering,
     failsAsClient: true,
     handle: async ({ name, lease: given }, caller, call) => {
-      const lease = await leaseFor(member, given, options, { caller, call });
+      const lease = await leaseFor(member, given, options, caller);
       const key = candidateKey(name, lease);
       const entered = await enter(member, { key, value: emptyBytes, lease }, caller);
       const own = { key, createRevision: entered.createRevision };

@@ -1,14 +1,27 @@
 /** Work for a client that takes many steps. Other requests continue between them, and the work ends when the client has gone. */
+import { limits } from "../../base/limits.js";
 import { nextShare } from "../../base/next-turn.js";
 import type { Steps } from "../../base/steps.js";
-import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
+import type { CallContext } from "../../http2/rpc.js";
+import { cancelledStatus } from "../../http2/served-call.js";
 
-type Wanted = Pick<CallContext, "cancelled">;
+export type Wanted = Pick<CallContext, "cancelled" | "account" | "turn">;
 
-/** Lets other work run. Throws RpcStatus Canceled if the call is over, because nobody needs the rest of the answer. */
-export async function nextTurnOf(call: Wanted): Promise<void> {
+/**
+ * Lets other work run, and during congestion waits for the call's turn. `heldBytes`: what the work keeps between its steps. Throws RpcStatus
+ * Canceled if the call is over, because nobody needs the rest of the answer.
+ */
+export async function nextTurnOf(call: Wanted, heldBytes = 0): Promise<void> {
   await nextShare();
-  if (call.cancelled) throw new RpcStatus(StatusCode.Canceled, "context canceled");
+  call.account.note(limits.answerStepBytes);
+  await turnOf(call, call.account.isCongested ? heldBytes + limits.answerStepBytes : 0);
+}
+
+/** Waits until there is room for `bytes` beside the other large work, or none runs. Errors: as of `nextTurnOf`. */
+export async function turnOf(call: Wanted, bytes: number): Promise<void> {
+  const turn = bytes > 0 ? call.turn(bytes) : undefined;
+  if (turn !== undefined) await turn;
+  if (call.cancelled) throw cancelledStatus();
 }
 
 /** Runs all steps. `first`: the result of the first one, if it has run. Errors: as of `nextTurnOf`, and those of the steps. */

@@ -32,6 +32,7 @@ interface MaintenanceOptions {
 export function maintenanceMethods(member: Member, options: MaintenanceOptions): readonly ServiceMethod[] {
   return [
     unary(MaintenanceDefinition, "status", {
+      essential: true,
       json: ["maintenance/status"],
       needs: { voter: false, caller: "name" },
       effect: "read",
@@ -145,6 +146,7 @@ function hashMethods(member: Member): readonly ServiceMethod[] {
 
 function alarmMethod(member: Member): ServiceMethod {
   return unary(MaintenanceDefinition, "alarm", {
+    essential: true,
     json: ["maintenance/alarm"],
     needs: {
       voter: true,

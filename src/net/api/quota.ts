@@ -15,6 +15,7 @@ import { StoreError, storeError } from "../../base/etcd/errors.js";
 import type { Later } from "../../base/later.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
+import type { CallContext } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { raiseAlarm } from "../../member/upkeep/alarm-request.js";
 import { errorText } from "./error-table.js";
@@ -35,13 +36,35 @@ export function isOverQuota(member: Member, request: Uint8Array): boolean {
  */
 export function refuseForSpace(member: Member, caller: Caller): Later<never> {
   const shortage = member.upkeep.shortage(0);
-  if (shortage !== undefined) {
-    const text = `${errorText("NoSpace")}: ${shortage}`;
-    throw new StoreError({ code: "Other", status: "ResourceExhausted", text });
-  }
+  if (shortage !== undefined) throw shortageError(shortage);
   if (member.upkeep.alarms().some(({ alarm }) => alarm === "NOSPACE")) throw storeError("NoSpace");
   const alarm = raiseAlarm({ memberId: member.memberId, alarm: "NOSPACE" });
   return member.requests.propose(RequestField.Alarm, alarm, caller).map(() => {
     throw storeError("NoSpace");
+  });
+}
+
+/** By the account of a connection: the bytes of the records that it has added since their memory became short. */
+const lateRecordBytes = new WeakMap<object, number>();
+/** A hundred leases. */
+const lateRecordBytesMax = 100 * overheadBytes;
+
+/** For a lease, a user or a role. The connection that keeps adding them is refused before the others. */
+export function refuseWithoutMemory(member: Member, { account }: CallContext, requestBytes = 0): void {
+  if (member.upkeep.memoryShortage("manyRecords") === undefined) {
+    lateRecordBytes.delete(account);
+    return;
+  }
+  const bytes = (lateRecordBytes.get(account) ?? 0) + requestBytes + overheadBytes;
+  const shortage = member.upkeep.memoryShortage(bytes > lateRecordBytesMax ? "manyRecords" : "records");
+  if (shortage !== undefined) throw shortageError(shortage);
+  lateRecordBytes.set(account, bytes);
+}
+
+function shortageError(shortage: string): StoreError {
+  return new StoreError({
+    code: "Other",
+    status: "ResourceExhausted",
+    text: `${errorText("NoSpace")}: ${shortage}`,
   });
 }

@@ -1,14 +1,14 @@
 /**
  * Reads of long ranges: in slices at one revision, with other work in between. An answer that is too long for memory is read
- * twice (mvcc/long-answer.ts), and so is every long answer while the memory budget is congested. The list of a sorted range is charged
- * to the budget until the answer is sent.
+ * twice (mvcc/long-answer.ts), and so is every long answer when congestion leaves no spare memory. The list of a sorted range
+ * counts in the account of its connection until the answer is sent.
  */
 
 import { assert } from "../../base/assert.js";
 import { partsBytes } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
-import { MemoryUse, Reservation } from "../../base/memory-budget.js";
+import { MemoryUse, Tally } from "../../base/memory-budget.js";
 import { inParts } from "../../base/next-turn.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
 import type { Steps } from "../../base/steps.js";
@@ -31,26 +31,19 @@ import type { RangeRequest } from "../../core/mvcc/requests.js";
 import type { DeleteRangeResult, TxnResult } from "../../core/mvcc/results.js";
 import { TxnReading } from "../../core/mvcc/txn-reading.js";
 import { type AnswerPart, UnreadPairs } from "../../core/mvcc/unread-pairs.js";
-import {
-  type Answered,
-  type CallContext,
-  type ResponseSink,
-  RpcStatus,
-  StatusCode,
-} from "../../http2/rpc.js";
+import { type Answered, type ResponseSink, RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { type CallRow, reading } from "./call-row.js";
-import { nextTurnOf, resultFor } from "./long-work.js";
+import { nextTurnOf, resultFor, type Wanted } from "./long-work.js";
 import type { ReadTimes } from "./read-times.js";
 import { keepBytes, type Received } from "./received.js";
-import { heapCopiesBytes } from "./request-memory.js";
 import type { ServerStreamService } from "./service.js";
 
 type Encoded = readonly Uint8Array[];
 
 export interface RangeBy {
   readonly caller: Caller;
-  readonly call: Pick<CallContext, "cancelled" | "account" | "reserve">;
+  readonly call: Wanted;
 }
 
 interface BegunTxn {
@@ -66,33 +59,39 @@ export function rangeInSlices(
 ): Encoded | Promise<Answered<Encoded>> {
   const cursor = member.keys.openRange(request, caller);
   const header = member.header(cursor.revision);
-  const { isCongested } = call.account.budget;
+  const { isSaturated } = call.account;
   const encoder = new RangeEncoder(header, pairFields.range);
-  const isDone = cursor.nextInto(encoder, undefined, isCongested ? limits.answerShortBytesMax : undefined);
-  const atOnceBytesMax = isCongested ? limits.answerShortBytesMax : Number.POSITIVE_INFINITY;
-  if (isDone && encoder.bytes <= atOnceBytesMax) return encoder.finish(cursor);
-  call.reserve(heapCopiesBytes(request.key, request.rangeEnd));
+  const isDone = cursor.nextInto(encoder, undefined, isSaturated ? limits.answerShortBytesMax : undefined);
+  call.account.note(encoder.bytes);
+  if (isDone && (!isSaturated || encoder.bytes <= limits.answerShortBytesMax)) return encoder.finish(cursor);
   cursor.hold();
-  return longRange(cursor, isCongested ? undefined : encoder, { header, call });
+  return longRange(cursor, isSaturated ? undefined : encoder, { header, call, sliceBytes: encoder.bytes });
+}
+
+interface BegunRange extends Pick<RangeBy, "call"> {
+  readonly header: ResponseHeader;
+  /** Of the first slice. A single value may be larger than the steps in which an answer is sent. */
+  readonly sliceBytes: number;
 }
 
 /** Reads the rest of a range. `encoder` has the first slice, if the answer may be kept. */
 async function longRange(
   cursor: RangeCursor,
   encoder: RangeEncoder | undefined,
-  { header, call }: Pick<RangeBy, "call"> & { readonly header: ResponseHeader },
+  begun: BegunRange,
 ): Promise<LongAnswer> {
-  const list = new Reservation(call.account, MemoryUse.Sorts);
+  const { call } = begun;
+  const list = new Tally(call.account, MemoryUse.Reads);
   const closed = (): void => {
-    list.release();
+    list.set(0);
     cursor.release();
   };
   try {
-    list.resize(cursor.listBytes);
+    list.set(cursor.listBytes);
     const parts =
       (encoder && (await keptParts(cursor, encoder, { call, list }))) ??
-      (await unreadParts(cursor.again(), { header, call, list }));
-    return new LongAnswer([...parts], { account: call.account, closed });
+      (await unreadParts(cursor.again(), { ...begun, list }));
+    return new LongAnswer([...parts], closed);
   } catch (error) {
     closed();
     throw error;
@@ -100,7 +99,7 @@ async function longRange(
 }
 
 interface Reading extends Pick<RangeBy, "call"> {
-  readonly list: Reservation;
+  readonly list: Tally;
 }
 
 /** Returns undefined if the answer is too long for the memory that is free. */
@@ -109,33 +108,28 @@ async function keptParts(
   encoder: RangeEncoder,
   { call, list }: Reading,
 ): Promise<readonly AnswerPart[] | undefined> {
-  const kept = new Reservation(call.account, MemoryUse.Answers);
-  try {
-    for (let done = false; !done; ) {
-      if (encoder.bytes > limits.answerKeptBytesMax || call.account.budget.isCongested) {
-        encoder.takeParts();
-        return undefined;
-      }
-      kept.force(encoder.bytes);
-      await nextTurnOf(call);
-      done = cursor.nextInto(encoder);
-      list.resize(cursor.listBytes);
+  for (let done = false; !done; ) {
+    if (encoder.bytes > limits.answerKeptBytesMax || call.account.isCongested) {
+      encoder.takeParts();
+      return undefined;
     }
-    return encoder.finish(cursor);
-  } finally {
-    kept.release();
+    list.set(cursor.listBytes + encoder.bytes);
+    await nextTurnOf(call, cursor.listBytes + encoder.bytes);
+    done = cursor.nextInto(encoder);
   }
+  list.set(cursor.listBytes + encoder.bytes);
+  return encoder.finish(cursor);
 }
 
 async function unreadParts(
   cursor: RangeCursor,
-  { header, call, list }: Reading & { readonly header: ResponseHeader },
+  { header, call, list, sliceBytes }: Reading & BegunRange,
 ): Promise<readonly AnswerPart[]> {
   const meter = new PairMeter();
   for (let done = false; !done; ) {
-    await nextTurnOf(call);
+    await nextTurnOf(call, cursor.listBytes + sliceBytes);
     done = cursor.nextInto(meter, limits.sliceKeysMax, Number.POSITIVE_INFINITY);
-    list.resize(cursor.listBytes);
+    list.set(cursor.listBytes);
   }
   const pairs = new UnreadPairs(cursor.again(), meter.bytes, pairFields.range);
   return [...encodeHeaderOnly(header), pairs, encodeRangeEnd(cursor)];
@@ -190,18 +184,18 @@ async function answerLater(
   call: RangeBy["call"],
   encode: (result: TxnResult) => Promise<readonly AnswerPart[]>,
 ): Promise<LongAnswer> {
-  const list = new Reservation(call.account, MemoryUse.Sorts);
+  const list = new Tally(call.account, MemoryUse.Reads);
   const closed = (): void => {
-    list.release();
+    list.set(0);
     reading.release();
   };
   try {
     for (let done = false; !done; ) {
-      await nextTurnOf(call);
+      await nextTurnOf(call, reading.listBytes);
       done = reading.measure();
-      list.resize(reading.listBytes);
+      list.set(reading.listBytes);
     }
-    return new LongAnswer([...(await encode(reading.result()))], { account: call.account, closed });
+    return new LongAnswer([...(await encode(reading.result()))], closed);
   } catch (error) {
     closed();
     throw error;
@@ -266,22 +260,21 @@ async function streamRange(
     return { cursor, done: cursor.nextInto(encoder, keysMax) };
   });
   const { cursor } = first;
-  call.reserve(heapCopiesBytes(request.key, request.rangeEnd));
   // A sort target without an order is accepted, as in etcd, and sorts.
-  const list = new Reservation(call.account, MemoryUse.Sorts);
+  const list = new Tally(call.account, MemoryUse.Reads);
   cursor.hold();
   try {
     for (let { done } = first; !done; done = times.local("Range", () => cursor.nextInto(encoder, keysMax))) {
-      list.resize(cursor.listBytes);
+      list.set(cursor.listBytes);
       const parts = encoder.takeParts();
       // A slice that found only deleted keys has no pairs.
       if (parts.length > 0 && !sink.write(wrap(parts))) await sink.drained();
-      await nextTurnOf(call);
+      await nextTurnOf(call, cursor.listBytes);
       keysMax = Math.min(2 * keysMax, limits.sliceKeysMax);
       await sleepAt("beforeRangeStreamChunk");
     }
   } finally {
-    list.release();
+    list.set(0);
     cursor.release();
   }
   const header = { ...member.header(), revision: cursor.revision };

@@ -17,6 +17,7 @@ import { generatedCodec } from "../../http2/generated-codec.js";
 import type { ResponseSink } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { openSnapshot, type Snapshot } from "../../storage/etcd/snapshot.js";
+import { turnOf } from "./long-work.js";
 import type { ServerStreamService } from "./service.js";
 
 /** A client continues within seconds, or a person sees the failure and runs the command again. */
@@ -46,7 +47,7 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     decode: generatedCodec(SnapshotRequest, SnapshotResponse).decode,
     encode: encodeResponse,
     handle: async ({ name, receivedBytes }, _caller, call, sink) => {
-      call.reserve(sendingBytes);
+      await turnOf(call, sendingBytes);
       const known = receivedBytes === 0n ? undefined : files.known(name);
       const file = known ?? (await files.open(name));
       try {

@@ -12,8 +12,10 @@ import { sleepAt } from "../../base/etcd/failpoint.js";
 import type { Counter, MetricRegistry } from "../../base/etcd/metrics.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import { type MemoryAccount, MemoryUse } from "../../base/memory-budget.js";
+import type { LongMessage } from "../../base/long-message.js";
+import { MemoryUse } from "../../base/memory-budget.js";
 import { inSteps, nextTurn } from "../../base/next-turn.js";
+import { pause } from "../../base/timers.js";
 import {
   decodeWatchRequest,
   encodeWatchAnswer,
@@ -23,6 +25,7 @@ import {
   type WatchRequest,
 } from "../../core/mvcc/watch/codec.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
+import { LongEvents } from "../../core/mvcc/watch/long-events.js";
 import {
   noWatchId,
   type Watch,
@@ -39,6 +42,7 @@ import { reading } from "./call-row.js";
 import { errorText, goErrorText } from "./error-table.js";
 import type { ResumableTaker } from "./routing/streams.js";
 import type { Admit, BidiService, ServiceMethod } from "./service.js";
+import { sendFragments, sendWhole, type WatchResponseBytes } from "./watch-long.js";
 
 export interface WatchOptions {
   /** --watch-progress-notify-interval in ms; at least limits.watchProgressMsMin. */
@@ -57,7 +61,10 @@ export interface WatchDeps {
   readonly random: () => number;
 }
 
-type Encoded = Uint8Array | readonly Uint8Array[];
+type Encoded = Exclude<WatchResponseBytes, LongMessage>;
+
+/** A watch that waits for memory looks this often, ms. */
+const memoryLookMs = 50;
 
 /** The events that wait in streams because their clients do not read fast enough. */
 interface Backlog {
@@ -90,10 +97,13 @@ export function watchMethods(
     encode: (parts) => parts,
     encodeRequest: encodeWatchRequest,
     handle: (requests, admit, call, sink) =>
-      new WatchCall(sink, options, { ...deps, member, backlog, admit, account: call.account }).run(
-        requests,
+      new WatchCall(sink as ResponseSink<WatchResponseBytes>, options, {
+        ...deps,
+        member,
+        backlog,
+        admit,
         call,
-      ),
+      }).run(requests),
   };
   return [method];
 }
@@ -114,17 +124,19 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   private handled = 0;
   private hasEnded = false;
   private readonly openedRevision: Revision;
-  /** What the watches of this call are charged. */
+  /** What the watches of this call count for in the account of its connection. */
   private watchBytes = 0;
+  /** While a large revision is being sent: the answers that must follow it. */
+  private deferred: Encoded[] | undefined;
 
   constructor(
-    private readonly sink: ResponseSink<Encoded>,
+    private readonly sink: ResponseSink<WatchResponseBytes>,
     private readonly options: WatchOptions,
     private readonly deps: WatchDeps & {
       readonly member: Member;
       readonly backlog: Backlog;
       readonly admit: Admit<WatchRequest>;
-      readonly account: MemoryAccount;
+      readonly call: CallContext;
     },
   ) {
     this.eventsSent = deps.registry.counter("etcd_debugging_mvcc_events_total");
@@ -132,17 +144,17 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     this.openedRevision = deps.member.header().revision;
   }
 
-  async run(requests: RequestStream<WatchRequest>, call: CallContext): Promise<void> {
+  async run(requests: RequestStream<WatchRequest>): Promise<void> {
     try {
       await requests.takeEach(this);
       // A client that has ended its side of the stream still gets events.
-      await new Promise<void>((resolve) => call.onCancel(resolve));
+      await new Promise<void>((resolve) => this.deps.call.onCancel(resolve));
     } finally {
       this.hasEnded = true;
       this.stopNotifying?.();
       this.clearBacklog();
       await inSteps(this.stream.close());
-      this.charge(-this.watchBytes);
+      this.count(-this.watchBytes);
     }
   }
 
@@ -165,7 +177,11 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     if (this.stream.isCompactedAfter(this.openedRevision)) this.stream.notifyAll();
   }
 
-  events(watch: Watch, events: EncodedEvents, revision: Revision): boolean {
+  events(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): boolean {
+    if (events instanceof LongEvents) {
+      this.waitFor(this.sendLong(watch, events, revision));
+      return false;
+    }
     const over = sleepAt("beforeSendWatchResponse");
     const header = this.deps.member.header(revision);
     this.eventsSent.add(events.count);
@@ -186,6 +202,25 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     return keepsUp;
   }
 
+  private async sendLong(watch: Watch, events: LongEvents, revision: Revision): Promise<void> {
+    const { member, call } = this.deps;
+    const delivery = { header: member.header(revision), watchId: watch.id, sink: this.sink, call };
+    const deferred: Encoded[] = [];
+    this.deferred = deferred;
+    try {
+      const count = await (watch.has(WatchOption.Fragment)
+        ? sendFragments(events, delivery, this.options.fragmentBytes - limits.watchHeadBytesMax)
+        : sendWhole(events, delivery));
+      this.eventsSent.add(count);
+    } catch (error) {
+      call.abort(error);
+    }
+    events.close();
+    this.deferred = undefined;
+    for (const answer of deferred) this.sink.write(answer);
+    await this.sink.drained();
+  }
+
   private writeFragments(header: HeaderFields, watch: Watch, events: EncodedEvents): boolean {
     const { fragmentBytes } = this.options;
     const fragments = events.split(fragmentBytes - limits.watchHeadBytesMax);
@@ -198,10 +233,8 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   }
 
   /** As in etcd, the answer after a compaction has neither a revision nor a reason. */
-  compacted(watchId: WatchId, compactRevision: Revision, isOversized: boolean): boolean {
-    const detail = `the events of revision ${compactRevision - 1} are too large`;
-    const cancelReason = isOversized ? this.deps.account.budget.refuse(detail) : "";
-    return this.answer({ watchId, canceled: true, compactRevision, cancelReason }, 0);
+  compacted(watchId: WatchId, compactRevision: Revision): boolean {
+    return this.answer({ watchId, canceled: true, compactRevision }, 0);
   }
 
   progress(watchId: WatchId, revision: Revision): boolean {
@@ -212,7 +245,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   private handle(request: WatchRequest): Promise<void> | undefined {
     switch (request.kind) {
       case "create":
-        return this.createIfAdmitted(request);
+        return this.deps.call.account.isRefused ? this.createLater(request) : this.createIfAdmitted(request);
       case "cancel":
         this.cancel(request.watchId);
         return undefined;
@@ -222,6 +255,16 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
       case "none":
         return undefined;
     }
+  }
+
+  /** Waits for memory, or ends the stream so that the client opens it again. clientv3 would close a refused watch for good. */
+  private async createLater(request: Extract<WatchRequest, { kind: "create" }>): Promise<void> {
+    const { account } = this.deps.call;
+    for (let waitedMs = 0; account.isRefused && !this.hasEnded; waitedMs += memoryLookMs) {
+      if (waitedMs >= limits.watchWaitMsMax) throw account.refusal();
+      await pause(memoryLookMs, undefined, false);
+    }
+    if (!this.hasEnded) await this.createIfAdmitted(request);
   }
 
   private createIfAdmitted(request: Extract<WatchRequest, { kind: "create" }>): Promise<void> | undefined {
@@ -249,9 +292,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   }
 
   private create(request: WatchCreate): void {
-    const { account } = this.deps;
-    const bytes = watchMemoryBytes(request);
-    const reason = refusalOf(request) ?? (account.admits(bytes) ? undefined : account.refuse());
+    const reason = refusalOf(request);
     if (reason !== undefined) {
       this.refuse(reason);
       return;
@@ -261,7 +302,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
       this.refuse(refusalReasons[made]);
       return;
     }
-    this.charge(bytes);
+    this.count(watchMemoryBytes(request));
     if (made.has(WatchOption.ProgressNotify)) this.startNotifying();
     this.reply({ watchId: made.id, created: true });
   }
@@ -270,13 +311,13 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     const watch = this.stream.watches.get(watchId);
     if (watch === undefined) return;
     this.stream.cancel(watchId);
-    this.charge(-watchMemoryBytes(watch));
+    this.count(-watchMemoryBytes(watch));
     this.reply({ watchId, canceled: true });
   }
 
-  private charge(bytes: number): void {
+  private count(bytes: number): void {
     this.watchBytes += bytes;
-    this.deps.account.charge(MemoryUse.Watches, bytes);
+    this.deps.call.account.count(MemoryUse.Watches, bytes);
   }
 
   private refuse(cancelReason: string): void {
@@ -295,6 +336,10 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   }
 
   private write(parts: Encoded): boolean {
+    if (this.deferred !== undefined) {
+      this.deferred.push(parts);
+      return false;
+    }
     if (this.sink.write(parts)) return true;
     // Register only one drain callback.
     if (this.waiting === undefined) this.waitFor(this.sink.drained());

@@ -16,6 +16,8 @@ export interface GrpcLinkDeps extends LinkDeps {
   readonly otherProtocol: () => void;
   /** A connection that this member had opened has ended. */
   readonly broke: () => void;
+  /** As `PeerSilence.wasRecent`. */
+  readonly wasSilent: () => boolean;
 }
 
 export class GrpcLink implements Link {
@@ -38,6 +40,10 @@ export class GrpcLink implements Link {
 
   get isCalled(): boolean {
     return this.lanes.short.isCalled || this.lanes.long.isCalled;
+  }
+
+  get carriesEntries(): boolean {
+    return this.lanes.long.isReliable;
   }
 
   /** As `PeerState.isUncallable`. */

@@ -52,6 +52,8 @@ export interface LaneDeps extends LinkDeps {
   readonly otherProtocol: () => void;
   /** The call of this member has ended after it was accepted. */
   readonly broke: () => void;
+  /** As `PeerSilence.wasRecent`. */
+  readonly wasSilent: () => boolean;
   readonly sent: Counter;
   readonly received: Counter;
 }
@@ -69,7 +71,11 @@ export class Lane {
   relays: boolean | undefined;
   private own: OwnCall | undefined;
   private theirs: PeerCall | undefined;
+  /** The peer's call before that. It is still read, because messages that a cut has delayed come after the new call. */
+  private replaced: PeerCall | undefined;
   private readonly redial: Redial;
+  /** When the own call broke in a silence of the peer, if that has not called since. */
+  private brokeMs: number | undefined;
   private isClosed = false;
 
   constructor(
@@ -82,6 +88,14 @@ export class Lane {
 
   get isOpen(): boolean {
     return this.theirs !== undefined || this.own?.isAccepted === true;
+  }
+
+  /** As `isOpen`, for a message that nobody repeats. A cut that broke the own call has probably broken the peer's too, which shows only when that has timed out. */
+  get isReliable(): boolean {
+    if (this.own?.isAccepted === true) return !this.own.channel.isOverdue;
+    const { theirs, brokeMs, deps } = this;
+    if (theirs === undefined) return false;
+    return brokeMs === undefined || deps.clock.monotonicMs() - brokeMs > limits.peerSilentMsMax;
   }
 
   get isCalled(): boolean {
@@ -101,15 +115,21 @@ export class Lane {
 
   /** The peer has made its call. It replaces the one before. */
   attach(call: PeerCall): void {
-    const replaced = this.theirs;
+    const oldest = this.replaced;
+    this.replaced = this.theirs;
     this.theirs = call;
-    replaced?.dismiss();
+    this.brokeMs = undefined;
+    oldest?.dismiss();
     this.redial.wake();
   }
 
   /** The call of the peer has ended. */
   detach(call: PeerCall): void {
-    if (this.theirs === call) this.theirs = undefined;
+    if (this.replaced === call) this.replaced = undefined;
+    if (this.theirs !== call) return;
+    this.theirs = undefined;
+    // The call that has ended may have been the older one, delayed by a cut. Then the peer must call again to get replies.
+    this.replaced?.dismiss();
   }
 
   wake(): void {
@@ -119,13 +139,14 @@ export class Lane {
   close(): void {
     this.isClosed = true;
     this.redial.stop();
-    const { own, theirs } = this;
+    const { own, theirs, replaced } = this;
     this.own = undefined;
     this.theirs = undefined;
     // What was written still leaves: a member that is removed may need it.
     own?.stream.end();
     own?.channel.drain();
     theirs?.dismiss();
+    replaced?.dismiss();
   }
 
   private async dial(): Promise<void> {
@@ -187,6 +208,7 @@ export class Lane {
     own.channel.drain();
     this.failed(own.url, status.code === StatusCode.Ok ? new Error("the peer has ended the call") : status);
     if (!own.isAccepted) return;
+    if (this.deps.wasSilent()) this.brokeMs = this.deps.clock.monotonicMs();
     this.deps.events.unreachable();
     this.deps.broke();
   }

@@ -6,6 +6,7 @@ import type { Histogram } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import type { LogFields } from "../../base/logger.js";
+import { direct } from "../../core/health/peer-route.js";
 import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { LinkProblem, Peer, PeerState } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
@@ -17,6 +18,7 @@ import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, LinkDeps, LinkEvents, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
 import { PeerClock } from "./peer-clock.js";
+import { PeerSilence } from "./peer-silence.js";
 import { isPortClosed } from "./refusal-status.js";
 import { type Relaying, RoutedLink } from "./routed-link.js";
 
@@ -60,6 +62,7 @@ export class PeerLink<Other extends Link> {
   private readonly roundTrips: Histogram;
   private readonly peerClock: PeerClock;
   private readonly linkDeps: LinkDeps;
+  private readonly silence = new PeerSilence();
 
   constructor(
     private readonly peer: Peer,
@@ -76,7 +79,7 @@ export class PeerLink<Other extends Link> {
       events: {
         ...deps.events,
         message: (message) => {
-          this.routed.route.received(message);
+          this.received(message);
           deps.events.message(message);
         },
         changed: () => this.noteActivity(),
@@ -87,6 +90,8 @@ export class PeerLink<Other extends Link> {
       ...deps,
       peer: peer.id,
       direct: () => this.link,
+      // The other protocol makes a request for a message that has no stream.
+      carriesEntries: () => this.other !== undefined || this.grpc.carriesEntries,
       activeMs: () => this.activeMs,
       unreachable: deps.events.unreachable,
     });
@@ -95,6 +100,7 @@ export class PeerLink<Other extends Link> {
       connect: deps.connect,
       otherProtocol: () => this.openOther(),
       broke: () => this.routed.route.broke(),
+      wasSilent: () => this.silence.wasRecent(deps.clock.monotonicMs()),
     });
   }
 
@@ -148,6 +154,12 @@ export class PeerLink<Other extends Link> {
   /** The peer has called this member in the other protocol. Undefined if it should use gRPC, which it has just answered. */
   attachOther(): Other | undefined {
     return this.grpc.active ? undefined : this.openOther();
+  }
+
+  received(message: Message): void {
+    const { route } = this.routed;
+    route.received(message);
+    if (route.current === direct) this.silence.heard(this.deps.clock.monotonicMs());
   }
 
   send(messages: readonly Message[]): void {

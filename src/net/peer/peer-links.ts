@@ -118,7 +118,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   }
 
   received(peer: MemberId, message: Message): void {
-    this.links.get(peer)?.routed.route.received(message);
+    this.links.get(peer)?.received(message);
   }
 
   get relays(): boolean {
@@ -163,6 +163,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
       else group.push(message);
     }
     for (const [id, group] of byPeer) this.links.get(id)?.send(group);
+  }
+
+  carriesEntries(id: MemberId): boolean {
+    return id === this.options.memberId || this.links.get(id)?.routed.carriesEntries === true;
   }
 
   sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean> {

@@ -39,6 +39,8 @@ export interface RelayedLinkDeps
 
 export class RelayedLink implements Carrier {
   private readonly lanes: Readonly<Record<LaneName, { readonly outlet: Outlet; stream: GrpcClientStream }>>;
+  /** True once the peer has accepted the call for entries. Until then, the connection to the relay may still turn out to be broken. */
+  carriesEntries = false;
   private isClosed = false;
 
   constructor(
@@ -96,6 +98,7 @@ export class RelayedLink implements Carrier {
         checkAccepted(Reply.decode(bytes), meet);
         for (const message of held) stream.write(message);
         held = undefined;
+        this.carriesEntries ||= lane === "long";
         outlet.drained();
       },
       onDrain: () => outlet.drained(),

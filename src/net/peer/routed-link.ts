@@ -31,6 +31,8 @@ export interface RoutedLinkDeps
   extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "logger" | "metrics" | "meet"> {
   readonly relaying: Relaying;
   readonly direct: () => Carrier;
+  /** Of the direct link. */
+  readonly carriesEntries: () => boolean;
   readonly unreachable: () => void;
   readonly gone: () => void;
 }
@@ -61,6 +63,10 @@ export class RoutedLink implements Carrier {
   /** True while the peer has a call through a relay. */
   get isCalled(): boolean {
     return this.calls.size > 0;
+  }
+
+  get carriesEntries(): boolean {
+    return this.relayed?.carriesEntries ?? this.deps.carriesEntries();
   }
 
   /** Completes the state of the direct link. */

@@ -10,14 +10,12 @@ import { join } from "node:path";
 import { atMost } from "../../base/at-most.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { Logger } from "../../base/logger.js";
-import { ownServer } from "../../core/auth/caller.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { BackupReport, PeerAsker } from "../../core/ports/peer-rpcs.js";
 import { branchPointOf, type Timeline } from "../../core/replication/timelines.js";
 import { askOthers, type Heard } from "../../member/ask-others.js";
 import type { Cluster, Upkeep } from "../../member/contract.js";
-import type { SavedMember } from "../../member/ports.js";
 import { type RepeatedTask, repeat } from "../../member/repeat.js";
 import { stretched, type Timers } from "../../member/settings.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
@@ -27,8 +25,9 @@ import {
   isDatedAhead,
   snapshotEnding,
 } from "../../storage/backups/backup-files.js";
-import { type EntryId, idOf, isSameEntry } from "../../storage/backups/segment-format.js";
+import { type EntryId, isSameEntry } from "../../storage/backups/segment-format.js";
 import { openSnapshot } from "../../storage/etcd/snapshot.js";
+import { chooseSaver } from "./choose-saver.js";
 import { backupsOf, endOfLog, headOf, removeOld, removeUnfinished } from "./cluster-backups.js";
 import { archiveLimits } from "./limits.js";
 import { type ArchivedLog, LogArchiver } from "./log-archiver.js";
@@ -48,7 +47,7 @@ interface Site {
   readonly timelines: readonly Timeline[];
 }
 
-interface BackupsDeps {
+export interface BackupsDeps {
   readonly upkeep: Pick<Upkeep, "openStore">;
   readonly cluster: Pick<Cluster, "leader" | "members">;
   readonly log: ArchivedLog;
@@ -331,66 +330,4 @@ async function checkSpace(directory: string, sizeBytes: number, disk: BackupDisk
   const neededBytes = 2 * sizeBytes + Math.ceil(totalBytes * archiveLimits.sparePart);
   if (freeBytes >= neededBytes) return;
   throw new Error(`the backup disk has ${freeBytes} free bytes, and the next backup needs ${neededBytes}`);
-}
-
-export function openBackups(
-  options: BackupOptions,
-  member: SavedMember,
-  context: Pick<BackupsDeps, "clock" | "logger" | "disk"> & { readonly timers: Timers },
-): MemberBackups {
-  const { clock, logger, disk, timers } = context;
-  const { cluster, peers } = member;
-  const role = (): Site => member.core.state.standby;
-  const log = archivedLog(member);
-  const upkeep = { openStore: () => member.keeper.openView() };
-  let stalledAtMs: number | undefined;
-  member.health.onChange(() => {
-    const { degradation } = member.health;
-    const isStalled = degradation === "stalledDisk" || degradation === "lagging";
-    stalledAtMs = isStalled ? (stalledAtMs ?? clock.monotonicMs()) : undefined;
-  });
-  const stalledMs = (): number => (stalledAtMs === undefined ? 0 : clock.monotonicMs() - stalledAtMs);
-  return new Backups(options, { clock, logger, upkeep, cluster, peers, role, stalledMs, disk, log, timers });
-}
-
-/** The log of a running member, for the archive. */
-function archivedLog({ clusterId, memberId, core, requests }: SavedMember): ArchivedLog {
-  return {
-    clusterId,
-    memberId,
-    get applied() {
-      return core.applied;
-    },
-    get revision() {
-      return core.state.mvcc.revision;
-    },
-    catchUp: async () => requests.linearize(ownServer),
-    idOf(index: Index): EntryId | undefined {
-      const term = core.appliedTermAt(index);
-      if (term === undefined) return undefined;
-      const [entry] = core.appliedEntries(index - 1, index, 0) ?? [];
-      // Of the last entry that was dropped, only the term is known.
-      return entry === undefined ? { index, term, checksum: undefined } : idOf(entry);
-    },
-    appliedEntries: (after, last, bytesMax) => core.appliedEntries(after, last, bytesMax),
-  };
-}
-
-/** A member that could save the backups of the cluster. */
-export interface Candidate extends Pick<BackupReport, "saves" | "isAble"> {
-  readonly id: MemberId;
-}
-
-/**
- * The member that saves continues, whoever leads, so that one directory has all backups. If there is none, the leader begins.
- * If there are two after a partition, the one with the lower id continues. A member that failed or stalls continues only if all have failed.
- * `candidates`: all members with --backup-dir that answer, at least one.
- */
-export function chooseSaver(candidates: readonly Candidate[], leader: MemberId): MemberId {
-  const able = candidates.filter(({ isAble }) => isAble);
-  const usable = able.length > 0 ? able : candidates;
-  const saving = usable.filter(({ saves }) => saves);
-  if (saving.length === 0 && usable.some(({ id }) => id === leader)) return leader;
-  const ids = (saving.length > 0 ? saving : usable).map(({ id }) => id);
-  return ids.reduce((lowest, id) => (id < lowest ? id : lowest));
 }

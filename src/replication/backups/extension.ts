@@ -3,7 +3,7 @@
 import type { Extension } from "../../server/extension.js";
 import { flag } from "../../server/flags/flag-spec.js";
 import { localDisk } from "../../storage/backups/backup-disk.js";
-import { openBackups } from "./backups.js";
+import { openBackups } from "./open-backups.js";
 
 export const archives: Extension = {
   flags: {

@@ -51,7 +51,7 @@ function adviceFor({ members, own }: KnownCluster): string {
 
 /** The number of members that the store knows; 0 if it is empty. */
 export function membersInStore(store: RevisionStore): number {
-  return store.listState(memberPrefix).length;
+  return [...store.listState(memberPrefix)].length;
 }
 
 /** What the Raft log tells: the members are those of its committed changes. */

@@ -1,10 +1,10 @@
 /** Opens the store and the Raft log of a data directory, or creates them. */
 
-import { totalmem } from "node:os";
 import { join } from "node:path";
 import { DamageError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { nextTurn } from "../../base/next-turn.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
@@ -57,7 +57,7 @@ export async function openStorage(
   const { bootstrap, headroom, storeDeps, lineage } = deps;
   const storeDir = storeDirectory(config);
   const wal = { ...deps.wal, releaseReserve: () => headroom.giveUp() };
-  const opening = headroom.lend(() => openRevisionStore(storeDir, storeOptions, storeDeps));
+  const opening = headroom.lend(() => openRevisionStore(storeDir, memoryShares, storeDeps));
   const log = openOrCreateLog(config, opening, { bootstrap, lineage, wal }).catch((error: unknown) => {
     throw asRefusal(config.walDir, error);
   });
@@ -81,16 +81,7 @@ function asRefusal(path: string, error: unknown): unknown {
 
 /** Opens the store after a received snapshot was installed, while the member runs. */
 export async function reopenStore(config: ServerConfig, deps: RevisionStoreDeps): Promise<RevisionStore> {
-  return openInstalledStore(storeDirectory(config), storeOptions, deps);
-}
-
-const storeOptions = { blockCacheBytesMax: blockCacheBytes() };
-
-function blockCacheBytes(): number {
-  // 0, or a number above the physical memory, means that there is no limit.
-  const constrained = process.constrainedMemory() || Number.POSITIVE_INFINITY;
-  const memoryBytes = Math.min(totalmem(), constrained);
-  return Math.min(limits.blockCacheBytesMax, memoryBytes * limits.blockCacheMemoryPart);
+  return openInstalledStore(storeDirectory(config), memoryShares, deps);
 }
 
 async function openOrCreateLog(

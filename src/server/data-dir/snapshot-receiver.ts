@@ -1,6 +1,8 @@
 /** Receives the store of another member on the disk of this one. */
 
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
+import { processMemory } from "../../base/process-memory.js";
+import { collectNow } from "../../base/runtime/garbage-collector.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type {
@@ -86,6 +88,8 @@ function installableOn(
     applied: snapshot.applied,
     install: async () => {
       await snapshot.install();
+      // A collection that began before the old state was freed would keep it, and V8 would end the process when the new one fills the rest.
+      if (processMemory.heapBytes() > processMemory.heapLimitBytes / 3) collectNow();
       return reopenStore(config, storeDeps);
     },
     discard: () => snapshot.discard(),

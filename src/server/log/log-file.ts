@@ -1,10 +1,11 @@
 /**
  * A log output that is a file. Its disk may stall, so it is written in the thread pool, one write at a time. Lines wait in memory
- * meanwhile, up to limits.logBacklogBytesMax.
+ * meanwhile, up to memoryShares.logBacklogBytesMax.
  */
+
 import { close, fstat, fstatSync, write, writeSync } from "node:fs";
 import { promisify } from "node:util";
-import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import type { LogRotator } from "./log-rotation.js";
 
 export interface LogOutput {
@@ -37,7 +38,7 @@ export class FileOutput implements LogOutput {
   ) {}
 
   write(batch: Buffer): boolean {
-    if (this.waitingBytes + batch.length > limits.logBacklogBytesMax) return false;
+    if (this.waitingBytes + batch.length > memoryShares.logBacklogBytesMax) return false;
     this.waiting.push(batch);
     this.waitingBytes += batch.length;
     if (!this.isBusy) void this.writeWaiting();

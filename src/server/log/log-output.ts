@@ -1,6 +1,7 @@
 /** The outputs of the log: a standard stream or a file. Files can be rotated by size. */
+
 import { constants, fstatSync, openSync, writeSync } from "node:fs";
-import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { setTimeout } from "../../base/timers.js";
 import type { LogRotation } from "../flags/config-parts.js";
 import { blockUntil, FileOutput, type LogOutput } from "./log-file.js";
@@ -31,7 +32,7 @@ function nonBlockingDescriptor(descriptor: number): number {
   }
 }
 
-/** Writes to a pipe, a socket or a terminal. While a pipe is full, lines wait in memory, up to limits.logBacklogBytesMax. */
+/** Writes to a pipe, a socket or a terminal. While a pipe is full, lines wait in memory, up to memoryShares.logBacklogBytesMax. */
 export class StreamOutput implements LogOutput {
   private waiting: Buffer[] = [];
   private waitingBytes = 0;
@@ -41,7 +42,7 @@ export class StreamOutput implements LogOutput {
 
   write(batch: Buffer): boolean {
     // Drop whole batches if the reader is too slow, so that no line is cut.
-    if (this.waitingBytes + batch.length > limits.logBacklogBytesMax) return false;
+    if (this.waitingBytes + batch.length > memoryShares.logBacklogBytesMax) return false;
     this.waiting.push(batch);
     this.waitingBytes += batch.length;
     this.advance();

@@ -2,12 +2,12 @@
  * The log of the process: one line per event, in JSON or console format, to stderr, stdout or files.
  *
  * All lines of one turn of the event loop are written together. A pipe without a reader or a stalled disk must not stop the
- * event loop, so lines wait in memory, up to limits.logBacklogBytesMax. Further lines are counted and dropped. `flush` writes
+ * event loop, so lines wait in memory, up to memoryShares.logBacklogBytesMax. Further lines are counted and dropped. `flush` writes
  * the waiting lines, and blocks: it is for a process that ends.
  */
 
-import { limits } from "../../base/limits.js";
 import { type LogFields, type Logger, type LogLevel, logLevels } from "../../base/logger.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import type { LogConfig } from "../flags/config-parts.js";
 import type { LogOutput } from "./log-file.js";
 import { formatConsoleLine, formatJsonLine, type LogLine, LogTimestamps } from "./log-format.js";
@@ -71,7 +71,7 @@ export class LogWriter implements Logger {
   private write(level: LogLevel, caller: string, message: string, fields: LogFields | undefined): void {
     if (logLevels.indexOf(level) < this.threshold) return;
     const line = this.format({ level, timestamp: this.timestamps.now(), caller, message, fields });
-    if (this.linesLength + line.length > limits.logBacklogBytesMax) {
+    if (this.linesLength + line.length > memoryShares.logBacklogBytesMax) {
       this.droppedLines++;
       return;
     }

@@ -90,6 +90,7 @@ function peerConnector(
       reachTimeoutMs: connectMsMax,
       keepaliveIntervalMs: limits.peerPingMs,
       keepaliveTimeoutMs: limits.peerSilentMsMax - limits.peerPingMs,
+      acrossCuts: { lingerMs: limits.peerSilentMsMax },
       lookup: (host) => addresses.lookup(host),
       localAddress,
       holdsProcess,

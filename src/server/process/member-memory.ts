@@ -1,24 +1,37 @@
-/** Connects a member to the memory budget of its process. */
+/** The metrics of the memory that clients hold. */
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import { limits } from "../../base/limits.js";
-import { clientMemory, MemoryUse } from "../../base/memory-budget.js";
+import { MemoryUse } from "../../base/memory-budget.js";
+import { Pressure } from "../../base/memory-gauge.js";
 import type { MemberCore } from "../../core/member/core.js";
+import { clientMemory } from "../../http2/client-memory.js";
 
-/**
- * Adds the metrics of the budget. Returns a function to call after each turn, which charges leases and users. Members that share a
- * process overwrite each other's figure; in one cluster it is the same.
- */
-export function showMemory(registry: MetricRegistry, core: Pick<MemberCore, "state">): () => void {
-  registry.gauge("quorate_client_memory_budget_bytes").set(clientMemory.limitBytes);
-  for (const [name, use] of Object.entries(MemoryUse))
+/** A lease with its countdown and its record. */
+const leaseBytes = 450;
+
+/** About the memory of leases, users and roles. */
+export function recordBytes({ state }: Pick<MemberCore, "state">): number {
+  return state.leases.count * leaseBytes + state.auth.memoryBytes;
+}
+
+const usesByLabel = {
+  requests: [MemoryUse.Requests, MemoryUse.Streams, MemoryUse.Connections],
+  answers: [MemoryUse.Answers],
+  sorts: [MemoryUse.Reads],
+  watches: [MemoryUse.Watches],
+};
+
+export function showMemory(registry: MetricRegistry, core: Pick<MemberCore, "state">): void {
+  const { gauge, bytesByUse } = clientMemory;
+  const storedBytes = (): number => recordBytes(core);
+  registry.gauge("quorate_client_memory_budget_bytes").follow(() => {
+    gauge.measure();
+    return Math.round(clientMemory.usedBytes + storedBytes() + gauge.bytesBelow(Pressure.Full));
+  });
+  for (const [label, uses] of Object.entries(usesByLabel))
     registry
-      .gauge("quorate_client_memory_used_bytes", name.toLowerCase())
-      .follow(() => clientMemory.bytesOf(use));
-  registry.gauge("quorate_client_memory_used_bytes", "stored").follow(() => clientMemory.storedBytes);
+      .gauge("quorate_client_memory_used_bytes", label)
+      .follow(() => uses.reduce((sum: number, use) => sum + bytesByUse[use]!, 0));
+  registry.gauge("quorate_client_memory_used_bytes", "stored").follow(storedBytes);
   registry.follow("quorate_client_memory_refusals_total", () => clientMemory.refusals);
   registry.follow("quorate_client_memory_evictions_total", () => clientMemory.evictions);
-  return () => {
-    const { leases, auth } = core.state;
-    clientMemory.storedBytes = leases.count * limits.leaseBytes + auth.memoryBytes;
-  };
 }

@@ -1,5 +1,5 @@
 /** Moves the content of etcd's file into an empty store, with little memory and in short steps. */
-import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { nextTurn } from "../../base/next-turn.js";
 import {
   encodeNumber,
@@ -24,7 +24,7 @@ export async function fillStore(
   const steps = importSnapshot(file, store, choices);
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) {
-    if (store.pendingBytes > limits.storeBatchBytesMax) await flushStore(store, applied);
+    if (store.pendingBytes > memoryShares.storeBatchBytesMax) await flushStore(store, applied);
     else await nextTurn();
   }
   setRevisions(store, step.value);

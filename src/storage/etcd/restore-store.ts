@@ -1,6 +1,6 @@
 /**
  * Fills the store of a new member from a snapshot. Its members are those of the new cluster, and its log begins where the
- * entries of a founder would end (member/start/bootstrap.ts), so that members restored from the same file agree.
+ * entries of an initial member would end (member/start/bootstrap.ts), so that members restored from the same file agree.
  */
 
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";

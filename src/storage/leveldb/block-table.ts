@@ -60,9 +60,9 @@ export class BlockTable {
   }
 
   /** Visits the revisions from `fromMain` on, until `visit` returns false. Returns false if it did. */
-  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean): boolean {
+  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): boolean {
     const { index } = this;
-    for (let position = Math.max(index.floor(fromMain, 0), 0); position < index.length; position++) {
+    for (let position = Math.max(index.floor(fromMain, fromSub), 0); position < index.length; position++) {
       const block = this.blockAt(position);
       for (let at = block.firstFrom(fromMain); at < block.count; at++) {
         if (!visit(block.recordAt(at))) return false;
@@ -147,6 +147,12 @@ export class BlockTable {
       });
     }
     return replaced;
+  }
+
+  /** Adds a durable block in a file. */
+  insert(key: StoredBlockKey): void {
+    const position = this.index.floor(key.main, key.sub) + 1;
+    this.index.replace(position, position, [key]);
   }
 
   /** Frees the cached blocks that were not read since the last call. */

@@ -1,7 +1,9 @@
 /** The in-memory view of what the disk holds. All batches of an open store are written here. */
+
 import { assert } from "../../base/assert.js";
-import { latin1ToBytes } from "../../base/bytes.js";
+import { emptyBytes, latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
@@ -9,7 +11,14 @@ import type { Block } from "./block-codec.js";
 import { BlockFiles } from "./block-files.js";
 import { headsOf } from "./block-heads.js";
 import { type BlockSplice, BlockTable } from "./block-table.js";
-import { type BlockLocation, encodeBlockKey, encodeStateKey, encodeStoredKey, markKey } from "./keys.js";
+import {
+  type BlockLocation,
+  encodeBlockKey,
+  encodeStateKey,
+  encodeStoredKey,
+  markKey,
+  type StoredBlockKey,
+} from "./keys.js";
 import { loadContent } from "./load-content.js";
 import { encodeMark, type StoreMark } from "./mark.js";
 import type { KeyRange, OrderedStore, OrderedView, StoreEntry, StoreOperation } from "./ordered-store.js";
@@ -22,6 +31,8 @@ export interface ContentChange {
   readonly applied: AppliedPosition;
   /** In ascending order, without overlap. */
   readonly splices: readonly BlockSplice[];
+  /** New blocks from `writeAhead`. */
+  readonly written?: readonly StoredBlockKey[];
   readonly state: StateChanges;
 }
 
@@ -44,7 +55,7 @@ interface PreparedChange {
 /** Heads take at most this part of the blocks in files: limits.headPairBytesMin. */
 export const headsPart = 1 / 16;
 /** The size on disk is measured again after this many bytes were written. */
-const remeasureBytes = 2 * limits.storeWriteBufferBytes;
+const remeasureBytes = (): number => 2 * memoryShares.storeWriteBufferBytes;
 
 export class DurableContent {
   private bytesOnDisk = 0;
@@ -124,6 +135,25 @@ export class DurableContent {
   }
 
   /**
+   * Moves the large ones of `blocks` into files, for the next batch to name them. They get their heads later (block-check.ts): those of
+   * long keys are as large as the blocks.
+   */
+  async writeAhead(blocks: Block[]): Promise<readonly StoredBlockKey[]> {
+    const large: Block[] = [];
+    for (const block of blocks.splice(0))
+      (block.sizeBytes >= limits.blockInFileBytesMin ? large : blocks).push(block);
+    const locations = await this.files.write(large.map(({ bytes }) => bytes));
+    for (const { bytes } of large) reusedMemory.giveBack(bytes);
+    return large.map(({ main, sub, sizeBytes, checksum }, at) => ({
+      main,
+      sub,
+      sizeBytes,
+      checksum,
+      location: locations[at],
+    }));
+  }
+
+  /**
    * Writes one batch, after the large blocks that it names. Only one may run at a time (write-turns.ts). Calls `beforeWrite`
    * when the batch is built.
    */
@@ -136,12 +166,13 @@ export class DurableContent {
     await this.ordered.batch(prepared.operations);
     const replaced = this.blocks.apply(change.splices, locations);
     for (const { bytes } of locations.keys()) reusedMemory.giveBack(bytes);
+    for (const key of change.written ?? []) this.blocks.insert(key);
     await this.files.release(replaced);
     for (const [key, checksum] of prepared.stateChecksums) this.state.makeDurable(key, checksum);
     this.newest = prepared.mark;
     this.isCommitting = false;
     this.bytesSinceMeasured += prepared.bytes;
-    if (this.bytesSinceMeasured > remeasureBytes) await this.measure();
+    if (this.bytesSinceMeasured > remeasureBytes()) await this.measure();
   }
 
   private async writeLargeBlocks(
@@ -172,6 +203,10 @@ export class DurableContent {
         content.addBlock(encodeBlockKey(block));
         bytes += value.length;
       }
+    }
+    for (const key of change.written ?? []) {
+      operations.push({ key: encodeStoredKey(key, key.location), value: emptyBytes });
+      content.addBlock(encodeBlockKey(key));
     }
     const stateChecksums = new Map<string, number | undefined>();
     for (const [key, value] of change.state) {

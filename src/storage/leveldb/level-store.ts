@@ -10,11 +10,13 @@
  * - `compactRange` reports no failure. LevelDB remembers it and refuses every later write, so one follows.
  * - It ignores refusals of the system when it opens (level-files.ts).
  */
+
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
 import { BlockDirectory } from "./block-directory.js";
 import type { BlockDisk } from "./block-disk.js";
@@ -77,7 +79,7 @@ async function openDatabase(directory: string, options: { readonly create: boole
       createIfMissing: options.create,
       compression: false,
       cacheSize: levelCacheBytes,
-      writeBufferSize: limits.storeWriteBufferBytes,
+      writeBufferSize: memoryShares.storeWriteBufferBytes,
       maxFileSize: limits.storeFileBytes,
     });
     await level.open();

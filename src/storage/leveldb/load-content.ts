@@ -1,8 +1,8 @@
 /** Reads the mark, the state records and the block keys at start, and verifies that they belong together. */
 
 import { refusal } from "../refusal.js";
-import type { BlockFiles } from "./block-files.js";
-import { type BlockTable, blockName } from "./block-table.js";
+import { BlockFiles } from "./block-files.js";
+import { BlockTable, blockName } from "./block-table.js";
 import { damagedStore } from "./damage.js";
 import {
   allBlocks,
@@ -16,6 +16,15 @@ import { ContentSummary, decodeMark, encodeMark, type StoreMark } from "./mark.j
 import type { OrderedStore } from "./ordered-store.js";
 import { type StateTable, stateRecords } from "./state-table.js";
 
+type StateLoader = Pick<StateTable, "load">;
+
+/** Verifies as `loadContent` does, but keeps no state records: those of the store in use may fill the heap. */
+export async function verifyContent(ordered: OrderedStore): Promise<StoreMark> {
+  const files = await BlockFiles.open(ordered.blockDisk);
+  const blocks = new BlockTable({ cacheBytesMax: 0 }, ordered, files);
+  return loadContent(ordered, { blocks, files, state: { load: () => {} } });
+}
+
 /**
  * Fills `blocks`, `files` and `state`, and returns the mark. Reads no block. Writes a first mark into an empty store.
  * DamageError if the content does not match the mark.
@@ -26,7 +35,7 @@ export async function loadContent(
     blocks,
     files,
     state,
-  }: { readonly blocks: BlockTable; readonly files: BlockFiles; readonly state: StateTable },
+  }: { readonly blocks: BlockTable; readonly files: BlockFiles; readonly state: StateLoader },
 ): Promise<StoreMark> {
   const content = new ContentSummary();
   await loadState(ordered, state, content);
@@ -71,7 +80,7 @@ async function makeFresh(
   return mark;
 }
 
-async function loadState(ordered: OrderedStore, state: StateTable, content: ContentSummary): Promise<void> {
+async function loadState(ordered: OrderedStore, state: StateLoader, content: ContentSummary): Promise<void> {
   for await (const slice of stateRecords(ordered.location, ordered.entries(allState, undefined))) {
     for (const { key, value, checksum } of slice) {
       state.load(key, value, checksum);

@@ -2,14 +2,17 @@
  * Revisions and state changes that are not in LevelDB yet, in batches. What a turn of the member applied ends with `seal` and joins the
  * newest batch, so that a flush writes all of it or nothing.
  */
+
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
-import type { RevisionRecord } from "../../core/mvcc/contract.js";
+import type { RevisionId, RevisionRecord, ValueOrigin } from "../../core/mvcc/contract.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import { blockHeaderBytes, directoryEntryBytes } from "./block-codec.js";
+import { DeferredPut, DeferredTombstones } from "./deferred-values.js";
 import { RevisionColumns, type ValueMemory } from "./revision-columns.js";
 
 /** Key → new value as a latin1 string; undefined if it was removed. */
@@ -48,6 +51,9 @@ export class PendingUnits {
   private readonly sealed: PendingBatch[] = [];
   private totalBytes = 0;
 
+  /** `readAny` reads a revision, pending or durable. */
+  constructor(private readonly readAny: (revision: RevisionId) => Uint8Array) {}
+
   get bytes(): number {
     return this.totalBytes;
   }
@@ -62,10 +68,15 @@ export class PendingUnits {
     return this.pages.allocate(sizeBytes);
   }
 
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array): void {
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void {
     const { pages, open } = this;
-    pages.add(keyValue);
-    this.revisions.append(main, sub, tombstone, pages.memory, pages.start, pages.start + keyValue.length);
+    if (origin !== undefined && this.totalBytes > memoryShares.pendingRevisionBytesMax) {
+      const [memory, start] = this.defer(keyValue, origin);
+      this.revisions.append(main, sub, tombstone, memory, start, start + keyValue.length);
+    } else {
+      pages.add(keyValue);
+      this.revisions.append(main, sub, tombstone, pages.memory, pages.start, pages.start + keyValue.length);
+    }
     const bytes = directoryEntryBytes + keyValue.length;
     open.recordCount++;
     open.recordBytes += bytes;
@@ -81,12 +92,12 @@ export class PendingUnits {
     this.addOpenBytes(key.length + (value?.length ?? 0));
   }
 
-  /** See `RevisionStore.seal`. A batch has at most limits.storeBatchBytesMax, or what was sealed at once. */
+  /** See `RevisionStore.seal`. A batch has at most memoryShares.storeBatchBytesMax, or what was sealed at once. */
   seal(applied: AppliedPosition): void {
     const { open, sealed } = this;
     const newest = sealed.at(-1);
     assert(applied.index >= (newest?.applied.index ?? 0), "batches are sealed in the order of the log");
-    if (newest !== undefined && newest.bytes + open.bytes <= limits.storeBatchBytesMax) {
+    if (newest !== undefined && newest.bytes + open.bytes <= memoryShares.storeBatchBytesMax) {
       newest.take(open);
       newest.applied = applied;
       return;
@@ -108,9 +119,9 @@ export class PendingUnits {
   }
 
   /** Visits the pending revisions from `fromMain` on, until `visit` returns false. */
-  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean): void {
+  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): void {
     const { revisions } = this;
-    for (let at = revisions.firstFrom(fromMain); at < revisions.length; at++)
+    for (let at = revisions.firstFrom(fromMain, fromSub); at < revisions.length; at++)
       if (!visit(revisions.recordAt(at))) return;
   }
 
@@ -126,6 +137,15 @@ export class PendingUnits {
     for (const memory of this.revisions.dropFirst(recordCount)) this.pages.release(memory);
     this.totalBytes -= bytes;
     assert(this.totalBytes >= 0, "no more bytes become durable than were pending");
+  }
+
+  private defer(keyValue: Uint8Array, origin: ValueOrigin): readonly [memory: ValueMemory, start: number] {
+    const { revisions } = this;
+    this.pages.interrupt();
+    if (typeof origin !== "string") return [new DeferredPut(keyValue, origin, this.readAny), 0];
+    const last = revisions.length === 0 ? undefined : revisions.memoryAt(revisions.length - 1);
+    const tombstones = last instanceof DeferredTombstones && !last.isFull ? last : new DeferredTombstones();
+    return [tombstones, tombstones.keys.push(origin) - 1];
   }
 
   private addOpenBytes(bytes: number): void {
@@ -164,6 +184,11 @@ class ValuePages {
       this.memory.bytes.set(value, this.start);
     }
     this.allocated = undefined;
+  }
+
+  /** Call when the next value lies elsewhere. */
+  interrupt(): void {
+    this.memory = noMemory;
   }
 
   /** Call when no value in `memory` is needed any more. */

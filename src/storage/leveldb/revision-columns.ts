@@ -26,6 +26,8 @@ export interface ValueMemory {
   readonly bytes: Uint8Array;
   /** True for the memory of a single value, with room for the head of a block before it. */
   readonly hasBlockRoom: boolean;
+  /** Makes the value that was appended with `start`, if `bytes` does not have it (deferred-values.ts). */
+  encode?(start: number): Uint8Array;
 }
 
 /** The memory that holds the values from position `first` on, up to the next buffer. */
@@ -107,8 +109,13 @@ export class RevisionColumns {
 
   /** A copy, because the original memory may be reused. */
   valueAt(position: number): Uint8Array {
-    const { bytes } = this.buffers[bufferAt(this.buffers, position)]!.memory;
-    return copyPooledBytes(bytes.subarray(this.starts[position]!, this.ends[position]!));
+    const memory = this.memoryAt(position);
+    const start = this.starts[position]!;
+    return memory.encode?.(start) ?? copyPooledBytes(memory.bytes.subarray(start, this.ends[position]!));
+  }
+
+  memoryAt(position: number): ValueMemory {
+    return this.buffers[bufferAt(this.buffers, position)]!.memory;
   }
 
   recordAt(position: number): RevisionRecord {
@@ -126,8 +133,8 @@ export class RevisionColumns {
   }
 
   /** The position of the first revision whose main is at least `main`, or `length`. */
-  firstFrom(main: Revision): number {
-    return floorOf(this.mains, this.subs, this.count, main, -1) + 1;
+  firstFrom(main: Revision, sub = 0): number {
+    return floorOf(this.mains, this.subs, this.count, main, sub - 1) + 1;
   }
 
   /**
@@ -141,10 +148,12 @@ export class RevisionColumns {
     for (let at = from; at < to; ) {
       const start = starts[at]!;
       const bufferEnd = Math.min(buffers[buffer + 1]?.first ?? this.count, to);
+      const { memory } = buffers[buffer]!;
+      const runEnd = memory.encode === undefined ? bufferEnd : at + 1;
       let last = at;
-      while (last + 1 < bufferEnd && starts[last + 1] === ends[last]) last++;
+      while (last + 1 < runEnd && starts[last + 1] === ends[last]) last++;
       const end = ends[last]!;
-      target.set(buffers[buffer]!.memory.bytes.subarray(start, end), written);
+      target.set(memory.encode?.(start) ?? memory.bytes.subarray(start, end), written);
       written += end - start;
       at = last + 1;
       if (at === bufferEnd) buffer++;

@@ -17,7 +17,8 @@ import { assert } from "../../base/assert.js";
 import type { Index, Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
-import type { RevisionId, RevisionRecord, RevisionSlice } from "../../core/mvcc/contract.js";
+import { memoryShares } from "../../base/memory-shares.js";
+import type { RevisionId, RevisionRecord, RevisionSlice, ValueOrigin } from "../../core/mvcc/contract.js";
 import type {
   AppliedPosition,
   BlockTaker,
@@ -34,6 +35,7 @@ import { packBlocks, trailingBlocksToJoin } from "./block-packer.js";
 import type { BlockSplice } from "./block-table.js";
 import { ContentView } from "./content-view.js";
 import { DurableContent } from "./durable-content.js";
+import type { StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
 import { type PendingBatch, PendingUnits } from "./pending-units.js";
 import { RevisionColumns } from "./revision-columns.js";
@@ -42,12 +44,12 @@ import { StoreRewriter } from "./store-rewriter.js";
 import { WriteTurns } from "./write-turns.js";
 
 export interface RevisionStoreOptions {
-  /** Bytes of blocks kept in memory for reads: limits.blockCacheBytesMax, less on a machine with little memory. */
+  /** Bytes of blocks kept in memory for reads: memoryShares.blockCacheBytesMax. */
   readonly blockCacheBytesMax: number;
 }
 
 export class LevelRevisionStore implements RevisionStore {
-  private readonly pending = new PendingUnits();
+  private readonly pending: PendingUnits = new PendingUnits(({ main, sub }) => this.read(main, sub));
   private readonly turns = new WriteTurns();
   /** The newest revision; 0.0 for an empty store. */
   private newestMain: Revision;
@@ -113,32 +115,32 @@ export class LevelRevisionStore implements RevisionStore {
     return this.content.blocks.loadedBytes;
   }
 
-  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean): void {
+  walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): void {
     // After each write, the watches read the newest revisions, which wait for their flush.
     if (this.pending.hasAllFrom(fromMain)) {
-      this.pending.walk(fromMain, visit);
+      this.pending.walk(fromMain, visit, fromSub);
       return;
     }
-    let last: RevisionId = { main: fromMain, sub: -1 };
+    let last: RevisionId = { main: fromMain, sub: fromSub - 1 };
     const visitNew = (record: RevisionRecord): boolean => {
       // After a batch was written and before it is released, both hold the same revisions.
       if (record.main < last.main || (record.main === last.main && record.sub <= last.sub)) return true;
       last = record;
       return visit(record);
     };
-    if (this.content.blocks.walk(fromMain, visitNew)) this.pending.walk(fromMain, visitNew);
+    if (this.content.blocks.walk(fromMain, visitNew, fromSub)) this.pending.walk(fromMain, visitNew, fromSub);
   }
 
   allocate(sizeBytes: number): Uint8Array {
     return this.pending.allocate(sizeBytes);
   }
 
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array): void {
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void {
     const ascends = main > this.newestMain || (main === this.newestMain && sub > this.newestSub);
     assert(ascends, "revisions are appended in ascending order");
     this.newestMain = main;
     this.newestSub = sub;
-    this.pending.append(main, sub, tombstone, keyValue);
+    this.pending.append(main, sub, tombstone, keyValue, origin);
   }
 
   getState(key: string): Uint8Array | undefined {
@@ -151,7 +153,7 @@ export class LevelRevisionStore implements RevisionStore {
     this.pending.setState(key, kept);
   }
 
-  listState(prefix: string): readonly (readonly [key: string, value: Uint8Array])[] {
+  listState(prefix: string): Iterable<readonly [key: string, value: Uint8Array]> {
     return this.content.state.list(prefix);
   }
 
@@ -239,16 +241,22 @@ export class LevelRevisionStore implements RevisionStore {
     await this.content.ordered.close();
   }
 
+  freeState(): void {
+    assert(this.turns.isStopped, "only a closed store loses its state records");
+    this.content.state.free();
+  }
+
   private sinceMs(startedMs: number): number {
     return this.deps.clock.monotonicMs() - startedMs;
   }
 
   private async writeBatch(batch: PendingBatch): Promise<void> {
     await sleepAt("beforeStartDBTxn");
-    const splices = await this.spliceOf(batch);
+    const written: StoredBlockKey[] = [];
+    const splices = await this.spliceOf(batch, written);
     await sleepAt("afterStartDBTxn");
     await sleepAt("commitBeforePreCommitHook");
-    await this.content.commit({ applied: batch.applied, splices, state: batch.state }, async () => {
+    await this.content.commit({ applied: batch.applied, splices, written, state: batch.state }, async () => {
       await sleepAt("commitAfterPreCommitHook");
       await sleepAt("beforeCommit");
     });
@@ -256,8 +264,14 @@ export class LevelRevisionStore implements RevisionStore {
     this.pending.release(batch);
   }
 
-  /** Packs the batch's records into blocks, together with the small blocks before them. Yields between blocks. */
-  private async spliceOf({ recordCount, recordBytes }: PendingBatch): Promise<BlockSplice[]> {
+  /**
+   * Packs the batch's records into blocks, together with the small blocks before them. Yields between blocks. If the batch is too large for
+   * memory, most blocks go to their files at once, and into `written`.
+   */
+  private async spliceOf(
+    { recordCount, recordBytes }: PendingBatch,
+    written: StoredBlockKey[],
+  ): Promise<BlockSplice[]> {
     if (recordCount === 0) return [];
     const { blocks: durable } = this.content;
     const { index } = durable;
@@ -276,8 +290,15 @@ export class LevelRevisionStore implements RevisionStore {
     }
     revisions.appendFirst(this.pending.revisions, recordCount);
     const blocks: Block[] = [];
+    const isTooLarge = recordBytes > memoryShares.pendingRevisionBytesMax;
+    let bytes = 0;
     for (const block of packBlocks(revisions)) {
       blocks.push(block);
+      bytes += block.sizeBytes;
+      if (isTooLarge && bytes >= memoryShares.storeBatchBytesMax) {
+        for (const key of await this.content.writeAhead(blocks)) written.push(key);
+        bytes = 0;
+      }
       await this.deps.yieldTurn();
     }
     await sleepAt("afterWritebackBuf");

@@ -47,18 +47,24 @@ export class StateTable {
     else if (value !== undefined) this.records.set(key, { value, durableChecksum: undefined });
   }
 
-  list(prefix: string): (readonly [key: string, value: Uint8Array])[] {
-    const found: (readonly [key: string, value: Uint8Array])[] = [];
-    for (const [key, { value }] of this.records) {
-      if (value !== undefined && key.startsWith(prefix)) found.push([key, latin1ToBytes(value)]);
+  /** Copies one value at a time: a start lists records that may fill most of the heap. Skips those that are removed meanwhile. */
+  *list(prefix: string): Generator<readonly [key: string, value: Uint8Array]> {
+    const keys: string[] = [];
+    for (const key of this.records.keys()) if (key.startsWith(prefix)) keys.push(key);
+    for (const key of keys.sort()) {
+      const value = this.get(key);
+      if (value !== undefined) yield [key, value];
     }
-    return found.sort(([a], [b]) => (a < b ? -1 : 1));
   }
 
   all(): (readonly [key: string, value: string])[] {
     const found: (readonly [key: string, value: string])[] = [];
     for (const [key, { value }] of this.records) if (value !== undefined) found.push([key, value]);
     return found;
+  }
+
+  free(): void {
+    this.records.clear();
   }
 
   /** The checksum of the record in LevelDB; undefined if it is not there. */

@@ -10,8 +10,8 @@ import { assert } from "../../base/assert.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import type { AppliedPosition, RevisionStore } from "../../core/ports/revision-store.js";
 import { makeSubdirectory } from "../directory.js";
-import { DurableContent } from "../leveldb/durable-content.js";
 import { openLevelStore } from "../leveldb/level-store.js";
+import { verifyContent } from "../leveldb/load-content.js";
 import type { StoreMark } from "../leveldb/mark.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";
 import type { RevisionStoreDeps } from "../leveldb/store-deps.js";
@@ -141,7 +141,7 @@ async function writeDatabase(path: string, reader: SnapshotReader): Promise<Stor
 async function markOnDisk(path: string): Promise<StoreMark> {
   const ordered = await openLevelStore(path, { create: false });
   try {
-    return (await DurableContent.open({ blockCacheBytesMax: 0 }, { ordered })).mark;
+    return await verifyContent(ordered);
   } finally {
     await ordered.close();
   }

@@ -2,9 +2,11 @@
  * Writes a received snapshot into a store that is empty, or has blocks from before (held-blocks.ts). Large blocks go into files, as when a
  * member writes them itself.
  */
+
 import { assert } from "../../base/assert.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { Block } from "../leveldb/block-codec.js";
 import { BlockFiles } from "../leveldb/block-files.js";
 import { headsOf } from "../leveldb/block-heads.js";
@@ -42,7 +44,7 @@ export async function writeSnapshot(ordered: OrderedStore, reader: SnapshotReade
       operations.push({ key: encodeStoredKey(before, before.location), value: undefined });
     operations.push({ key, value });
     bytes += key.length + value.length;
-    if (bytes < limits.storeBatchBytesMax) continue;
+    if (bytes < memoryShares.storeBatchBytesMax) continue;
     await write(ordered, files, operations);
     operations = [];
     bytes = 0;

@@ -16,7 +16,7 @@ test.each(Object.entries(RequestField))(
   (name, field) => {
     const body = name === "Alarm" ? AlarmRequest.encode(alarm).finish() : emptyBytes;
     const data = encodeRaftRequest({ id: 7n, identity: anonymous, field, body });
-    // A standby takes no such request from its own clients. So it must get those of the first cluster.
+    // A standby takes no such request from its own clients. So it must get those of the primary.
     if (changesStore(field, body)) expect(storeEntryKind({ type: EntryType.Normal, data })).toBe("store");
     expect(mayTakeLong(data)).toBe(requestTable[field].touched !== "few");
   },

@@ -6,7 +6,7 @@
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import type { StoreError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
-import { limits } from "../../../src/base/limits.js";
+import { memoryShares } from "../../../src/base/memory-shares.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
@@ -28,6 +28,7 @@ import { RaftNode } from "../../../src/core/raft/node.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { ApplyPause } from "../../../src/member/failpoints.js";
 import { foundingLog } from "../../../src/member/start/bootstrap.js";
+import { laneOf } from "../../../src/net/peer/grpc-link.js";
 import { MemoryLog as Revisions } from "../mvcc/fakes.js";
 import { StoreAtOnce } from "../mvcc/store-at-once.js";
 
@@ -71,10 +72,12 @@ export class TestMember {
   observe = (_effects: Effects): void => {};
   readonly reads = new Set<number>();
   readonly inbox: Message[] = [];
-  /** A paused member handles no message and takes no turn, while the clock goes on. */
+  /** A paused member handles no message and takes no turn, while the clock continues. */
   paused = false;
   /** Messages from and to it are lost. */
   cutOff = false;
+  /** False: its messages with entries are lost, and it knows that. */
+  carriesEntries = true;
 
   constructor(
     readonly id: bigint,
@@ -107,12 +110,12 @@ export class TestMember {
       readOnlyOption: "safe",
       appendMessageBytesMax: 1 << 20,
       committedBytesMax: 1 << 20,
-      uncommittedBytesMax: 1 << 30,
+      uncommittedBytesMax: memoryShares.uncommittedBytesMax,
       inflightMessagesMax: 256,
       inflightBytesMax: 1 << 26,
       bindForwardedProposals: true,
       quietNotices: true,
-      unsyncedBytesMax: limits.unsyncedBytesMax,
+      unsyncedBytesMax: memoryShares.unsyncedBytesMax,
       earlyCommit: true,
       disableConfChangeValidation: false,
       random: seededRandom(id),
@@ -134,6 +137,7 @@ export class TestMember {
         applyObserver: { begin() {}, applied() {} },
         mayApply: this.applyPause.mayApply,
         awaited: () => true,
+        carriesEntries: (peer) => peer === id || this.carriesEntries,
       },
     );
   }
@@ -156,7 +160,7 @@ export class TestMember {
     for (const { ticket, outcome } of effects.renewals) this.renewals.set(ticket, outcome);
     for (const ticket of effects.reads) this.reads.add(ticket);
     this.observe(effects);
-    return sent;
+    return this.carriesEntries ? sent : sent.filter((message) => laneOf(message) === "short");
   }
 }
 

@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Counter } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
+import { memoryShares } from "../../../src/base/memory-shares.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { AuditFile, type AuditOutput } from "../../../src/extensions/audit/audit-file.js";
 import { searchAuditLog } from "../../../src/extensions/audit/audit-reader.js";
@@ -89,7 +90,9 @@ describe("the writer", () => {
     const line = `${"x".repeat(auditLimits.writeBytes - 1)}\n`;
     let written = 0;
     for (; missing.value < 5; written++) writer.write(line);
-    expect(written * line.length).toBeLessThanOrEqual(auditLimits.backlogBytesMax + 5 * line.length);
+    expect(written * line.length).toBeLessThanOrEqual(
+      memoryShares.extensionBacklogBytesMax + 5 * line.length,
+    );
     const closed = writer.close().then(() => "closed" as const);
     while (true) {
       const write = await Promise.race([output.nextWrite(), closed]);

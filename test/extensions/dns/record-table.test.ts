@@ -9,6 +9,8 @@ test("the table keeps its order while blocks are split and emptied", () => {
       expect([...table.below(prefix)].map(({ key }) => key)).toEqual(
         [...model].filter((key) => key.startsWith(prefix)).sort(),
       );
+    expect(table.bytes > 0).toBe(model.size > 0);
+    expect(table.bytes).toBeGreaterThanOrEqual(0);
   };
   for (let step = 0; step < 20_000; step++) {
     const key = `${dice.below(3)}/${dice.below(3_000)}`;

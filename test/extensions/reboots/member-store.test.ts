@@ -1,15 +1,30 @@
-/** If this fails, a member reads every waiting machine of every group, every two seconds. */
-import { expect, test } from "vitest";
-import { ownServer } from "../../../src/core/auth/caller.js";
+/** If this fails, a member reads every waiting machine, or whatever clients store below the prefix, every two seconds. */
+import { afterEach, expect, test, vi } from "vitest";
+import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
+import { type Caller, ownServer } from "../../../src/core/auth/caller.js";
 import type { RangeRequest } from "../../../src/core/mvcc/requests.js";
-import { readWithoutWaiters } from "../../../src/extensions/reboots/member-store.js";
-import { recordKey, settingsKey, waitingKey } from "../../../src/extensions/reboots/rules/group.js";
+import { readOwn, readPairs } from "../../../src/extensions/reboots/member-store.js";
+import { keysOf, recordKey, settingsKey, waitingKey } from "../../../src/extensions/reboots/rules/group.js";
 import { machineKey } from "../../../src/extensions/reboots/rules/quorum.js";
-import { airlockKey } from "../../../src/extensions/reboots/rules/semaphore.js";
+import { airlockKey, airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
 import type { Member } from "../../../src/member/contract.js";
 import { freshStore, put } from "../../core/mvcc/fakes.js";
 
-test("the waiting machines are skipped, not read", () => {
+afterEach(() => fitShares(Number.POSITIVE_INFINITY));
+
+const readWithoutWaiters = (member: Member, caller: Caller) =>
+  readPairs(member, airlockPrefix, caller, keysOf.withoutWaiters);
+
+function memberWith(keys: readonly string[], value: string) {
+  const { store } = freshStore();
+  for (const key of keys) store.put(put(key, value));
+  const range = vi.fn((request: RangeRequest) => store.range(request));
+  const member = { keys: { range, names: () => store }, access: { keys: { checkRange: () => {} } } };
+  const pairsRead = (): number => range.mock.results.reduce((sum, { value }) => sum + value.kvs.length, 0);
+  return { member: member as unknown as Member, pairsRead };
+}
+
+test("waiting machines and the keys of other programs are skipped, not read", () => {
   const groups = ["a", "b", "c"];
   const wanted = [
     ...groups.flatMap((name) => [recordKey(name), airlockKey(name)]),
@@ -19,15 +34,24 @@ test("the waiting machines are skipped, not read", () => {
   const waiting = groups.flatMap((name) =>
     Array.from({ length: 100 }, (_, at) => waitingKey(name, `m${at}`)),
   );
-  const { store } = freshStore();
-  for (const key of [...wanted, ...waiting]) store.put(put(key, ""));
-  let read = 0;
-  const range = (request: RangeRequest) => {
-    const result = store.range(request);
-    read += result.kvs.length;
-    return result;
-  };
-  const member = { keys: { range }, access: { keys: { checkRange: () => {} } } } as unknown as Member;
+  const foreign = [`${airlockPrefix}x`, `${airlockKey("a")}/x`];
+  const { member, pairsRead } = memberWith([...wanted, ...waiting, ...foreign], "");
   expect(readWithoutWaiters(member, ownServer).map(({ key }) => key)).toEqual(wanted.sort());
-  expect(read).toBeLessThan(30);
+  expect(pairsRead()).toBe(wanted.length);
+});
+
+test("groups that are too large for memory are refused before any is read", () => {
+  Object.assign(memoryShares, { rebootGroupBytesMax: 2_500 });
+  const { member, pairsRead } = memberWith(["a", "b", "c"].map(airlockKey), "v".repeat(1_000));
+  expect(() => readWithoutWaiters(member, ownServer)).toThrow("too large for reboot groups");
+  expect(readOwn((caller) => readWithoutWaiters(member, caller))).toEqual([]);
+  expect(pairsRead()).toBe(0);
+});
+
+test("without groups, no name of another program's keys is looked at", () => {
+  const { member } = memberWith([`${airlockPrefix}a`, `${airlockPrefix}x`], "");
+  const wanted = /./;
+  const looks = vi.spyOn(wanted, "test");
+  expect(readPairs(member, airlockPrefix, ownServer, wanted)).toEqual([]);
+  expect(looks).not.toHaveBeenCalled();
 });

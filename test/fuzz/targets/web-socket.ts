@@ -1,11 +1,11 @@
 /**
  * A connection of HTTP/1.1 that may become a WebSocket. node:http and ws parse the bytes; the change of protocol, the streams and the
- * charges to the memory budget are ours. An exception in a listener ends the process, which is a finding too.
+ * counts in the memory account are ours. An exception in a listener ends the process, which is a finding too.
  */
 import { equal } from "node:assert/strict";
 import { createServer } from "node:http";
-import { clientMemory } from "../../../src/base/memory-budget.js";
-import { openAccount } from "../../../src/http2/accounts.js";
+import { clientMemory } from "../../../src/http2/client-memory.js";
+import { openAccount } from "../../../src/http2/open-connections.js";
 import type { HttpRequest } from "../../../src/http2/server-contract.js";
 import { offerWebSockets, upgradeOnlyToWebSockets } from "../../../src/http2/web-socket.js";
 import { clientFrame, upgradeRequest } from "../../support/web-socket.js";

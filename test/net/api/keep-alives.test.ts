@@ -4,10 +4,11 @@ import { expect, test } from "vitest";
 import type { LeaseId } from "../../../src/base/brand.js";
 import { Later } from "../../../src/base/later.js";
 import { limits } from "../../../src/base/limits.js";
-import { MemoryBudget } from "../../../src/base/memory-budget.js";
+import { MemoryUse } from "../../../src/base/memory-budget.js";
 import type { HeaderFields, Member } from "../../../src/member/contract.js";
 import { keepAliveMethod } from "../../../src/net/api/keep-alives.js";
 import { patientCall, patientClient } from "../../support/callers.js";
+import { FakeMemory } from "../../support/fake-memory.js";
 import { requestStream } from "../../support/request-stream.js";
 
 async function* leases(count: number): AsyncIterable<LeaseId> {
@@ -160,9 +161,11 @@ test("an error of the request stream ends the answers too", async () => {
   await expect(answered(breaking(), async () => 60)).rejects.toThrow("connection lost");
 });
 
-test("keep-alives that wait for the leader stay within the memory budget, and are all answered", async () => {
-  const budget = new MemoryBudget(100_000);
-  const call = { ...patientCall, account: budget.open(() => {}) };
+test("keep-alives that wait for the leader go one at a time while memory is full, and are all answered", async () => {
+  const memory = new FakeMemory(2 ** 20);
+  const call = memory.call();
+  memory.live.heap = 0.85 * 2 ** 20;
+  call.account.count(MemoryUse.Watches, 2 ** 19);
   let [waiting, waitingMax, answers] = [0, 0, 0];
   const renew = async (): Promise<number> => {
     waitingMax = Math.max(waitingMax, ++waiting);
@@ -171,6 +174,5 @@ test("keep-alives that wait for the leader stay within the memory budget, and ar
     return 5;
   };
   await answer(leases(300), renew, () => void answers++, call);
-  expect(waitingMax).toBeLessThan(50);
-  expect([answers, budget.usedBytes, budget.evictions]).toEqual([300, 0, 0]);
+  expect([answers, waitingMax]).toEqual([300, 1]);
 });

@@ -1,17 +1,17 @@
 /** If this fails, each client that ever waited for a lock leaves its watches in the member's memory. */
 import { expect, test } from "vitest";
-import { MemoryBudget } from "../../../src/base/memory-budget.js";
 import type { Member } from "../../../src/member/contract.js";
 import { KeyEventReader } from "../../../src/net/api/key-events.js";
 import { range } from "../../core/mvcc/fakes.js";
 import { WatchBench } from "../../core/mvcc/watch/fixture.js";
 import { patientCall } from "../../support/callers.js";
+import { FakeMemory } from "../../support/fake-memory.js";
 
 test("a reader of events ends its watches when it is disposed", () => {
   const { hub } = new WatchBench();
   const member = { keys: { watch: hub.open.bind(hub) } } as Pick<Member, "keys">;
   // The account of `patientCall` is shared with the tests of other files.
-  const account = new MemoryBudget(2 ** 20).openPermanent();
+  const account = new FakeMemory(2 ** 20).budget.openPermanent();
   const reader = new KeyEventReader(member, [range("a"), range("b")], 2, { ...patientCall, account });
   expect(hub.watchCount).toBe(2);
   reader[Symbol.dispose]();

@@ -161,7 +161,7 @@ async function* only(request: unknown): AsyncGenerator<unknown> {
   yield request;
 }
 
-test("every call of the schema is served, also while flags switch its extra off", () => {
+test("every call of the schema is served, also while flags switch its extension off", () => {
   const ofMembers = /^\/quorate\.peer\./;
   const listed = fileDescriptors.flatMap(({ methods }) => methods.map(({ path }) => path));
   const clients = listed.filter((path) => !ofMembers.test(path) && !path.startsWith("/grpc.reflection."));

@@ -1,4 +1,4 @@
-/** If this fails, the server goes on reading long ranges for clients that have cancelled them. */
+/** If this fails, the server keeps reading long ranges for clients that have cancelled them. */
 
 import { afterEach, expect, test } from "vitest";
 import { latin1ToBytes } from "../../../src/base/bytes.js";
@@ -6,7 +6,7 @@ import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
 import { LongMessage } from "../../../src/base/long-message.js";
-import { MemoryBudget, MemoryUse } from "../../../src/base/memory-budget.js";
+import { MemoryUse } from "../../../src/base/memory-budget.js";
 import { encodeRangeResponse, encodeTxnResponse } from "../../../src/core/mvcc/codec.js";
 import {
   CompareResult,
@@ -26,6 +26,7 @@ import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { rangeDurations } from "../../../src/server/show-metrics.js";
 import { del, freshStore, put, range, txn } from "../../core/mvcc/fakes.js";
 import { patientCall, patientClient, sameCaller } from "../../support/callers.js";
+import { FakeMemory } from "../../support/fake-memory.js";
 
 afterEach(() => {
   failpoints.beforeRangeStreamChunk = undefined;
@@ -83,8 +84,8 @@ async function received(
 }
 
 function callWithin(budgetBytes: number) {
-  const budget = new MemoryBudget(budgetBytes);
-  return { budget, call: { ...patientCall, account: budget.open(() => {}) } };
+  const memory = new FakeMemory(budgetBytes);
+  return { memory, budget: memory.budget, call: memory.call() };
 }
 
 function memberOf(store: MvccStore): Member {
@@ -128,25 +129,41 @@ test("an answer of a megabyte takes no memory while many clients do not read the
   const { budget, call } = callWithin(2 ** 30);
   const ask = () => rangeInSlices(memberOf(store), range("k", "l"), { caller: patientClient, call });
   expect(ask()).not.toBeInstanceOf(Promise);
-  budget.open(() => {}).charge(MemoryUse.Answers, limits.answersKeptBytesMax + 1);
+  budget.open(() => {}).count(MemoryUse.Answers, limits.passingBytesMax + 1);
   const { largestStep } = await received(ask());
   expect(largestStep).toBeLessThan(2 * limits.answerStepBytes);
 });
 
+test("while memory stays tight, an answer is read only once as long as few others wait", async () => {
+  const { store } = freshStore();
+  store.put(put("k", "v".repeat(100_000)));
+  const { memory, budget, call } = callWithin(2 ** 30);
+  memory.live.heap = 0.75 * 2 ** 30;
+  budget.look();
+  const ask = () => rangeInSlices(memberOf(store), range("k"), { caller: patientClient, call });
+  expect(ask()).not.toBeInstanceOf(Promise);
+  budget.open(() => {}).count(MemoryUse.Answers, 10 * 2 ** 20);
+  const late = ask();
+  expect(late).toBeInstanceOf(Promise);
+  await received(late);
+});
+
 const byRevision = range("k", "l", { sortTarget: SortTarget.Mod, sortOrder: SortOrder.Descend });
 
-test("sorted reads beyond the memory budget are refused before they sort, and their memory is free after the answer", async () => {
+test("sorted reads for which there is no room take turns, and their memory is free after the answer", async () => {
   const store = storeOfSlices(5);
-  const { budget, call } = callWithin(4 * 2 ** 20);
-  const answers = Array.from({ length: 10 }, () =>
-    rangeInSlices(memberOf(store), byRevision, { caller: patientClient, call }),
-  );
-  expect(budget.refusals).toBe(7);
-  const outcomes = await Promise.allSettled(answers.map((answer) => received(answer)));
-  expect(outcomes.filter(({ status }) => status === "fulfilled").length).toBe(3);
-  expect(outcomes.at(-1)).toMatchObject({
-    reason: { message: expect.stringContaining("memory budget of 4 MiB") },
+  const { memory, budget } = callWithin(4 * 2 ** 20);
+  let sorted = 0;
+  const answers = Array.from({ length: 4 }, async () => {
+    const call = memory.call();
+    const answer = await rangeInSlices(memberOf(store), byRevision, { caller: patientClient, call });
+    sorted++;
+    await received(Promise.resolve(answer), () => expect(sorted).toBe(1));
+    sorted--;
+    budget.turns.end(call);
   });
+  await Promise.all(answers);
+  expect(budget.refusals).toBe(0);
   expect(budget.usedBytes).toBe(0);
   expect(store.held.holdsBelow(store.revision + 1)).toBe(false);
 });
@@ -298,27 +315,22 @@ test("each chunk of a stream is timed, and the failpoint beforeRangeStreamChunk 
   expect(metrics).toContain('etcd_server_range_duration_seconds_count{success="true"} 2\n');
 });
 
-test("streams that sort are refused beyond the memory budget too", async () => {
+test("streams that sort take turns too", async () => {
   const store = storeOfSlices(5);
-  const { budget, call } = callWithin(4 * 2 ** 20);
+  const { memory, budget } = callWithin(4 * 2 ** 20);
   const method = rangeStreamMethod(
     memberOf(store),
     new ReadTimes({ clock: nodeClock, times: rangeDurations(new MetricRegistry()) }),
   );
   const message = range("k", "l", { sortTarget: SortTarget.Mod, serializable: true });
-  const sink = { write: () => true, drained: async () => {} };
-  const streams = Array.from({ length: 10 }, () =>
-    method.handle({ message, body: new Uint8Array() }, patientClient, call, sink, sameCaller),
-  );
-  const outcomes = await Promise.allSettled(streams);
-  expect(outcomes.filter(({ status }) => status === "fulfilled").length).toBe(3);
-  expect([budget.refusals, budget.usedBytes]).toEqual([7, 0]);
-});
-
-test("a long read reserves memory for the copies of its keys", async () => {
-  const reserved: number[] = [];
-  const call = { ...patientCall, reserve: (bytes: number) => void reserved.push(bytes) };
-  const request = range("k", "l".repeat(100_000));
-  await received(rangeInSlices(memberOf(storeOfSlices(2)), request, { caller: patientClient, call }));
-  expect(reserved).toEqual([300_003]);
+  const writers: number[] = [];
+  const streams = [0, 1, 2].map(async (number) => {
+    const call = memory.call();
+    const sink = { write: () => writers.push(number) > 0, drained: async () => {} };
+    await method.handle({ message, body: new Uint8Array() }, patientClient, call, sink, sameCaller);
+    budget.turns.end(call);
+  });
+  await Promise.all(streams);
+  expect(writers).toEqual(writers.toSorted());
+  expect([new Set(writers).size, budget.usedBytes]).toEqual([3, 0]);
 });

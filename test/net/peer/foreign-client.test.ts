@@ -37,7 +37,7 @@ function introduction(from = 1): Metadata {
   return metadata;
 }
 
-test("answers questions, and says why it does not", async () => {
+test("answers RPCs, and says why it does not", async () => {
   await open();
   const path = (name: string): string => `/quorate.peer.v1.Peers/${name}`;
   const directory = MembersResponse.decode(await client.unary(path("Describe"), new Uint8Array(0)));
@@ -72,7 +72,7 @@ test("takes raft's messages, and replies to a member that it cannot call", async
   stream.cancel();
 });
 
-test("takes an image after it has said what it has", async () => {
+test("takes a snapshot after it has said what it has", async () => {
   await open();
   const stream = client.bidi("/quorate.peer.v1.Peers/Image", {}, introduction());
   const held = new Promise<HeldBlocks>((resolve) =>

@@ -83,7 +83,7 @@ const served = (id: MemberId): MemberRecord => ({
 export interface MemberOptions {
   /** The id of its data. */
   readonly dataId?: string;
-  /** The level that its log needs. */
+  /** The feature version that its log needs. */
   readonly logFeatureVersion?: number;
   readonly port?: number;
   readonly cluster?: bigint;

@@ -11,6 +11,7 @@ import type { Clock } from "../../../src/core/ports/clock.js";
 import type { StoreSnapshot } from "../../../src/core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../../src/core/raft/message.js";
 import { type Entry, EntryType, emptyConfState } from "../../../src/core/raft/types.js";
+import type { GrpcChannel } from "../../../src/http2/client.js";
 import { answerTo, type OpenRequest } from "../../../src/net/etcd-peer/exchange.js";
 import { introductionHeaders } from "../../../src/net/etcd-peer/protocol.js";
 import { Refusal } from "../../../src/net/peer/admission.js";
@@ -19,6 +20,7 @@ import type { ConnectPeer } from "../../../src/net/peer/lane.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { openEtcdSnapshot } from "../../../src/storage/etcd/send-etcd-snapshot.js";
 import { openRequest } from "../../support/open-request.js";
+import { patienceMs } from "../../support/patience.js";
 import {
   asEtcd,
   clusterId,
@@ -538,13 +540,13 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
     const asked = one.links.ask(2n, "renewLeases", [7n], 60_000);
     await isAsked;
     for (const way of ways) way.fail();
-    // The streams notice it first. The question alone would wait for its time limit.
+    // The streams notice it first. The RPC alone would wait for its time limit.
     await expect(asked).rejects.toThrow(protocol === "grpc" ? "the connection was lost" : "the peer is gone");
     await expect.poll(() => one.links.about(2n).isActive || two.links.about(1n).isActive).toBe(false);
     for (const way of ways) way.close();
   });
 
-  test("a network that breaks one way is noticed, and messages go on over the calls of the other end", async () => {
+  test("a network that breaks one way is noticed, and messages continue over the calls of the other end", async () => {
     const way = await unreliableWay(() => two);
     const ends = { silenceFactor: 0.1, connect: connectTo(0.1) };
     const open: OpenRequest = (url, head, use) =>
@@ -564,7 +566,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
   });
 
   describe("snapshots", () => {
-    test("a store image arrives unchanged, with its message, and is counted", async () => {
+    test("a snapshot arrives unchanged, with its message, and is counted", async () => {
       const [from, to] = await pair();
       let closed = false;
       const whole = storeImage(
@@ -588,8 +590,8 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       expect(to.registry.counter("etcd_network_snapshot_receive_success", "1").value).toBe(1);
     });
 
-    // Raft sends nothing else to a follower until the transport has reported whether the image arrived.
-    test("an image is reported as failed if its receiver stops in the middle", async () => {
+    // Raft sends nothing else to a follower until the transport has reported whether the snapshot arrived.
+    test("a snapshot is reported as failed if its receiver stops in the middle", async () => {
       const [from, to] = await pair();
       let begun = (): void => {};
       const sending = new Promise<void>((resolve) => {
@@ -609,7 +611,7 @@ describe.each<{ readonly name: string; readonly spoken: Protocol }>([
       expect(await sent).toBe(false);
     });
 
-    test("an incomplete image is reported as failed, and the receiver does not install it", async () => {
+    test("an incomplete snapshot is reported as failed, and the receiver does not install it", async () => {
       const [from, to] = await pair();
       const broken = storeImage(
         // biome-ignore lint/correctness/useYield: it ends in the middle
@@ -643,6 +645,66 @@ describe("members of quorate", () => {
       ...{ syncMs: 2, cpuWaitMs: undefined, applied: 7 },
       ...{ hasLeader: true, degradation: "slowDisk", wasDegraded: true },
     });
+  });
+
+  test.each([
+    ["is silent", [], 0, false],
+    ["was silent until lately", [0, 1_000, 2_000, 5_500, 6_000], 6_000, false],
+    ["has been heard all the time", [0, 1_000, 2_000, 3_000, 4_000, 5_000, 6_000], 6_000, true],
+  ])("whose connection breaks while the peer %s", async (_, heardAtMs, breaksMs, trustsTheirsAtOnce) => {
+    let [isCut, nowMs] = [false, 0];
+    const channels: GrpcChannel[] = [];
+    const connect: ConnectPeer = async (url) => {
+      if (isCut) throw new Error("no way to the peer");
+      const channel = await connectTo()(url, patienceMs);
+      channels.push(channel);
+      return channel;
+    };
+    const clock: Clock = { ...nodeClock, monotonicMs: () => nowMs };
+    const [one, two] = [
+      await member(1n, { connect, clock, relays: true }),
+      await member(2n, { relays: true }),
+    ];
+    expect([1n, 2n].map((id) => one.links.carriesEntries(id))).toEqual([true, false]);
+    one.meets(two);
+    two.meets(one);
+    const stands = ({ links }: Member, id: MemberId) => links.relayChannel(id, "long") !== undefined;
+    await expect.poll(() => stands(one, 2n) && stands(two, 1n)).toBe(true);
+    expect(one.links.carriesEntries(2n)).toBe(true);
+    for (nowMs of heardAtMs) one.links.received(2n, heartbeat(2n, 1n, 0));
+    [isCut, nowMs] = [true, breaksMs];
+    for (const channel of channels) channel.close();
+    await expect.poll(() => stands(one, 2n)).toBe(false);
+    expect(one.links.carriesEntries(2n)).toBe(trustsTheirsAtOnce);
+    nowMs += limits.peerSilentMsMax + 1;
+    expect(one.links.carriesEntries(2n)).toBe(true);
+  });
+
+  test("keep reading the call that a peer has replaced, but no older one", async () => {
+    const one = await member(1n);
+    one.links.setPeers([{ id: 2n, urls: [] }]);
+    const dismissed: number[] = [];
+    for (const number of [1, 2, 3]) {
+      const call = { send: () => false, dismiss: () => void dismissed.push(number) };
+      one.links.attach({ id: 2n, urls: [] }, "long", call);
+    }
+    expect(dismissed).toEqual([1]);
+    await one.links.close();
+    expect(dismissed.sort()).toEqual([1, 2, 3]);
+  });
+
+  test("make a peer call again whose call was replaced by one that has ended", async () => {
+    const one = await member(1n);
+    const peer = { id: 2n, urls: [] };
+    one.links.setPeers([peer]);
+    const dismissed: string[] = [];
+    const calls = ["live", "delayed"].map((name) => ({
+      send: () => false,
+      dismiss: () => void dismissed.push(name),
+    }));
+    for (const call of calls) one.links.attach(peer, "long", call);
+    one.links.detach(peer, "long", calls[1]!);
+    expect(dismissed).toEqual(["live"]);
   });
 
   test("a member that has just called gets the store at once, before the other end calls it", async () => {

@@ -14,7 +14,8 @@ import type { MemberRecord } from "../../../src/core/membership/member-record.js
 import type { PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { SiteEntry, StandbyEntry } from "../../../src/gen/quorate.js";
-import { Backups, chooseSaver } from "../../../src/replication/backups/backups.js";
+import { Backups } from "../../../src/replication/backups/backups.js";
+import { chooseSaver } from "../../../src/replication/backups/choose-saver.js";
 import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored, startMs } from "./archived-member.js";

@@ -29,7 +29,7 @@ export interface Programs {
   finish(): Promise<void>;
 }
 
-/** A client in this site. It knows the members of each cluster that may take writes. */
+/** A client in this site. It knows the members of each cluster that may accept writes. */
 export function clientIn(site: SiteName, { world, options, clients }: Ground, meter?: Meter): QuorateClient {
   const { a, b } = world.clusters;
   const endpoints = options.faults.includes("change") ? [...a.urls, ...b.urls] : a.urls;

@@ -8,7 +8,7 @@ import type { MemberBackups } from "../../../src/core/ports/backups.js";
 import { emptyConfState } from "../../../src/core/raft/types.js";
 import type { SavedMember } from "../../../src/member/ports.js";
 import { autoCompact } from "../../../src/member/upkeep/auto-compaction.js";
-import { openBackups } from "../../../src/replication/backups/backups.js";
+import { openBackups } from "../../../src/replication/backups/open-backups.js";
 import type { Coverage } from "../coverage.js";
 import { Dice } from "../dice.js";
 import { History } from "../history.js";

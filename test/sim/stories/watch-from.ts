@@ -1,4 +1,4 @@
-/** What a watch of all keys gets first that goes on from a revision. */
+/** What a watch of all keys gets first that resumes from a revision. */
 
 import { utf8Text, zeroByte } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";

@@ -109,10 +109,12 @@ test("a store restored from a snapshot has the same content", async () => {
         authRecords.enabled,
         authRecords.revision,
       ]) {
-        expect(restored.listState(prefix)).toEqual(store.listState(prefix));
+        expect([...restored.listState(prefix)]).toEqual([...store.listState(prefix)]);
       }
-      expect(restored.listState("member/").map(([key]) => key)).toEqual(["member/0000000000000009"]);
-      expect(restored.listState(authRecords.users).map(([, value]) => decodeUser(value))).toEqual([user]);
+      expect([...restored.listState("member/")].map(([key]) => key)).toEqual(["member/0000000000000009"]);
+      expect([...restored.listState(authRecords.users)].map(([, value]) => decodeUser(value))).toEqual([
+        user,
+      ]);
       expect(restored.getState(revisionKey)).toEqual(encodeNumber(revision));
     },
   );

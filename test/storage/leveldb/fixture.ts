@@ -2,8 +2,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as yieldTurn } from "node:timers/promises";
-import { limits } from "../../../src/base/limits.js";
 import { silentLogger } from "../../../src/base/logger.js";
+import { memoryShares } from "../../../src/base/memory-shares.js";
 import { bytesFieldSize, ProtoWriter } from "../../../src/base/protowire.js";
 import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { openRevisionStore } from "../../../src/storage/leveldb/open-revision-store.js";
@@ -19,7 +19,7 @@ export const deps = {
   observer: silentStoreObserver,
   headroom: ampleRoom,
 };
-export const options = { blockCacheBytesMax: limits.blockCacheBytesMax };
+export const options = { blockCacheBytesMax: memoryShares.blockCacheBytesMax };
 
 export function openOn(ordered: OrderedStore, blockCacheBytesMax: number = options.blockCacheBytesMax) {
   return LevelRevisionStore.open({ blockCacheBytesMax }, { ...deps, ordered });

@@ -32,7 +32,7 @@ function same(a: RevisionRecord, b: RevisionRecord): boolean {
 describe("pending revisions", () => {
   it("are returned unchanged by reads, walks and blocks, whatever is flushed before and after", () => {
     const property = fc.property(fc.array(steps, { maxLength: 25 }), (plan) => {
-      const pending = new PendingUnits();
+      const pending = new PendingUnits(() => expect.unreachable());
       let model: RevisionRecord[] = [];
       const given: [Uint8Array, Uint8Array][] = [];
       plan.forEach((step, at) => {

@@ -165,9 +165,10 @@ class Run {
         alive(record) && Buffer.compare(this.store.read(record.main, record.sub), record.keyValue) !== 0,
     );
     expect(wrong).toBeUndefined();
-    const listed = this.store
-      .listState("a/")
-      .map(([key, value]) => [key, Buffer.from(value).toString("hex")]);
+    const listed = [...this.store.listState("a/")].map(([key, value]) => [
+      key,
+      Buffer.from(value).toString("hex"),
+    ]);
     const expected = [...state].filter(([key]) => key.startsWith("a/")).sort(([a], [b]) => (a < b ? -1 : 1));
     expect(listed).toEqual(expected.map(([key, value]) => [key, Buffer.from(value).toString("hex")]));
     expect(this.store.getState("b/1")?.length).toBe(state.get("b/1")?.length);

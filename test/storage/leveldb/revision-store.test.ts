@@ -3,6 +3,7 @@ import { AssertionError } from "../../../src/base/assert.js";
 import { DamageError, isStoreError } from "../../../src/base/etcd/errors.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
+import { memoryShares } from "../../../src/base/memory-shares.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
@@ -78,7 +79,7 @@ describe("a flush", () => {
     ordered.beforeBatch = () => {
       batches++;
     };
-    await fill(store, 2, 1_001, (2.5 * limits.storeBatchBytesMax) / 1_000);
+    await fill(store, 2, 1_001, (2.5 * memoryShares.storeBatchBytesMax) / 1_000);
     expect(batches).toBe(3);
     expect((await storedRecords(store)).length).toBe(1_000);
   });

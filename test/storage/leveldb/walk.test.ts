@@ -41,6 +41,22 @@ test("visits the blocks and then the unflushed revisions, from any start", async
   expect(walked(store, 499, 3)).toEqual(["499.0", "500.0", "501.0"]);
 });
 
+test("continues inside a revision that fills several blocks, before and after its flush", async () => {
+  const store = await openOn(new MemoryOrderedStore());
+  for (let sub = 0; sub < 600; sub++) store.append(2, sub, false, bytesOf(2, sub, 300));
+  const subsFrom = (fromSub: number): readonly number[] => {
+    const subs: number[] = [];
+    store.walk(2, ({ sub }) => subs.push(sub) < 2, fromSub);
+    return subs;
+  };
+  const starts = [0, 217, 218, 599, 600];
+  const expected = [[0, 1], [217, 218], [218, 219], [599], []];
+  expect(starts.map(subsFrom)).toEqual(expected);
+  store.seal({ index: 2, term: 1 });
+  await store.flush();
+  expect(starts.map(subsFrom)).toEqual(expected);
+});
+
 test("is complete at every step of a flush and of a compaction of older revisions", async () => {
   const ordered = new MemoryOrderedStore();
   const store = await openOn(ordered);

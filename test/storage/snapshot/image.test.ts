@@ -45,10 +45,10 @@ async function expectContent(store: LevelRevisionStore, last: number): Promise<v
   for (const { main, keyValue } of records) {
     expect(Buffer.compare(keyValue, bytesOf(main, 0, keyValue.length))).toBe(0);
   }
-  expect(store.listState("").map(([key]) => key)).toEqual(["member/1", "raft/confState"]);
+  expect([...store.listState("")].map(([key]) => key)).toEqual(["member/1", "raft/confState"]);
 }
 
-describe("an image", () => {
+describe("a snapshot", () => {
   it("is received unchanged in chunks of any size, and replaces the old store", async () => {
     for (const chunkBytes of [7, 1_000, 100_000, 10_000_000]) {
       await withDirectory(async (directory) => {
@@ -231,8 +231,8 @@ describe("an incomplete or altered stream", () => {
   });
 });
 
-describe("installing an image", () => {
-  /** Creates a directory with an old store at revision 3 and a received image at revision 40. */
+describe("installing a snapshot", () => {
+  /** Creates a directory with an old store at revision 3 and a received snapshot at revision 40. */
   async function prepared(directory: string) {
     const old = await openIn(directory);
     old.setState("member/1", bytesOf(1, 1, 40));
@@ -301,7 +301,7 @@ describe("installing an image", () => {
   });
 });
 
-describe("the next image for a member", () => {
+describe("the next snapshot for a member", () => {
   const clock = { after: () => () => {} };
   const large = 100_000;
 
@@ -383,7 +383,7 @@ describe("the next image for a member", () => {
       const received = await receiveSnapshot(directory, next.chunks, begun);
       await next.close();
       expect(next.count.bytes).toBeLessThan(300_000);
-      // The store in use goes on until then, and changes nothing in the next one.
+      // The store in use continues until then, and changes nothing in the next one.
       await fill(use, 54, 55, large);
       await received.install();
       await use.close();

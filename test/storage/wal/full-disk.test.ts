@@ -1,4 +1,4 @@
-/** The Raft log on a full disk. If these fail, a member stops although it had a reserve, or goes on with an uncertain log. */
+/** The Raft log on a full disk. If these fail, a member stops although it had a reserve, or continues with an uncertain log. */
 import fs from "node:fs";
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";

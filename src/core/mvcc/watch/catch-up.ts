@@ -21,6 +21,7 @@ import { limits } from "../../../base/limits.js";
 import type { MvccStore } from "../store.js";
 import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
+import type { LongBatch } from "./long-events.js";
 import type { Watch } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask } from "./watch-options.js";
@@ -32,16 +33,13 @@ export interface CatchUpHost {
   park(watch: Watch): void;
   /** Called when the watch has received everything. */
   promote(watch: Watch): void;
-  /**
-   * Called when the watch needs a revision that is compacted, or has seen one that is lost (gaps.ts). Also when the
-   * events of its next revision are too large for memory: its client then reads the keys again, as after a compaction.
-   */
-  endCompacted(watch: Watch, compactRevision: Revision, isOversized: boolean): void;
+  /** Called when the watch needs a revision that is compacted, or has seen one that is lost (gaps.ts). */
+  endCompacted(watch: Watch, compactRevision: Revision): void;
 }
 
 /** The events of a slice for one group. With them, its watches have everything up to `to`. */
 interface Delivery {
-  readonly batch: EventBatch;
+  readonly batch: EventBatch | LongBatch;
   readonly to: Revision;
 }
 
@@ -96,13 +94,10 @@ export class CatchUp {
   private endCompacted(store: MvccStore): void {
     for (const watch of this.watches) {
       const from = store.watchableFrom(watch.next);
-      if (watch.next !== from) this.end(watch, from, false);
+      if (watch.next === from) continue;
+      if (watch.stream.behind) this.host.park(watch);
+      else this.host.endCompacted(watch, from);
     }
-  }
-
-  private end(watch: Watch, compactRevision: Revision, isOversized: boolean): void {
-    if (watch.stream.behind) this.host.park(watch);
-    else this.host.endCompacted(watch, compactRevision, isOversized);
   }
 
   /** Returns where the next slice near the present and the next slice of the sweep begin. */
@@ -126,11 +121,9 @@ export class CatchUp {
    * revision.
    */
   private slice(source: WatchSource, from: Revision): Revision {
-    const { batches, oversized, to } = readSlice(source, this.index, from);
+    const { batches, to } = readSlice(source, this.index, from);
     const isInSlice = (watch: Watch): boolean =>
       watch.next >= from && watch.next <= to && !this.postponed.has(watch);
-    for (const { watches } of oversized)
-      for (const watch of watches.filter(isInSlice)) this.end(watch, from + 1, true);
     for (const [{ watches }, batch] of batches) {
       const delivery = { batch, to };
       for (let at = watches.length - 1; at >= 0; at--) {

@@ -20,7 +20,7 @@ export interface WatchedWrite {
   readonly main: Revision;
 }
 
-interface Event {
+export interface Event {
   readonly kind: "put" | "delete";
   readonly pair: Uint8Array;
   readonly previous: Uint8Array | undefined;
@@ -36,7 +36,7 @@ export class EncodedEvents {
   readonly bytes: number;
 
   constructor(private readonly events: readonly Event[]) {
-    this.bytes = events.reduce((sum, event) => sum + fieldSize(eventSize(event)), 0);
+    this.bytes = events.reduce((sum, event) => sum + eventBytes(event), 0);
     this.parts = encode(events, this.bytes);
   }
 
@@ -49,7 +49,7 @@ export class EncodedEvents {
     const fragments: Event[][] = [];
     let bytes = bytesMax;
     for (const event of this.events) {
-      const size = fieldSize(eventSize(event));
+      const size = eventBytes(event);
       if (bytes + size >= bytesMax) {
         fragments.push([]);
         bytes = 0;
@@ -105,7 +105,7 @@ export class EventBatch {
   }
 }
 
-function isFiltered(write: WatchedWrite, options: number): boolean {
+export function isFiltered(write: WatchedWrite, options: number): boolean {
   return (options & (write.kind === "put" ? WatchOption.NoPut : WatchOption.NoDelete)) !== 0;
 }
 
@@ -122,6 +122,11 @@ function encode(events: readonly Event[], bytes: number): readonly Uint8Array[] 
 
 /** Large pairs are not copied into this memory, so a larger hint would waste it. */
 const encodeHintBytesMax = 64 * 1024;
+
+/** Size of an event as a field of a response. */
+export function eventBytes(event: Event): number {
+  return fieldSize(eventSize(event));
+}
 
 function eventSize({ kind, pair, previous }: Event): number {
   let size = (kind === "delete" ? 2 : 0) + fieldSize(pair.length);

@@ -3,9 +3,10 @@
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
 import type { RevisionHistory, RevisionRecord } from "../contract.js";
-import { encodeDeleted, storedKey, storedKeyBytes } from "../key-value.js";
+import { storedKey } from "../key-value.js";
 import type { MvccStore } from "../store.js";
 import { EventBatch, type WatchedWrite } from "./event-batch.js";
+import { LongBatch, pairBefore, writeOf } from "./long-events.js";
 import type { WatchGroup } from "./watch.js";
 import type { WatchIndex } from "./watch-index.js";
 
@@ -14,15 +15,15 @@ export interface WatchSource {
   readonly history: RevisionHistory;
   /** False while a snapshot replaces the store. Nothing is read during that time. */
   readonly readable: boolean;
-  /** Memory that the events of one revision may take. A watch gets a revision whole or not at all. */
+  /** Memory that the events of one revision may take. The largest of them are read again while they are sent (long-events.ts). */
   readonly eventBytesMax: number;
+  /** The source as it is at a later time. */
+  readonly later: () => WatchSource;
 }
 
 export interface HistorySlice {
   /** The events of each group that watches a key which was written. */
-  readonly batches: Iterable<readonly [WatchGroup, EventBatch]>;
-  /** Groups whose events exceed `eventBytesMax`. If there are any, the slice has only the revision `to`. */
-  readonly oversized: ReadonlySet<WatchGroup>;
+  readonly batches: Iterable<readonly [WatchGroup, EventBatch | LongBatch]>;
   readonly to: Revision;
 }
 
@@ -40,6 +41,7 @@ export function readSlice(
   let main = from;
   let records = 0;
   let bytes = 0;
+  let keptBytesMax = eventBytesMax;
   history.walk(from, (record) => {
     // The history already has a part of the transaction that is running.
     if (record.main > last) return false;
@@ -56,22 +58,26 @@ export function readSlice(
     records++;
     bytes += record.keyValue.length;
     events.add(record, index);
-    if (events.memoryBytes > eventBytesMax && main === from) events.dropLargest();
-    return events.memoryBytes <= eventBytesMax || main === from;
+    if (events.memoryBytes <= keptBytesMax) return true;
+    if (main > from) return false;
+    events.dropLargest();
+    // Many small groups may be left, and it would take long to look at them after each write.
+    keptBytesMax = Math.max(keptBytesMax, 1.5 * events.memoryBytes);
+    return true;
   });
   // The large revision begins the next slice.
-  if (events.memoryBytes > eventBytesMax && main > from) return readSlice(source, index, from, main - 1);
-  return {
-    batches: events.batches(),
-    oversized: events.oversized,
-    to: events.oversized.size > 0 ? from : to,
-  };
+  if (events.memoryBytes > keptBytesMax && main > from) return readSlice(source, index, from, main - 1);
+  const long = [...events.oversized].map(
+    (group) => [group, new LongBatch(source.later, group, from)] as const,
+  );
+  return { batches: [...events.batches(), ...long], to: long.length > 0 ? from : to };
 }
 
 /** Heap of an event, of the pair before it, and of its place in the list of one group. */
 const writeBytes = 270;
 const previousPairBytes = 160;
 const matchBytes = 12;
+const droppedBytesMin = 16 * 1024;
 
 const noGroups: ReadonlySet<WatchGroup> = new Set();
 
@@ -103,18 +109,19 @@ class SliceEvents {
       this.memoryBytes += matchBytes;
       if (group.previousWanted === 0 || previous.has(write)) return;
       // A small write may have replaced a large pair.
-      const pair = previousPair(this.store, write);
+      const pair = write.main > this.store.compactedRevision ? pairBefore(this.store, write) : undefined;
       previous.set(write, pair);
       this.previousBytes += pair?.length ?? 0;
       this.memoryBytes += previousPairBytes + (pair?.length ?? 0);
     });
   }
 
-  /** Gives up the groups that take at least half as much as the largest one. */
+  /** Gives up the groups that take at least half as much as the largest one, but no small one: each reads the whole revision again. */
   dropLargest(): void {
     const sizes = [...this.writes].map(([group, writes]) => ({ group, bytes: this.bytesOf(group, writes) }));
     const largestBytes = sizes.reduce((largest, { bytes }) => Math.max(largest, bytes), 0);
-    const dropped = sizes.filter(({ bytes }) => 2 * bytes >= largestBytes).map(({ group }) => group);
+    const bytesMin = Math.max(largestBytes / 2, droppedBytesMin);
+    const dropped = sizes.filter(({ bytes }) => bytes >= bytesMin).map(({ group }) => group);
     this.oversized = new Set([...this.oversized, ...dropped]);
     for (const group of dropped) this.writes.delete(group);
     const [kept, withPrevious] = [new Set<WatchedWrite>(), new Set<WatchedWrite>()];
@@ -140,17 +147,4 @@ class SliceEvents {
     const before = withPrevious ? previousPairBytes + (this.previous.get(write)?.length ?? 0) : 0;
     return writeBytes + write.keyValue.length + before;
   }
-}
-
-/** A stored tombstone contains only the key. Its event also names the revision. */
-function writeOf({ tombstone, keyValue, main }: RevisionRecord, key: string): WatchedWrite {
-  if (!tombstone) return { kind: "put", key, keyValue, main };
-  return { kind: "delete", key, keyValue: encodeDeleted(storedKeyBytes(keyValue), main), main };
-}
-
-/** Returns the pair as a read at the revision before the write would; undefined if that revision is compacted. */
-function previousPair(store: MvccStore, { key, main }: WatchedWrite): Uint8Array | undefined {
-  if (main - 1 < store.compactedRevision) return undefined;
-  const previous = store.index.get(key, main - 1);
-  return previous === undefined ? undefined : store.log.read(previous.main, previous.sub);
 }

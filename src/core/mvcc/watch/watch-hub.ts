@@ -25,6 +25,7 @@ import type { MvccStore } from "../store.js";
 import { CatchUp } from "./catch-up.js";
 import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
+import type { LongBatch } from "./long-events.js";
 import type { Watch, WatchGroup } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask } from "./watch-options.js";
@@ -32,7 +33,7 @@ import type { StreamHub } from "./watch-stream.js";
 import { type WatchOutlet, WatchStream } from "./watch-stream.js";
 
 export interface WatchHubDeps {
-  readonly source: () => WatchSource;
+  readonly source: () => Omit<WatchSource, "later">;
   /**
    * Called when `catchUp` has work to do. The call comes from inside other methods of the hub, so it must not
    * call the hub back directly.
@@ -59,9 +60,9 @@ export class WatchHub implements StreamHub {
       maySend: () => this.sendsLeft-- > 0,
       park: (watch) => this.move(watch, "parked"),
       promote: (watch) => this.move(watch, "live"),
-      endCompacted: (watch, compactRevision, isOversized) => {
+      endCompacted: (watch, compactRevision) => {
         this.move(watch, "ended");
-        watch.stream.sendCompacted(watch, compactRevision, isOversized);
+        watch.stream.sendCompacted(watch, compactRevision);
       },
     });
   }
@@ -151,6 +152,11 @@ export class WatchHub implements StreamHub {
     this.resumed.delete(stream);
   }
 
+  private readonly source = (): WatchSource => {
+    const { store, history, readable, eventBytesMax } = this.deps.source();
+    return { store, history, readable, eventBytesMax, later: this.source };
+  };
+
   private get hasWork(): boolean {
     return this.behind.size > 0 || this.resumed.size > 0;
   }
@@ -171,7 +177,7 @@ export class WatchHub implements StreamHub {
    * afterwards has received everything in the store.
    */
   private current(): WatchSource {
-    const source = this.deps.source();
+    const source = this.source();
     const { store } = source;
     if (store !== this.store) this.adopt(store);
     else if (store.revision > this.delivered) this.deliverCommitted(source);
@@ -214,16 +220,14 @@ export class WatchHub implements StreamHub {
     }
     this.sendsLeft = limits.watchSendsPerStep;
     for (let from = this.delivered + 1; from <= source.store.revision && this.live.size > 0; ) {
-      const { batches, oversized, to } = readSlice(source, this.live, from);
-      for (const { watches } of oversized)
-        for (const watch of [...watches]) if (watch.next <= from) this.fallBehind(watch, from);
+      const { batches, to } = readSlice(source, this.live, from);
       for (const [group, batch] of batches) this.send(group, batch);
       from = to + 1;
     }
     this.lastSends = limits.watchSendsPerStep - this.sendsLeft;
   }
 
-  private send(group: WatchGroup, batch: EventBatch): void {
+  private send(group: WatchGroup, batch: EventBatch | LongBatch): void {
     for (let at = group.watches.length - 1; at >= 0; at--) {
       const watch = group.watches[at]!;
       const { stream } = watch;

@@ -6,6 +6,7 @@ import { bytesToLatin1 } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
 import type { Steps } from "../../../base/steps.js";
 import type { EncodedEvents } from "./event-batch.js";
+import type { LongEvents } from "./long-events.js";
 import type { StreamOfWatch } from "./watch.js";
 import { noWatchId, Watch, type WatchCreate, type WatchId } from "./watch.js";
 import { WatchOption } from "./watch-options.js";
@@ -17,9 +18,9 @@ import { WatchOption } from "./watch-options.js";
  */
 export interface WatchOutlet {
   /** Events of whole revisions. With them the watch has received everything up to `revision` that it asked for. */
-  events(watch: Watch, events: EncodedEvents, revision: Revision): boolean;
-  /** The watch has ended, because the next revision that it needs is compacted, or too large for memory. */
-  compacted(watchId: WatchId, compactRevision: Revision, isOversized: boolean): boolean;
+  events(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): boolean;
+  /** The watch has ended, because the next revision that it needs is compacted. */
+  compacted(watchId: WatchId, compactRevision: Revision): boolean;
   /** The watch has received everything up to `revision`; `noWatchId`: all watches of the stream have. */
   progress(watchId: WatchId, revision: Revision): boolean;
 }
@@ -130,15 +131,15 @@ export class WatchStream implements StreamOfWatch {
     this.hub.forget(this);
   }
 
-  sendEvents(watch: Watch, events: EncodedEvents, revision: Revision): void {
+  sendEvents(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): void {
     assert(!this.behind, "a stream that is behind gets no events");
     assert(revision >= watch.next, "a watch gets no revision twice");
     watch.idle = false;
     this.behind = !this.outlet.events(watch, events, revision);
   }
 
-  sendCompacted(watch: Watch, compactRevision: Revision, isOversized = false): void {
-    this.behind = !this.outlet.compacted(watch.id, compactRevision, isOversized);
+  sendCompacted(watch: Watch, compactRevision: Revision): void {
+    this.behind = !this.outlet.compacted(watch.id, compactRevision);
   }
 
   /** For the hub: answers a progress request, unless all watches have ended. Returns false if it is too early. */

@@ -4,6 +4,7 @@ import type { Revision } from "../../../base/brand.js";
 import type { KeySpan } from "../../../base/key-interval.js";
 import { limits } from "../../../base/limits.js";
 import type { EncodedEvents } from "./event-batch.js";
+import type { LongEvents } from "./long-events.js";
 import type { WatchOption } from "./watch-options.js";
 
 /** An int64 chosen by the client or the server. It is a number if that is exact, because a bigint costs more. */
@@ -42,9 +43,9 @@ export interface StreamOfWatch {
   lagging: number;
   readonly parked: Set<Watch>;
   /** Sends events. The stream must not be behind. */
-  sendEvents(watch: Watch, events: EncodedEvents, revision: Revision): void;
+  sendEvents(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): void;
   /** Reports that a compaction ended the watch. See `WatchOutlet.compacted`. */
-  sendCompacted(watch: Watch, compactRevision: Revision, isOversized?: boolean): void;
+  sendCompacted(watch: Watch, compactRevision: Revision): void;
 }
 
 export class Watch {
@@ -72,10 +73,10 @@ export class Watch {
   }
 }
 
-/** What a watch of these keys is charged to the memory budget. */
+/** What a watch of these keys counts for in the account of its connection. */
 export function watchMemoryBytes({ key, rangeEnd }: KeySpan | Pick<Watch, "key" | "rangeEnd">): number {
-  // An empty key is kept as one zero byte. A group may keep the keys of a watch that has ended.
-  return limits.watchBytes + 2 * (Math.max(key.length, 1) + rangeEnd.length);
+  // An empty key is kept as one zero byte.
+  return limits.watchBytes + Math.max(key.length, 1) + rangeEnd.length;
 }
 
 /** All watches of an index on the same key or range. */

@@ -7,6 +7,7 @@
  *     com.coreos.airlock/groups/<group>/quorate/record         since when each slot is held, and what happened last
  *     com.coreos.airlock/groups/<group>/quorate/waiting/<id>   a machine that was refused and may ask again
  */
+import { rebootLimits } from "../limits.js";
 import {
   airlockFolder,
   airlockKey,
@@ -99,9 +100,18 @@ const defaultSlots = 1;
 
 export const settingsKey = (group: string): string => `${airlockFolder(group)}quorate/settings`;
 export const recordKey = (group: string): string => `${airlockFolder(group)}quorate/record`;
-export const waitingFolder = "quorate/waiting/";
-const waitingPrefix = (group: string): string => airlockFolder(group) + waitingFolder;
+const waitingPrefix = (group: string): string => `${airlockFolder(group)}quorate/waiting/`;
 export const waitingKey = (group: string, id: string): string => waitingPrefix(group) + escapeQuery(id);
+
+const keysLike = (inGroup: string): RegExp =>
+  new RegExp(`^com\\.coreos\\.airlock/(?:quorate/|groups/[^/]*/(?:v1/semaphore${inGroup})$)`, "s");
+
+/** What a reader needs. Each has the keys of quorum.ts. */
+export const keysOf = {
+  semaphores: keysLike(""),
+  withoutWaiters: keysLike("|quorate/(?:settings|record)"),
+  everything: keysLike("|quorate/(?:settings|record|waiting/.*)"),
+} as const;
 
 /**
  * Returns the group, or undefined if neither the store nor the flags know it. `flagSlots` are the slots of a group that is not
@@ -205,7 +215,8 @@ function parseRecord(pair: Pair | undefined): GroupRecord {
     Number.isFinite(returnedMs) &&
     Array.isArray(events) &&
     events.every((event: unknown) => typeof event === "object" && event !== null);
-  return isValid ? ({ heldSinceMs, returnedMs, events } as GroupRecord) : emptyRecord;
+  if (!isValid) return emptyRecord;
+  return { heldSinceMs, returnedMs, events: events.slice(-rebootLimits.eventsMax) } as GroupRecord;
 }
 
 function parseWaiter(pair: Pair): readonly Waiter[] {

@@ -18,10 +18,11 @@ export class RebootDataError extends Error {
 
 /** All keys of airlock, and those that quorate adds. */
 export const airlockPrefix = "com.coreos.airlock/";
+export const groupsPrefix = `${airlockPrefix}groups/`;
 export const locksmithPrefix = "coreos.com/updateengine/rebootlock/";
 
 export function airlockFolder(group: string): string {
-  return `${airlockPrefix}groups/${escapeQuery(group)}/`;
+  return `${groupsPrefix}${escapeQuery(group)}/`;
 }
 
 export function airlockKey(group: string): string {

@@ -56,7 +56,7 @@ export class Passwords {
    * before the work. Errors: RequestTooManyRequests; Canceled.
    */
   matches(logIn: LogIn, call: CallOfClient): Promise<boolean> {
-    // Anybody can send a name and a password of a megabyte. They are charged to the memory budget only while the call lasts, so the
+    // Anybody can send a name and a password of a megabyte. They count in the account of the connection only while the call lasts, so the
     // queue gets short forms, and the caller stops waiting when its client has gone.
     const user = createHash("sha256").update(logIn.user).digest("base64");
     const password = utf8Text(utf8Bytes(logIn.password.slice(0, passwordBytesMax + 1)));

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { base64Text, isBase64, utf8Bytes, utf8Text } from "../../../base/bytes.js";
 import { storeError } from "../../../base/etcd/errors.js";
+import { limits } from "../../../base/limits.js";
 import type { LogFields, Logger } from "../../../base/logger.js";
 import { checkRoleGet, checkUserGet, GrantEntry } from "../../../core/apply/auth-requests.js";
 import { RequestField } from "../../../core/apply/raft-request.js";
@@ -12,7 +13,6 @@ import type { ResultOf } from "../../../core/apply/result.js";
 import { noPasswordHash, rootName } from "../../../core/auth/auth-store.js";
 import type { Caller } from "../../../core/auth/caller.js";
 import type { User } from "../../../core/auth/records.js";
-import { authMemoryBytes } from "../../../core/auth/stored-table.js";
 import { Permission_Type } from "../../../gen/auth.js";
 import { AuthDefinition, InternalAuthenticateRequest, type ResponseHeader } from "../../../gen/etcdserver.js";
 import type { CallName, GeneratedMessage, RequestOf, ResponseOf } from "../../../http2/generated-codec.js";
@@ -20,8 +20,11 @@ import type { CallContext } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import type { CallRow, Permission } from "../call-row.js";
 import { generatedHeader } from "../header.js";
+import { turnOf } from "../long-work.js";
+import { refuseWithoutMemory } from "../quota.js";
 import { type ServiceMethod, unary } from "../service.js";
 import type { Passwords } from "./passwords.js";
+import { revokeFromMany } from "./role-deletion.js";
 import type { Tokens } from "./tokens.js";
 
 export interface AuthDeps {
@@ -44,7 +47,7 @@ interface LoggedMethod<Field extends RequestField, Request, Response>
   /** Encodes the request for the log; undefined: as its client did. */
   readonly entry?: GeneratedMessage<Request>;
   /** Makes the request that goes into the log; undefined: it goes as it came. */
-  readonly prepare?: (request: Request, call: CallContext) => Promise<Request>;
+  readonly prepare?: (request: Request, call: CallContext, caller: Caller) => Promise<Request>;
   readonly answer: (result: ResultOf<Field>, header: ResponseHeader) => Response;
   /** Of a change: etcd's message for the log of the server, and its fields. Never a secret. */
   readonly says?: string;
@@ -67,12 +70,14 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
       logged: method.says === undefined ? "refusals" : "each",
       about: method.about,
       handle: async (request, caller, call) => {
-        const prepared = method.prepare === undefined ? request : await method.prepare(request, call);
+        const prepared = method.prepare === undefined ? request : await method.prepare(request, call, caller);
         const body = entry.encode(prepared).finish();
-        const propose = () => member.requests.propose(method.field, body, caller);
-        const result = await (method.adds?.(prepared)
-          ? call.account.store(authMemoryBytes(1, body.length), propose)
-          : propose());
+        if (method.adds?.(prepared)) {
+          // It is kept encoded and decoded, and counts only when it is applied.
+          if (body.length >= limits.turnBytesMin) await turnOf(call, 3 * body.length);
+          refuseWithoutMemory(member, call, body.length);
+        }
+        const result = await member.requests.propose(method.field, body, caller);
         if (method.says !== undefined)
           logger.info(logCaller, method.says, { ...method.fields?.(request), by: nameOf(caller) });
         return method.answer(result, generatedHeader(member));
@@ -82,7 +87,7 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
   return [
     ...stateMethods(logged),
     ...userMethods(logged, deps),
-    ...roleMethods(logged),
+    ...roleMethods(logged, deps),
     authenticateMethod(deps),
   ];
 }
@@ -95,7 +100,7 @@ function nameOf({ identity }: Caller): string | undefined {
 
 const always = (): boolean => true;
 
-/** A bcrypt hash has 80 in base64. So a password can be changed even when the memory budget is used up. */
+/** A bcrypt hash has 80 in base64. So a password can be changed even when memory is full. */
 const hashCharactersMax = 128;
 
 const onlyHeader = (_result: unknown, header: ResponseHeader) => ({ header });
@@ -195,7 +200,7 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
   ];
 }
 
-function roleMethods(logged: Logged): readonly ServiceMethod[] {
+function roleMethods(logged: Logged, { member }: AuthDeps): readonly ServiceMethod[] {
   return [
     logged("roleAdd", {
       json: ["auth/role/add"],
@@ -219,6 +224,7 @@ function roleMethods(logged: Logged): readonly ServiceMethod[] {
     logged("roleDelete", {
       json: ["auth/role/delete"],
       field: RequestField.AuthRoleDelete,
+      prepare: (request, _call, caller) => revokeFromMany(member, request.role, caller).then(() => request),
       answer: onlyHeader,
       says: "deleted a role",
       fields: ({ role }) => ({ "role-name": role }),

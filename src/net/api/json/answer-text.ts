@@ -9,7 +9,6 @@ import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bu
 import { base64Text, bytesToLatin1 } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
 import type { LongMessage } from "../../../base/long-message.js";
-import { unlimitedAccount } from "../../../base/memory-budget.js";
 import { wireBytes } from "../../../base/protowire.js";
 import { PartReader } from "./part-reader.js";
 import { enumNumber, numberCodecs } from "./scalars.js";
@@ -58,15 +57,18 @@ export class AnswerText implements LongText {
     type: DescMessage,
     encoded: readonly Uint8Array[] | LongMessage,
     private readonly frame: Frame,
-    account = unlimitedAccount,
   ) {
-    this.reader = new PartReader(encoded, account);
+    this.reader = new PartReader(encoded);
     this.text = frame.before;
     this.open(type, this.reader.length);
   }
 
   get isOver(): boolean {
     return this.levels.length === 0;
+  }
+
+  get heldBytes(): number {
+    return this.reader.heldBytes;
   }
 
   /** Returns about limits.jsonChunkCharacters. */

@@ -7,14 +7,16 @@
  */
 
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
+import { followed } from "../../../base/later.js";
+import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/long-message.js";
-import { type MemoryAccount, MemoryUse, Reservation } from "../../../base/memory-budget.js";
+import { type MemoryAccount, MemoryUse, Tally } from "../../../base/memory-budget.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
-import { accountOf } from "../../../http2/accounts.js";
 import { connectionIdentity } from "../../../http2/connection-identity.js";
 import { decodeFailure } from "../../../http2/grpc-call.js";
 import { checkMessageSize } from "../../../http2/grpc-framing.js";
 import type { GrpcService, ServedMethod } from "../../../http2/grpc-service.js";
+import { accountOf } from "../../../http2/open-connections.js";
 import { respondError, targetOf } from "../../../http2/respond.js";
 import { type RequestTaker, type RpcMethod, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
@@ -23,6 +25,8 @@ import { JsonCall, refuse } from "./json-call.js";
 
 /** Allowed bytes of JSON for each byte of a request: base64 makes bytes a third longer, and field names are added. */
 const textBytesPerByte = 2;
+/** A request is in memory as chunks, as a string, encoded, and in the log. */
+const copiesOfText = 4;
 
 /** The gRPC method of each JSON path: "/v3/kv/put" → "/etcdserverpb.KV/Put". */
 export function rpcPaths(
@@ -68,7 +72,8 @@ async function serve(
       const encoded = answer instanceof LongMessage ? answer : method.encode(answer);
       const parts = encoded instanceof Uint8Array ? [encoded] : encoded;
       call.countSent(parts instanceof LongMessage ? parts.bytes : partsBytes(parts));
-      return new AnswerText(output, parts, frame, account);
+      if (!(parts instanceof LongMessage)) account.note(partsBytes(parts));
+      return new AnswerText(output, parts, frame);
     },
     mapError,
     meter,
@@ -79,11 +84,20 @@ async function serve(
     call.countReceived(bytes.length);
     return decoded(method, bytes);
   };
-  const reservation = new Reservation(account, MemoryUse.Requests);
-  const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax, reservation);
+  const body = new Tally(account, MemoryUse.Requests);
+  let hasAsked = false;
+  // While a long body waits for its turn, the rest stays in the socket.
+  const hold = (bytes: number): Promise<void> | undefined => {
+    body.set(bytes);
+    if (hasAsked || bytes < limits.turnBytesMin || !account.isCongested) return undefined;
+    hasAsked = true;
+    return call.turn(copiesOfText * Math.max(bytes, Number(request.headers["content-length"]) || 0));
+  };
+  const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax, hold);
   meter.started.add();
   try {
     call.begin();
+    if (account.isRefused && !method.essential) throw account.refusal();
     await run(method, call, { requests, decode });
   } catch (error) {
     call.fail(error);
@@ -92,7 +106,7 @@ async function serve(
     // broken, there is no next request.
     requests
       .return(undefined)
-      .finally(() => reservation.release())
+      .finally(() => body.set(0))
       .then(
         () => request.resume(),
         () => undefined,
@@ -123,7 +137,8 @@ async function run(
   // An empty body is a request with default values.
   const request = decode(first.done === true ? emptyBytes : first.value);
   if (method.kind === "unary") {
-    call.answer(await method.handle(request, call));
+    const handle = () => method.handle(request, call);
+    call.answer(await followed(handle, (_error, answer) => call.hold(answer)));
   } else {
     call.beginStream();
     await method.handle(request, call, call);

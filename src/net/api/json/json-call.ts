@@ -1,4 +1,5 @@
 /** A call that arrives as JSON over HTTP: the context for its handler, and the responses to its client. */
+import { partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/long-message.js";
 import type { MemoryAccount } from "../../../base/memory-budget.js";
 import type { CallMeter } from "../../../http2/call-meter.js";
@@ -68,6 +69,7 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
     this.sender = new TextSender(response, (error) => void options.mapError(error), options.account);
     response.on("close", () => {
       if (!this.over) this.cancel();
+      super.endTurn();
     });
   }
 
@@ -115,7 +117,10 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   }
 
   write(response: Response): boolean {
-    if (this.over) return false;
+    if (this.over) {
+      if (response instanceof LongMessage) response.close();
+      return false;
+    }
     if (!this.response.headersSent) this.setContentHeaders();
     return this.sender.send(this.options.textOf(response, streamLine));
   }
@@ -123,6 +128,11 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   async drained(): Promise<void> {
     if (!this.cancelled) await this.sender.drained();
     if (this.cancelled) throw cancelledStatus();
+  }
+
+  /** Call it as soon as the answer exists: all reads that one round of the quorum confirms are made before the first is sent. */
+  hold(response: unknown): void {
+    if (Array.isArray(response)) this.sender.hold(partsBytes(response));
   }
 
   answer(response: Answered<Response>): void {
@@ -157,6 +167,11 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
     this.end(status.code);
   }
 
+  /** The text of an answer is made after the end of its call. */
+  protected override endTurn(): void {
+    if (this.response.destroyed) super.endTurn();
+  }
+
   private setContentHeaders(): void {
     this.response.setHeader("Content-Type", contentType);
     this.response.setHeader("Grpc-Metadata-Content-Type", "application/grpc");
@@ -170,7 +185,7 @@ export function refuse(response: HttpResponse, status: RpcStatus): void {
 
 function errorLine(status: RpcStatus): LongText {
   const line = Buffer.from(`{"error":${errorText(status)}}\n`).toString("latin1");
-  return { isOver: true, next: () => line, end: () => {} };
+  return { isOver: true, heldBytes: 0, next: () => line, end: () => {} };
 }
 
 function errorText({ code, message }: RpcStatus): string {

@@ -2,7 +2,6 @@
 import { assert } from "../../../base/assert.js";
 import { concatBytes, emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/long-message.js";
-import type { MemoryAccount } from "../../../base/memory-budget.js";
 import { wireBytes, wireFixed64, wireVarint } from "../../../base/protowire.js";
 import { reusedMemory } from "../../../base/reused-memory.js";
 
@@ -21,15 +20,15 @@ export class PartReader {
   private readonly message: LongMessage | undefined;
   private isClosed = false;
 
-  /** Parts are charged to `account` until they are read. */
-  constructor(
-    encoded: readonly Uint8Array[] | LongMessage,
-    private readonly account: MemoryAccount,
-  ) {
+  constructor(encoded: readonly Uint8Array[] | LongMessage) {
     const isLong = encoded instanceof LongMessage;
     this.message = isLong ? encoded : undefined;
-    this.hold(isLong ? [] : encoded);
+    if (!isLong) this.parts = encoded;
     this.length = isLong ? encoded.bytes : partsBytes(encoded);
+  }
+
+  get heldBytes(): number {
+    return partsBytes(this.parts);
   }
 
   /** A tag, a length, or an unsigned 64-bit integer. */
@@ -70,15 +69,8 @@ export class PartReader {
     if (this.isClosed) return;
     this.isClosed = true;
     this.free();
-    this.hold([]);
+    this.parts = [];
     this.message?.close();
-  }
-
-  /** Replaces the parts. */
-  private hold(parts: readonly Uint8Array[]): void {
-    for (const part of this.parts) this.account.releasePart(part);
-    this.parts = parts;
-    for (const part of parts) this.account.chargePart(part);
   }
 
   /** Frees the memory of the last part. */
@@ -107,7 +99,7 @@ export class PartReader {
     this.free();
     while (this.part.length === 0) {
       if (this.next === this.parts.length && this.message !== undefined) {
-        this.hold(this.message.next());
+        this.parts = this.message.next();
         this.next = 0;
         continue;
       }

@@ -31,6 +31,8 @@ type Value = Parts | string | bigint | boolean | Fixed | undefined;
 const messageDepthMax = 2 * (limits.txnDepthMax + 2);
 /** The reader yields after so many tokens, which take less than a millisecond. */
 const tokensPerStep = 2_000;
+/** The items of a list are joined when they have so many parts: each part takes 200 bytes, and may have two. */
+const partsMax = 256;
 
 /**
  * Reads a message of this type, and returns it encoded. Yields now and then, as a request can be all brackets. Throws RpcStatus
@@ -95,8 +97,10 @@ class MessageReader {
     const { json } = this;
     const isList = field.fieldKind === "list";
     if (isList && !json.is("[")) throw json.unexpected();
+    let joined = message.length;
     do {
       if (this.isDue()) yield;
+      if (message.length - joined > partsMax) joined = message.push(concatBytes(message.splice(joined)));
       if (isList) json.next();
       if (isList && json.is("]")) return;
       const value = field.message === undefined ? this.value(field) : yield* this.message(field.message);

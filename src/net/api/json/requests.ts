@@ -2,7 +2,6 @@
 import { isAscii, isUtf8 } from "node:buffer";
 import type { DescMessage } from "@bufbuild/protobuf";
 import { limits } from "../../../base/limits.js";
-import { MemoryUse, Reservation, unlimitedAccount } from "../../../base/memory-budget.js";
 import { nextShare } from "../../../base/next-turn.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
@@ -10,24 +9,22 @@ import type { HttpRequest } from "../../../http2/server-contract.js";
 import { invalid } from "./json-tokens.js";
 import { readMessage } from "./read-message.js";
 
-/** A request is in memory as chunks, as a string, and encoded. */
-const copiesOfText = 3;
-
 /**
  * Yields each request as an encoded message as soon as it is complete. If the caller stops early, the rest of the body stays
  * unread. `textBytesMax` limits the text of one request. Throws RpcStatus: InvalidArgument if there is anything else, or
- * text that is not UTF-8; ResourceExhausted if a request is too long. `reservation` follows the memory of the request that is being
- * read, and has errors of its own. The caller releases it.
+ * text that is not UTF-8; ResourceExhausted if a request is too long. `hold` is told how much text is held;
+ * reading continues when its promise has resolved.
  */
 export async function* readRequests(
   request: HttpRequest,
   type: DescMessage,
   textBytesMax: number,
-  reservation = new Reservation(unlimitedAccount, MemoryUse.Requests),
+  hold: (bytes: number) => Promise<void> | undefined = () => undefined,
 ): AsyncGenerator<Uint8Array> {
   const body = new RequestBody(textBytesMax);
   for await (const chunk of chunks(request)) {
-    reservation.resize(copiesOfText * (body.heldBytes + chunk.length));
+    const turn = hold(body.heldBytes + chunk.length);
+    if (turn !== undefined) await turn;
     let untilMs = performance.now() + limits.jsonTurnMs;
     for (const text of body.take(chunk)) {
       const reading = readMessage(type, text);
@@ -40,7 +37,7 @@ export async function* readRequests(
         if (step.done === true) break;
       }
     }
-    reservation.resize(copiesOfText * body.heldBytes);
+    await hold(body.heldBytes);
   }
   const rest = body.rest();
   // It is not complete, so this throws.

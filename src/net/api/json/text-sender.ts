@@ -7,7 +7,8 @@
  * for memory is sent in chunks there too.
  */
 import { limits } from "../../../base/limits.js";
-import { MemoryUse, Reservation, unlimitedAccount } from "../../../base/memory-budget.js";
+import { MemoryUse, Tally, unlimitedAccount } from "../../../base/memory-budget.js";
+import { Pressure } from "../../../base/memory-gauge.js";
 import { nextShare } from "../../../base/next-turn.js";
 import type { HttpResponse } from "../../../http2/server-contract.js";
 
@@ -15,6 +16,8 @@ import type { HttpResponse } from "../../../http2/server-contract.js";
 export interface LongText {
   /** True after the last chunk. */
   readonly isOver: boolean;
+  /** Of the encoded message, as far as it is in memory. */
+  readonly heldBytes: number;
   next(): string;
   /** Frees what the text holds. Called after the last chunk, and when no more is sent. It may be called again. */
   end(): void;
@@ -28,7 +31,8 @@ export class TextSender {
   private last = Promise.resolve();
   /** Text that is made and not yet written. */
   private joinedCharacters = 0;
-  private readonly unsent: Reservation;
+  private encodedBytes = 0;
+  private readonly unsent: Tally;
 
   constructor(
     private readonly response: HttpResponse,
@@ -36,8 +40,8 @@ export class TextSender {
     private readonly failed: (error: unknown) => void,
     private readonly account = unlimitedAccount,
   ) {
-    this.unsent = new Reservation(account, MemoryUse.Answers);
-    response.on("drain", () => this.charge()).on("close", () => this.unsent.release());
+    this.unsent = new Tally(account, MemoryUse.Answers);
+    response.on("drain", () => this.count()).on("close", () => this.unsent.set(0));
   }
 
   /** Sends one of several texts. Its first chunk is made at once. Returns false if the client is behind. */
@@ -48,12 +52,18 @@ export class TextSender {
     return false;
   }
 
+  /** Counts an answer whose text is yet to be made. */
+  hold(encodedBytes: number): void {
+    this.encodedBytes = encodedBytes;
+    this.count();
+  }
+
   sendOnly(text: LongText): void {
     const first = text.next();
     if (text.isOver) {
       this.response.setHeader("Content-Length", first.length);
       this.response.end(first, encoding);
-      this.charge();
+      this.count();
       return;
     }
     this.last = this.sendLong(first, text, 0);
@@ -82,6 +92,7 @@ export class TextSender {
       this.response.end();
     }
     text.end();
+    this.hold(0);
     this.waiting--;
   }
 
@@ -90,8 +101,8 @@ export class TextSender {
     let joined = first;
     for (let untilMs = 0; !text.isOver; joined += text.next()) {
       this.joinedCharacters = joined.length;
-      this.charge();
-      if (joined.length > joinedMax || !this.account.admits(0)) {
+      this.hold(text.heldBytes);
+      if (joined.length > joinedMax || this.account.pressure !== Pressure.None) {
         this.write(joined);
         joined = "";
         await this.room();
@@ -113,13 +124,13 @@ export class TextSender {
     if (response.writableCorked > 0) response.uncork();
     const keepsUp = response.write(text, encoding);
     this.joinedCharacters = 0;
-    this.charge();
+    this.count();
     return keepsUp;
   }
 
-  private charge(): void {
+  private count(): void {
     const { destroyed, writableLength } = this.response;
-    this.unsent.force(destroyed ? 0 : this.joinedCharacters + writableLength);
+    this.unsent.set(destroyed ? 0 : this.encodedBytes + this.joinedCharacters + writableLength);
   }
 
   private async room(): Promise<void> {

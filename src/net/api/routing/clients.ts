@@ -1,15 +1,12 @@
 /** Which calls may be redirected, and the status that does it. */
 import { StoreError } from "../../../base/etcd/errors.js";
-import { type CallContext, RefusedStatus, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import { type CallContext, isGoClient, noConnection, RefusedStatus, StatusCode } from "../../../http2/rpc.js";
 import type { ServiceMethod } from "../service.js";
 
 type Sender = Pick<CallContext, "metadata">;
 type Call = { readonly method: Pick<ServiceMethod, "kind" | "path">; readonly call: Sender };
 
-/** True for etcd's clientv3, and so for etcdctl and Kubernetes. No other client sends this. */
-export function isGoClient(call: Sender): boolean {
-  return call.metadata("client-api-version") !== undefined;
-}
+export { isGoClient, noConnection };
 
 /** True if the client says that it has another endpoint, and repeats a redirected call there. */
 export function wantsRedirects(call: Sender): boolean {
@@ -35,8 +32,5 @@ export function refused(text: string): RefusedStatus {
   return new RefusedStatus(StatusCode.Unavailable, text);
 }
 
-/** clientv3 repeats a unary call at its next endpoint after this status, also a write, because it says that the call was never sent. */
-export const noConnection = new RpcStatus(StatusCode.Unavailable, "there is no connection available");
-
-/** The same status, as the failure of a waiting request that was taken back before it had any effect. */
+/** `noConnection` as the failure of a waiting request that was taken back before it had any effect. */
 export const withdrawn = new StoreError({ code: "Other", status: "Unavailable", text: noConnection.message });

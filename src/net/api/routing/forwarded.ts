@@ -9,9 +9,10 @@
 
 import { equalBytes, utf8Bytes } from "../../../base/bytes.js";
 import { failures } from "../../../base/etcd/errors.js";
-import { clientMemory, type MemoryAccount, unlimitedAccount } from "../../../base/memory-budget.js";
+import { type MemoryAccount, unlimitedAccount } from "../../../base/memory-budget.js";
 import { ProtoWriter } from "../../../base/protowire.js";
 import type { CallMetadata } from "../../../http2/client.js";
+import { clientMemory } from "../../../http2/client-memory.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { saysUnvouched } from "./last-release/unvouched.js";
 import { metadataOf } from "./relay.js";
@@ -78,7 +79,7 @@ export function rejectsToken(error: unknown): boolean {
   return error instanceof RpcStatus && error.message === failures.InvalidAuthToken[1];
 }
 
-/** For all calls that other members forward. Their connections are not charged, and must stay open. */
+/** For all calls that other members forward. Their connections have no account, and must stay open. */
 const forwardedAccount = clientMemory.openPermanent();
 
 /** The call as the client has made it. It never has the certificate of the forwarding member. */
@@ -124,9 +125,8 @@ export class ForwardedCall implements CallContext {
     return this.call.account === unlimitedAccount ? forwardedAccount : this.call.account;
   }
 
-  reserve(bytes: number): void {
-    if (!this.account.admits(bytes)) throw this.account.refusal();
-    this.call.reserve(bytes);
+  turn(bytes: number): Promise<void> | undefined {
+    return this.call.turn(bytes, this.account);
   }
 }
 

@@ -1,5 +1,5 @@
 /** Passes a call on to another server as it came: messages, metadata, deadline, cancellation and errors. Members and the proxy use it. */
-import { MemoryUse, Reservation } from "../../../base/memory-budget.js";
+import { MemoryUse, Tally } from "../../../base/memory-budget.js";
 import type { CallMetadata, GrpcChannel, GrpcClientStream } from "../../../http2/client.js";
 import { newMemory } from "../../../http2/grpc-framing.js";
 import { formatTimeout } from "../../../http2/grpc-status.js";
@@ -58,18 +58,18 @@ export class RelayedCall implements RequestTaker<Uint8Array> {
     this.ended = new Promise((resolve, reject) => {
       settle = (status) => (status.code === StatusCode.Ok ? resolve() : reject(status));
     });
-    // A response is held here until it is complete. After that, the transport charges it.
-    const arriving = new Reservation(call.account, MemoryUse.Answers);
+    // A response is held here until it is complete. After that, the transport counts it.
+    const arriving = new Tally(call.account, MemoryUse.Answers);
     const stream = channel.openStream(path, metadata, {
       memory: (sizeBytes) => {
         // Only a read may fail for want of memory: a write has had its effect.
-        if (path.endsWith("/Range") && !call.account.admits(sizeBytes))
-          throw new RpcStatus(StatusCode.ResourceExhausted, call.account.refuse());
-        arriving.force(sizeBytes);
+        if (path.endsWith("/Range") && call.account.isRefused)
+          throw new RpcStatus(StatusCode.Unavailable, call.account.refusal().shown[1]);
+        arriving.set(sizeBytes);
         return newMemory(sizeBytes);
       },
       onMessage: (bytes) => {
-        arriving.release();
+        arriving.set(0);
         if (sink.write(bytes)) return;
         stream.pause();
         // Rejects if the client has gone, which ends the stream.
@@ -80,7 +80,7 @@ export class RelayedCall implements RequestTaker<Uint8Array> {
       },
       onDrain: () => this.onRoom?.(),
       onEnd: (status) => {
-        arriving.release();
+        arriving.set(0);
         this.onRoom?.();
         settle(status);
       },

@@ -12,6 +12,7 @@ import type { RevisionHistory, RevisionRecord } from "../../../../src/core/mvcc/
 import { decodeKeyValue } from "../../../../src/core/mvcc/key-value.js";
 import { encodeWatchEvents } from "../../../../src/core/mvcc/watch/codec.js";
 import type { EncodedEvents } from "../../../../src/core/mvcc/watch/event-batch.js";
+import { LongEvents } from "../../../../src/core/mvcc/watch/long-events.js";
 import type { Watch, WatchCreate, WatchId } from "../../../../src/core/mvcc/watch/watch.js";
 import { WatchHub } from "../../../../src/core/mvcc/watch/watch-hub.js";
 import { WatchOption } from "../../../../src/core/mvcc/watch/watch-options.js";
@@ -48,6 +49,8 @@ export class FakeClient implements WatchOutlet {
   readonly stream: WatchStream;
   /** For each answer with events, the bytes that watches can share. */
   readonly eventBytes: (readonly Uint8Array[])[] = [];
+  /** Parts in which large revisions were read. */
+  longSteps = 0;
   private unread = 0;
   private room = Number.POSITIVE_INFINITY;
 
@@ -76,7 +79,8 @@ export class FakeClient implements WatchOutlet {
     return Number(made.id);
   }
 
-  events(watch: Watch, events: EncodedEvents, revision: Revision): boolean {
+  events(watch: Watch, given: EncodedEvents | LongEvents, revision: Revision): boolean {
+    const events = given instanceof LongEvents ? this.readAll(given) : given;
     this.eventBytes.push(events.parts);
     const bytes = concatBytes([encodeWatchEvents({ ...header, revision }, watch.id, events, false)].flat());
     const decoded = WatchResponse.decode(bytes);
@@ -88,6 +92,13 @@ export class FakeClient implements WatchOutlet {
         previous: event.prevKv === undefined ? undefined : recordedPair(event.prevKv),
       })),
     });
+  }
+
+  private readAll(long: LongEvents): EncodedEvents {
+    const parts: Uint8Array[] = [];
+    for (; !long.isDone; this.longSteps++) parts.push(...long.next().parts);
+    long.close();
+    return { parts, bytes: Number.POSITIVE_INFINITY } as unknown as EncodedEvents;
   }
 
   compacted(watchId: WatchId, compactRevision: Revision): boolean {

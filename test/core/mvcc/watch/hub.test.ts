@@ -397,11 +397,12 @@ test.each([
   ["live", 0],
   ["catching up", 2],
 ])(
-  "a %s watch ends as compacted at a revision whose events exceed the memory, and smaller watches go on",
+  "a %s watch gets a revision whose events exceed the memory in one answer, which is read in parts",
   (_state, start) => {
     const bench = new WatchBench();
     bench.eventBytesMax = 20_000;
-    putAll(bench, ...Array.from({ length: 200 }, (_, number) => `k${number}`));
+    const keys = Array.from({ length: 1_200 }, (_, number) => `k${number}`).sort();
+    putAll(bench, ...keys);
     bench.settle();
     const client = bench.client();
     const startRevision = start && bench.store.revision + 1;
@@ -413,8 +414,10 @@ test.each([
     putAll(bench, "k7");
     const [wide, narrow] = early ?? create();
     bench.settle();
-    expect(client.eventsOf(wide)).toEqual([`k7@${revision - 1}`]);
-    expect(client.answersOf(wide).at(-1)).toMatchObject({ canceled: true, compactRevision: revision + 1 });
+    const deletions = keys.map((key) => `-${key}@${revision}`);
+    expect(client.eventsOf(wide)).toEqual([`k7@${revision - 1}`, ...deletions, `k7@${revision + 1}`]);
+    expect(client.answersOf(wide).map(({ events }) => events.length)).toContain(keys.length);
+    expect([client.longSteps, bench.store.held.holdsBelow(revision + 9)]).toEqual([2, false]);
     expect(client.eventsOf(narrow)).toEqual([`k7@${revision - 1}`, `-k7@${revision}`, `k7@${revision + 1}`]);
   },
 );

@@ -210,7 +210,7 @@ describe("an answer of many megabytes", () => {
       },
     };
     const sender = new TextSender(response as unknown as HttpResponse, () => {});
-    for (const text of ["a", "b"]) sender.send({ isOver: true, next: () => text, end() {} });
+    for (const text of ["a", "b"]) sender.send({ isOver: true, heldBytes: 0, next: () => text, end() {} });
     flush();
     expect(written).toEqual(["a", "b"]);
   });

@@ -4,19 +4,19 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { interpreterFlags, repositoryRoot, requireOurBinary } from "../support/server-binary.js";
 
-const headroomModule = JSON.stringify(join(repositoryRoot, "dist/server/process/heap-headroom.js"));
+const admissionModule = JSON.stringify(join(repositoryRoot, "dist/server/process/data-admission.js"));
 
 /** In a heap of 64 MiB, each of 500 turns makes a text of 1 MiB, and the last `kept` of them stay alive. Returns the warnings. */
 function warningsWith(kept: number): string {
   const script = `
     import { setImmediate as nextTurn } from "node:timers/promises";
-    import { HeapHeadroom } from ${headroomModule};
-    const headroom = new HeapHeadroom("member", { info() {}, warn: (_, text) => console.log(text) });
+    import { DataAdmission } from ${admissionModule};
+    const admission = new DataAdmission("member", { info() {}, warn: (_, text) => console.log(text) });
     let turn = 0;
-    headroom.watch(() => 0, () => turn * 2 ** 20);
+    admission.watch({ keys: () => 0, addedKeyBytes: () => turn * 2 ** 20, recordBytes: () => 0 });
     const bytes = Buffer.alloc(2 ** 20, "x");
     const texts = [];
-    for (; turn < 500 && headroom.shortage === undefined; turn++) {
+    for (; turn < 500 && admission.shortage("keys") === undefined; turn++) {
       texts[turn % ${kept}] = bytes.toString();
       if (turn % 16 === 0) await nextTurn();
     }`;

@@ -1,0 +1,229 @@
+/**
+ * A member in a real container is filled until it refuses, and is then killed and started, emptied, compacted, and started again. It must
+ * survive all of that. Other programs run beside it for comparison, and it must accept what they accepted and kept.
+ */
+
+import { NOTFOUND, Resolver } from "node:dns/promises";
+import { statfs } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { GrpcCode } from "../../src/client/index.js";
+import * as pb from "../../src/gen/etcdserver.js";
+import { RpcStatus } from "../../src/http2/rpc.js";
+import { until } from "../../test/net/api/raw-client.js";
+import { type ClusterPlan, memberArgs, planCluster, RunningMember } from "../../test/support/cluster.js";
+import { freePorts } from "../../test/support/ports.js";
+import type { Missing, ServerBinary } from "../../test/support/server-binary.js";
+import { logMessage } from "../../test/support/server-log.js";
+import { User } from "../greedy/users.js";
+import { ours, serverOf } from "../programs.js";
+import type { Scenario } from "../scenario.js";
+import { MemoryGroup } from "./memory-group.js";
+import { type Workload, workloads } from "./workloads.js";
+
+export interface ContainerRun {
+  /** Acknowledged, in the unit of the workload. */
+  readonly items: number;
+  /** Why the filling ended. */
+  readonly end: string;
+  /** The most anonymous memory that was seen in each phase. */
+  readonly peakMib: Readonly<Record<string, number>>;
+  /** The phase that failed, and why; undefined if none did. */
+  readonly failure: string | undefined;
+}
+
+const sampleMs = 50;
+/** TMPFS_MAGIC in statfs(2). */
+const tmpfsType = 0x01021994;
+/** Other programs are asked for so much more than ours accepted. The point of refusal depends on when garbage is collected. */
+const comparedFactor = 1.03;
+
+export const container: Scenario = {
+  name: "container",
+  about:
+    "a member in a cgroup of 256 MiB and 1 GiB is filled until it refuses, restarted, emptied and compacted",
+  run: async ({ binary, log, programs = [ours], faults = Object.keys(workloads), memoryMib }) => {
+    const unknown = faults.find((name) => workloads[name] === undefined);
+    if (unknown !== undefined)
+      throw new Error(`no workload ${unknown}; known are ${Object.keys(workloads).join(", ")}`);
+    const ownItems = new Map<string, number>();
+    const problems: string[] = [];
+    const sizes = memoryMib === undefined ? [256, 1_024] : [memoryMib];
+    for (const program of programs.toSorted((a, b) => Number(b === ours) - Number(a === ours))) {
+      const server = await serverOf(program, binary);
+      if ("missing" in server) return server.missing;
+      try {
+        for (const limitMib of sizes)
+          for (const name of faults) {
+            const title = `${name} in ${limitMib} MiB`;
+            // A program that never refuses would die in the end, although it serves more.
+            const itemsMax = Math.ceil((ownItems.get(title) ?? Number.POSITIVE_INFINITY) * comparedFactor);
+            const run = await runInContainer(server.binary, workloads[name]!, limitMib, itemsMax);
+            if ("missing" in run) return run.missing;
+            log(`${program}, ${title}: ${run.items} ${workloads[name]!.unit}, ${JSON.stringify(run)}`);
+            if (program === ours) ownItems.set(title, run.items);
+            const problem = problemOf(program, run, itemsMax);
+            if (problem !== undefined) problems.push(`${title}: ${problem}`);
+          }
+      } finally {
+        await server.remove();
+      }
+    }
+    if (problems.length > 0) throw new Error(problems.join("\n"));
+    return { runs: programs.length * sizes.length * faults.length };
+  },
+};
+
+/** Data with which a program dies or cannot start was not served. Etcd keeps users and old revisions on disk, so it is only shown. */
+function problemOf(program: string, { items, failure }: ContainerRun, itemsMax: number): string | undefined {
+  if (program === ours) return failure;
+  const isServed = !/^(fill|restart):/.test(failure ?? "");
+  if (program === "etcd" || !isServed || items < itemsMax) return undefined;
+  return `${program} served ${items}, which is more than ${ours} accepted`;
+}
+
+export async function runInContainer(
+  binary: ServerBinary,
+  workload: Workload,
+  limitMib: number,
+  itemsMax = Number.POSITIVE_INFINITY,
+): Promise<ContainerRun | Missing> {
+  if ((await statfs(tmpdir())).type === tmpfsType)
+    return { missing: "temporary files are in memory, and would count for the container: set TMPDIR" };
+  const group = await MemoryGroup.create(limitMib);
+  if ("missing" in group) return group;
+  const plan = await planCluster(1);
+  const life = new MemberLife(binary, { plan, group }, workload);
+  try {
+    return await life.run(Math.min(itemsMax, (workload.itemsPerMibMax ?? itemsMax) * limitMib));
+  } finally {
+    await life.kill();
+    group.remove();
+    await plan.directory.remove();
+  }
+}
+
+class MemberLife {
+  private running: { readonly member: RunningMember; user?: User } | undefined;
+  private items = 0;
+  private end = "";
+
+  constructor(
+    private readonly binary: ServerBinary,
+    private readonly site: { readonly plan: ClusterPlan; readonly group: MemoryGroup },
+    private readonly workload: Workload,
+  ) {}
+
+  async run(itemsMax: number): Promise<ContainerRun> {
+    const phases: Readonly<Record<string, () => Promise<unknown>>> = {
+      fill: () => this.restart().then(() => this.fill(itemsMax)),
+      restart: () => this.restart().then(() => this.expectItems((count) => count >= this.items)),
+      put: () => this.putBeside(),
+      delete: () => this.workload.deleteAll(this.user),
+      // The store may not have the deletion yet, so this start replays it.
+      replay: () => this.restart().then(() => this.expectItems((count) => count === 0)),
+      compact: () => this.compact(),
+      "last start": () => this.restart().then(() => this.workload.write(this.user, 0)),
+    };
+    const peakMib: Record<string, number> = {};
+    for (const [phase, run] of Object.entries(phases)) {
+      const sample = async (): Promise<void> => {
+        const mib = await this.site.group.anonymousMib().catch(() => 0);
+        peakMib[phase] = Math.max(peakMib[phase] ?? 0, mib);
+      };
+      const sampling = setInterval(sample, sampleMs);
+      try {
+        await run();
+      } catch (error) {
+        const { process } = this.running!.member;
+        const fatal = /FATAL.*/.exec(process.stderr.tail(60))?.[0] ?? "";
+        const failure = `${phase}: ${String(error).split("\n")[0]} ${fatal}`;
+        return { items: this.items, end: this.end, peakMib, failure };
+      } finally {
+        clearInterval(sampling);
+      }
+    }
+    return { items: this.items, end: this.end, peakMib, failure: undefined };
+  }
+
+  async kill(): Promise<void> {
+    this.running?.user?.close();
+    await this.running?.member.process.kill();
+  }
+
+  private get user(): User {
+    return this.running!.user!;
+  }
+
+  private async restart(): Promise<void> {
+    await this.kill();
+    const { plan, group } = this.site;
+    const own = plan.members[0]!;
+    // A request times out after two election timeouts, and a large deletion on a busy machine needs more than the default.
+    const timers = ["--heartbeat-interval=500", "--election-timeout=50000"];
+    const [dnsPort] = this.workload.hasDns && this.binary.ours ? await freePorts(1) : [];
+    const dns = dnsPort === undefined ? [] : [`--dns-listen=127.0.0.1:${dnsPort}`];
+    const args = [...memberArgs(this.binary, own, plan.members), ...timers, ...dns];
+    const process = group.start(this.binary.path, args);
+    const member = new RunningMember(own, process);
+    this.running = { member };
+    // The health of a full member reports that it is full.
+    const ready = "ready to serve client requests";
+    await process.stderr.waitFor(ready, (line) => logMessage(line) === ready);
+    this.running.user = await User.connect(member.endpoint);
+    if (dnsPort !== undefined) await until(async () => !process.running || hasAllRecords(dnsPort));
+  }
+
+  private async fill(itemsMax: number): Promise<void> {
+    const { workload, user } = this;
+    let next = 0;
+    const write = async (): Promise<void> => {
+      try {
+        await workload.write(user, next++);
+        this.items += workload.itemsPerStep;
+      } catch (error) {
+        if (!(error instanceof RpcStatus && error.code === GrpcCode.ResourceExhausted)) throw error;
+        this.end ||= error.message;
+      }
+    };
+    // Later steps build on the first.
+    await write();
+    const writer = async (): Promise<void> => {
+      while (this.end === "" && next * workload.itemsPerStep < itemsMax) await write();
+    };
+    await Promise.all(Array.from({ length: workload.writers }, writer));
+    this.end ||= "not refused";
+  }
+
+  private async putBeside(): Promise<void> {
+    if (this.workload.leavesRoomForKeys)
+      await this.user.call(pb.KVDefinition, "put", { key: Uint8Array.of(1) });
+  }
+
+  private async expectItems(isRight: (count: number) => boolean): Promise<void> {
+    const count = await this.workload.count(this.user);
+    if (!isRight(count)) throw new Error(`it has ${count} ${this.workload.unit}`);
+  }
+
+  /** Tombstones go only with a compaction above their revision. */
+  private async compact(): Promise<void> {
+    const { user } = this;
+    const key = Uint8Array.of(1);
+    const compactAll = async (): Promise<void> => {
+      const { header } = await user.call(pb.KVDefinition, "range", { key });
+      await user.call(pb.KVDefinition, "compact", { revision: header!.revision, physical: true });
+    };
+    await compactAll();
+    await user.call(pb.KVDefinition, "put", { key });
+    await compactAll();
+  }
+}
+
+/** Until the DNS thread has all records, it cannot say that a name does not exist. */
+function hasAllRecords(port: number): Promise<boolean> {
+  const resolver = new Resolver({ timeout: 1_000, tries: 1 });
+  resolver.setServers([`127.0.0.1:${port}`]);
+  return resolver.resolve4("none.skydns.local").then(
+    () => false,
+    ({ code }: NodeJS.ErrnoException) => code === NOTFOUND,
+  );
+}

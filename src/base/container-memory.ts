@@ -1,0 +1,25 @@
+/** How much memory this process may use. */
+import { processMemory } from "./process-memory.js";
+
+/** The part of the container that bin/limit-heap gives to the heap. */
+const heapPart = 0.6;
+
+/**
+ * The memory of the machine, or of the control group. Node.js does not see the limit of a parent group. The limit of the heap
+ * has it, and an operator who lowers that limit wants a small process too.
+ */
+export function containerBytes(): number {
+  return Math.min(processMemory.containerBytes, Math.ceil(processMemory.heapLimitBytes / heapPart));
+}
+
+/**
+ * For a member that has the process to itself: measures it against `containerBytes`. With a heap that is set smaller than in the smallest
+ * container, Node.js itself would fill that.
+ */
+export function measureAgainstContainer(): void {
+  const smallestBytes = 256 * 2 ** 20;
+  processMemory.containerBytes = Math.min(
+    processMemory.containerBytes,
+    Math.max(containerBytes(), smallestBytes),
+  );
+}

@@ -1,0 +1,121 @@
+/**
+ * Large work takes turns: as much runs at once as there is room for, and always at least one job. Connections get equal shares
+ * of bytes (fair queueing), so a small job does not wait for the large ones of all others. The jobs of one connection keep their order.
+ *
+ * A job may wait for a lock, a quorum or a slow client while it has its turn. So a turn expires: by then the memory that the job
+ * has taken is part of the measurement. No job can keep the others waiting for ever.
+ */
+import { limits } from "./limits.js";
+
+export interface TurnTaker {
+  /** True if its client does not read. More work would only add to what waits for it. */
+  readonly isBackedUp: boolean;
+}
+
+interface Waiting {
+  readonly bytes: number;
+  readonly turn: Promise<void>;
+  readonly begin: () => void;
+}
+
+interface Queue {
+  readonly jobs: Map<object, Waiting>;
+  /** The value of `sharedBytes` at which its first job would end. The lowest is next. */
+  dueBytes: number;
+}
+
+export class MemoryTurns {
+  /** The oldest first. */
+  private readonly running = new Map<object, { readonly bytes: number; readonly untilMs: number }>();
+  private runningBytes = 0;
+  private readonly queues = new Map<TurnTaker, Queue>();
+  /** What each connection that always waits would have got so far, in equal shares. */
+  private sharedBytes = 0;
+  private readonly takers = new Map<object, TurnTaker>();
+  private backedUpFromMs = 0;
+
+  constructor(private readonly deps: { readonly roomBytes: () => number; readonly nowMs: () => number }) {}
+
+  get hasWaiting(): boolean {
+    return this.queues.size > 0;
+  }
+
+  /** Returns a promise if `job` must wait. A job in steps asks before each; `bytes` is what it will take, roughly. */
+  take(taker: TurnTaker, job: object, bytes: number): Promise<void> | undefined {
+    const [oldest] = this.running.keys();
+    const goesOn = this.running.has(job) && (job === oldest || this.runningBytes <= this.deps.roomBytes());
+    if (!goesOn) this.stop(job);
+    if (goesOn || (!this.hasWaiting && !taker.isBackedUp && this.hasRoom(bytes))) {
+      this.run(job, bytes);
+      return undefined;
+    }
+    const queue = this.queues.get(taker) ?? { jobs: new Map(), dueBytes: this.sharedBytes + bytes };
+    if (!queue.jobs.has(job)) {
+      let begin = (): void => {};
+      const turn = new Promise<void>((resolve) => {
+        begin = resolve;
+      });
+      queue.jobs.set(job, { bytes, turn, begin });
+      this.queues.set(taker, queue);
+      this.takers.set(job, taker);
+    }
+    return queue.jobs.get(job)!.turn;
+  }
+
+  /** The job is over. If it was waiting, its promise resolves. */
+  end(job: object): void {
+    const taker = this.takers.get(job);
+    if (taker !== undefined) this.dequeue(taker, job);
+    if (this.stop(job)) this.pass();
+  }
+
+  /** Begins the jobs for which there is room. To be called from time to time while some wait. */
+  pass(): void {
+    if (!this.hasWaiting) return;
+    const nowMs = this.deps.nowMs();
+    for (const [job, { untilMs }] of this.running) if (untilMs <= nowMs) this.stop(job);
+    for (let taker = this.next(nowMs); taker !== undefined; taker = this.next(nowMs)) {
+      const queue = this.queues.get(taker)!;
+      const [job, { bytes }] = queue.jobs.entries().next().value!;
+      if (!this.hasRoom(bytes)) return;
+      // It may not read one stream because it waits for another.
+      if (taker.isBackedUp) this.backedUpFromMs = nowMs + limits.backedUpTurnMs;
+      this.run(job, bytes);
+      this.sharedBytes += bytes / this.queues.size;
+      this.dequeue(taker, job);
+      queue.dueBytes += queue.jobs.values().next().value?.bytes ?? 0;
+    }
+  }
+
+  private next(nowMs: number): TurnTaker | undefined {
+    let [next, nextBytes]: [TurnTaker | undefined, number] = [undefined, Number.POSITIVE_INFINITY];
+    for (const [taker, { dueBytes }] of this.queues) {
+      if (dueBytes < nextBytes && (nowMs >= this.backedUpFromMs || !taker.isBackedUp))
+        [next, nextBytes] = [taker, dueBytes];
+    }
+    return next;
+  }
+
+  private hasRoom(bytes: number): boolean {
+    return this.running.size === 0 || this.runningBytes + bytes <= this.deps.roomBytes();
+  }
+
+  private run(job: object, bytes: number): void {
+    this.runningBytes += bytes - (this.running.get(job)?.bytes ?? 0);
+    const forMs = Math.min(limits.turnMsMin + bytes / limits.turnBytesPerMs, limits.turnMsMax);
+    this.running.set(job, { bytes, untilMs: this.deps.nowMs() + forMs });
+  }
+
+  private stop(job: object): boolean {
+    this.runningBytes -= this.running.get(job)?.bytes ?? 0;
+    return this.running.delete(job);
+  }
+
+  private dequeue(taker: TurnTaker, job: object): void {
+    const { jobs } = this.queues.get(taker)!;
+    jobs.get(job)!.begin();
+    jobs.delete(job);
+    this.takers.delete(job);
+    if (jobs.size === 0) this.queues.delete(taker);
+  }
+}

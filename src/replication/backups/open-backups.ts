@@ -1,0 +1,51 @@
+/** Connects `Backups` to a running member. */
+import type { Index } from "../../base/brand.js";
+import { ownServer } from "../../core/auth/caller.js";
+import type { MemberBackups } from "../../core/ports/backups.js";
+import type { SavedMember } from "../../member/ports.js";
+import { type EntryId, idOf } from "../../storage/backups/segment-format.js";
+import { type BackupOptions, Backups, type BackupsDeps } from "./backups.js";
+import type { ArchivedLog } from "./log-archiver.js";
+
+export function openBackups(
+  options: BackupOptions,
+  member: SavedMember,
+  context: Pick<BackupsDeps, "clock" | "logger" | "disk" | "timers">,
+): MemberBackups {
+  const { clock, logger, disk, timers } = context;
+  const { cluster, peers } = member;
+  const role: BackupsDeps["role"] = () => member.core.state.standby;
+  const log = archivedLog(member);
+  const upkeep = { openStore: () => member.keeper.openView() };
+  let stalledAtMs: number | undefined;
+  member.health.onChange(() => {
+    const { degradation } = member.health;
+    const isStalled = degradation === "stalledDisk" || degradation === "lagging";
+    stalledAtMs = isStalled ? (stalledAtMs ?? clock.monotonicMs()) : undefined;
+  });
+  const stalledMs = (): number => (stalledAtMs === undefined ? 0 : clock.monotonicMs() - stalledAtMs);
+  return new Backups(options, { clock, logger, upkeep, cluster, peers, role, stalledMs, disk, log, timers });
+}
+
+/** The log of a running member, for the archive. */
+function archivedLog({ clusterId, memberId, core, requests }: SavedMember): ArchivedLog {
+  return {
+    clusterId,
+    memberId,
+    get applied() {
+      return core.applied;
+    },
+    get revision() {
+      return core.state.mvcc.revision;
+    },
+    catchUp: async () => requests.linearize(ownServer),
+    idOf(index: Index): EntryId | undefined {
+      const term = core.appliedTermAt(index);
+      if (term === undefined) return undefined;
+      const [entry] = core.appliedEntries(index - 1, index, 0) ?? [];
+      // Of the last entry that was dropped, only the term is known.
+      return entry === undefined ? { index, term, checksum: undefined } : idOf(entry);
+    },
+    appliedEntries: (after, last, bytesMax) => core.appliedEntries(after, last, bytesMax),
+  };
+}

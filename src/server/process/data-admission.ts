@@ -1,0 +1,217 @@
+/**
+ * Notices when keys, leases and users nearly fill V8's heap. The member then refuses requests that add data. Otherwise the process would
+ * end, and again at each start, because a start loads all keys.
+ *
+ * A member with a full heap must still be able to delete all its keys at once. That takes memory before a compaction frees
+ * any. So room for that is kept.
+ *
+ * Leases, users and roles have no arrays that grow. The room that is kept for their growth goes to the later ones of `dataKinds`, so a
+ * leak of leases stops the leaking connection first, and keys last.
+ *
+ * What V8 calls used contains garbage. If it seems to be too much, a collection shows how much of it is alive. That
+ * collection runs in steps, and keeps the garbage of the requests that are served meanwhile, which can be half of a small heap. So a
+ * shortage is confirmed by a collection that pauses the process.
+ *
+ * In a program that embeds members, most of the heap may be the program's own, which does not grow with the keys.
+ *
+ * Keys can fill a small heap in less than a second. So the heap is looked at each second, and also after so many new keys that
+ * they might have filled half of what was free.
+ */
+import { getHeapStatistics } from "node:v8";
+import { limits, pressureParts } from "../../base/limits.js";
+import type { Logger } from "../../base/logger.js";
+import { MemoryUse } from "../../base/memory-budget.js";
+import { processMemory } from "../../base/process-memory.js";
+import { collectInSteps } from "../../base/runtime/garbage-collector.js";
+import { sharedInterval } from "../../base/shared-interval.js";
+import { clientMemory } from "../../http2/client-memory.js";
+import { type DataKind, dataKinds } from "../../member/context.js";
+
+const caller = "server/heap";
+const mib = 1024 * 1024;
+const lookIntervalMs = 1_000;
+/** Memory of a tombstone until it is flushed (storage/leveldb/deferred-values.ts): up to 50 bytes, and more for a key with a history. */
+const deletedKeyBytes = 75;
+/** A generous estimate of what a new key needs, with what is kept free for its deletion. */
+const newKeyBytes = 500;
+/** New keys that may fill this part of the limit never cause a look by themselves: each may need a collection. */
+const smallestPart = 1 / 32;
+/** The same with many leases, users and roles. The limits of two `dataKinds` lie a 25th apart, and one step must not pass both. */
+const smallestRecordsPart = 1 / 128;
+/** Arrays that grow become half longer than needed. This is also the room for clients. */
+const growthFactor = 1.5;
+/**
+ * The first of `dataKinds` stays below the first part, and the last below the second. Up to the third, what clients hold stops no write:
+ * from there on, their connections are closed instead.
+ */
+const [tightPart, fullPart, safePart] = pressureParts.heap;
+/** Leases, users and roles below this part of the limit are not the cause of a shortage. An administrator may need a new user then. */
+const fewRecordsPart = 3 / 16;
+/** Their estimate may be too high, so it counts up to this part. */
+const recordsPartMax = 0.3;
+/** What a program must have free, as a part of the limit. */
+const programPart = 1 / 4;
+/** After a shortage, the heap must fill no more than this part of the limit before the member accepts data again. */
+const resumeShare = 0.95;
+/** A collection reads the whole heap, so the next one waits a second for each such part of it. */
+const collectedPartBytes = 64 * mib;
+
+/** Each put asks for these numbers, so they must cost nothing. */
+export interface DataSizes {
+  /** Those that exist. */
+  readonly keys: () => number;
+  /** Of all keys that were ever added. */
+  readonly addedKeyBytes: () => number;
+  /** About the memory of leases, users and roles. */
+  readonly recordBytes: () => number;
+}
+
+export class DataAdmission {
+  /** So many of `dataKinds` are refused, for this reason. */
+  private refusedKinds = 0;
+  private reason = "";
+  /** The code of a member, which does not grow. */
+  private readonly startBytes = getHeapStatistics().used_heap_size;
+  private readonly limitBytes = processMemory.heapLimitBytes;
+  private looksToCollection = 0;
+  private isCollecting = false;
+  private data: DataSizes = { keys: () => 0, addedKeyBytes: () => 0, recordBytes: () => 0 };
+  /** With so much `growth`, the heap is looked at before its next second. */
+  private keysAtNextLook = Number.POSITIVE_INFINITY;
+
+  /** `owner`: "member" if the process is a member and nothing else. */
+  constructor(
+    private readonly owner: "member" | "program",
+    private readonly logger: Logger,
+  ) {}
+
+  /** The reason why the heap has no room for more data of this kind; undefined if it has. To be read before data is added. */
+  shortage(kind: DataKind): string | undefined {
+    if (this.growth >= this.keysAtNextLook) {
+      this.looksToCollection = 0;
+      this.look();
+    }
+    if (kind !== "keys" && !this.hasManyRecords) return undefined;
+    return dataKinds.indexOf(kind) < this.refusedKinds ? this.reason : containerShortage();
+  }
+
+  /** Looks at the heap now, and then every second while the member exists. */
+  watch(data: DataSizes): void {
+    this.data = data;
+    this.look();
+    // A program may start and stop many members, and nothing here may keep their memory.
+    const room = new WeakRef(this);
+    const stop = sharedInterval(lookIntervalMs, () => {
+      const existing = room.deref();
+      if (existing === undefined) stop();
+      else existing.look();
+    });
+  }
+
+  /** In keys. A key may have a megabyte, and then counts as many. */
+  private get growth(): number {
+    const { keys, addedKeyBytes, recordBytes } = this.data;
+    return keys() + (addedKeyBytes() + recordBytes()) / newKeyBytes;
+  }
+
+  private get hasManyRecords(): boolean {
+    return this.data.recordBytes() >= fewRecordsPart * this.limitBytes;
+  }
+
+  private look(): void {
+    this.looksToCollection--;
+    const usedBytes = getHeapStatistics().used_heap_size;
+    if (this.kindsWithoutRoom(usedBytes) === 0) {
+      this.decide(usedBytes);
+    } else if (this.looksToCollection <= 0 && !this.isCollecting) {
+      this.looksToCollection = Math.ceil(usedBytes / collectedPartBytes);
+      this.keysAtNextLook = Number.POSITIVE_INFINITY;
+      this.isCollecting = true;
+      collectInSteps(() => {
+        this.isCollecting = false;
+        const leftBytes = getHeapStatistics().used_heap_size;
+        this.decide(this.needsConfirmation(leftBytes) ? clientMemory.gauge.liveHeapBytes() : leftBytes);
+      });
+    }
+  }
+
+  /** In a large heap the pause would be long, and the garbage of one collection is a small part. */
+  private needsConfirmation(usedBytes: number): boolean {
+    return this.kindsWithoutRoom(usedBytes) > this.refusedKinds && usedBytes <= limits.collectedHeapBytesMax;
+  }
+
+  private kindsWithoutRoom(aliveBytes: number): number {
+    const limitBytes = (rank: number): number =>
+      this.limitBytes * (rank < this.refusedKinds ? resumeShare : 1);
+    return 1 + dataKinds.findLastIndex((_, rank) => this.neededBytes(aliveBytes, rank) > limitBytes(rank));
+  }
+
+  /** `rank`: the position of a kind in `dataKinds`. */
+  private neededBytes(aliveBytes: number, rank: number): number {
+    const keys = this.data.keys();
+    // The reserve is meant for what clients hold. Counted twice, the watches of one client would stop the writes of all.
+    const dataBytes = Math.max(0, aliveBytes - clientHeapBytes());
+    // Calls in progress can take many times their bytes. That ends with them, and their admission bounds it.
+    const isBusy = this.owner === "member" && areClientsBusy();
+    const growingBytes =
+      this.owner === "member"
+        ? Math.min(dataBytes - this.startBytes, isBusy ? newKeyBytes * this.growth : dataBytes)
+        : Math.min(dataBytes, newKeyBytes * keys);
+    const reserveBytes = this.owner === "member" ? 0 : programPart * this.limitBytes;
+    const recordBytes = Math.min(this.data.recordBytes(), recordsPartMax * this.limitBytes);
+    const lateness = rank / (dataKinds.length - 1);
+    const sparedBytes = lateness * (growthFactor - 1) * recordBytes;
+    const dataPart = this.owner === "member" ? tightPart + lateness * (fullPart - tightPart) : fullPart;
+    const grownBytes = dataBytes + Math.max((growthFactor - 1) * growingBytes, reserveBytes) - sparedBytes;
+    const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
+    // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
+    const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
+    return Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys + copiedBytes;
+  }
+
+  private decide(aliveBytes: number): void {
+    const before = this.refusedKinds;
+    const refused = this.kindsWithoutRoom(aliveBytes);
+    this.refusedKinds = refused;
+    const areKeysRefused = refused === dataKinds.length;
+    const freeBytes = this.limitBytes - this.neededBytes(aliveBytes, refused);
+    const stepPart = this.hasManyRecords ? smallestRecordsPart : smallestPart;
+    const newKeys = Math.max(freeBytes / 2, this.limitBytes * stepPart) / newKeyBytes;
+    this.keysAtNextLook = areKeysRefused ? Number.POSITIVE_INFINITY : this.growth + newKeys;
+    if (refused === before) return;
+    const keys = this.data.keys();
+    const limitMib = Math.round(this.limitBytes / mib);
+    const fields = { keys, "heap-mib": Math.round(aliveBytes / mib), "heap-limit-mib": limitMib };
+    const full = `the memory for ${areKeysRefused ? "keys" : "leases, users and roles"} is nearly full`;
+    this.reason = `${full}: ${keys} keys, and a heap of at most ${limitMib} MiB`;
+    if (areKeysRefused) this.logger.warn(caller, `${full}; refusing requests that add data`, fields);
+    else if (before === dataKinds.length)
+      this.logger.info(caller, "there is free memory again; accepting requests that add data", fields);
+    else if (before === 0 && this.hasManyRecords)
+      this.logger.warn(caller, `${full}; refusing connections that add many`, fields);
+  }
+}
+
+/** The bytes of requests and answers lie outside the heap. Streams and connections take up to twice what they count for. */
+function clientHeapBytes(): number {
+  const bytes = clientMemory.bytesByUse;
+  return (
+    bytes[MemoryUse.Watches]! +
+    bytes[MemoryUse.Reads]! +
+    2 * bytes[MemoryUse.Streams]! +
+    bytes[MemoryUse.Connections]!
+  );
+}
+
+function areClientsBusy(): boolean {
+  const bytes = clientMemory.bytesByUse;
+  const passingBytes = bytes[MemoryUse.Requests]! + bytes[MemoryUse.Answers]! + bytes[MemoryUse.Reads]!;
+  return passingBytes > limits.largeAccountBytes;
+}
+
+/** For a heap whose limit is too large for the container. While clients hold the memory, their connections are closed instead. */
+function containerShortage(): string | undefined {
+  const { gauge } = clientMemory;
+  if (!gauge.isContainerCritical || clientMemory.pressure === gauge.pressure) return undefined;
+  return `the memory for keys is nearly full: the container has ${Math.round(processMemory.containerBytes / mib)} MiB`;
+}

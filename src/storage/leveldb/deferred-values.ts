@@ -1,0 +1,47 @@
+/**
+ * Pending revisions that are encoded again for each reader, so that their bytes take no memory while they wait. One delete of all
+ * keys would otherwise hold each key a second time.
+ */
+import { copyBytes, emptyBytes, latin1ToBytes } from "../../base/bytes.js";
+import { limits } from "../../base/limits.js";
+import type { RevisionId } from "../../core/mvcc/contract.js";
+import { decodeKeyValue, encodeKeyValue, encodeTombstone, storedValue } from "../../core/mvcc/key-value.js";
+import type { ValueMemory } from "./revision-columns.js";
+
+/** Consecutive tombstones. The key index has their keys anyway. */
+export class DeferredTombstones implements ValueMemory {
+  readonly bytes = emptyBytes;
+  readonly hasBlockRoom = false;
+  readonly keys: string[] = [];
+
+  get isFull(): boolean {
+    return this.keys.length >= limits.sliceKeysMax;
+  }
+
+  encode(start: number): Uint8Array {
+    return encodeTombstone(latin1ToBytes(this.keys[start]!));
+  }
+}
+
+/** A put with `ignore_value`. No compaction drops its origin before the put is durable, because a compaction begins with a flush. */
+export class DeferredPut implements ValueMemory {
+  readonly bytes = emptyBytes;
+  readonly hasBlockRoom = false;
+  private readonly withoutValue: Uint8Array;
+
+  constructor(
+    keyValue: Uint8Array,
+    /** The revision before this one, even if that is deferred too: a compaction may drop any older one. */
+    private readonly origin: RevisionId,
+    private readonly read: (revision: RevisionId) => Uint8Array,
+  ) {
+    this.withoutValue = copyBytes(encodeKeyValue({ ...decodeKeyValue(keyValue), value: emptyBytes }));
+  }
+
+  encode(): Uint8Array {
+    return encodeKeyValue({
+      ...decodeKeyValue(this.withoutValue),
+      value: storedValue(this.read(this.origin)),
+    });
+  }
+}

@@ -1,0 +1,15 @@
+/** The short form of `npm run cluster-test -- container`. If it fails, a full member is killed by its own data, or cannot start again. */
+import { expect, test } from "vitest";
+import { runInContainer } from "../../cluster-test/container/scenario.js";
+import { workloads } from "../../cluster-test/container/workloads.js";
+import { requireOurBinary } from "../support/server-binary.js";
+
+test.for(["long-keys", "large-values"])(
+  "a member in 256 MiB that is filled with %s restarts, deletes them and compacts",
+  async (name, { skip }) => {
+    const run = await runInContainer(requireOurBinary(), workloads[name]!, 256);
+    if ("missing" in run) return skip(run.missing);
+    expect(run.failure).toBeUndefined();
+    expect(run.items).toBeGreaterThan(100);
+  },
+);
