@@ -78,6 +78,8 @@ export async function runGreedy(binary: ServerBinary, options: GreedyOptions): P
   const plan = await planCluster(options.members);
   const env = { NODE_OPTIONS: `--max-old-space-size=${options.heapMib}` };
   const flags = ["--bcrypt-cost=4", "--auth-token-ttl=86400"];
+  // A single member needs no election, and its requests may take twice this time: enough on a starved machine.
+  if (options.members === 1) flags.push("--election-timeout=50000");
   const dnsPorts = await freePorts(options.members);
   const start = () =>
     plan.members.map(
@@ -97,6 +99,8 @@ export async function runGreedy(binary: ServerBinary, options: GreedyOptions): P
     await Promise.all(members.map((member) => member.healthy()));
     await addUsers(members[0]!.endpoint);
     const served = await overload(members[0]!, options);
+    // A connection that is opened while memory is critical may be closed, also that of the modest client.
+    await freed(members[0]!);
     await flood(members[0]!, dnsPorts[0]!, options);
     const report = { ...served, ...(await freed(members[0]!)) };
     await Promise.all(members.map((member) => member.healthy()));
