@@ -10,7 +10,7 @@ import type { LeaseId } from "../../base/brand.js";
 import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import type { LaterListener } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
-import type { MemoryAccount } from "../../base/memory-budget.js";
+import { type MemoryAccount, MemoryUse } from "../../base/memory-budget.js";
 import { Pressure } from "../../base/memory-gauge.js";
 import { ProtoWriter } from "../../base/protowire.js";
 import { decodeLeaseId, encodeLeaseId } from "../../core/apply/lease-requests.js";
@@ -23,6 +23,9 @@ import type { CallRow } from "./call-row.js";
 import type { Admit, BidiService } from "./service.js";
 
 type Renewing = Pick<Member, "header" | "leases">;
+
+/** What a renewal counts for while it waits for the leader: mostly promises. Its request has a few bytes. */
+const renewalBytes = 2_048;
 
 export function keepAliveMethod(
   member: Renewing,
@@ -53,6 +56,8 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
   /** Undefined until it is known, and after a failure. */
   outcome: KeptSeconds | "gone" | undefined;
   failure: { readonly error: unknown } | undefined;
+  /** Set while the renewal waits for the leader, and counts in it. */
+  account: MemoryAccount | undefined;
 
   constructor(
     private readonly stream: KeepAlives,
@@ -62,11 +67,13 @@ class KeptAlive implements LaterListener<KeptSeconds | "gone"> {
 
   resolve(outcome: KeptSeconds | "gone"): void {
     this.outcome = outcome;
+    this.account?.count(MemoryUse.Requests, -renewalBytes);
     this.stream.send();
   }
 
   reject(error: unknown): void {
     this.failure = { error };
+    this.account?.count(MemoryUse.Requests, -renewalBytes);
     this.stream.send();
   }
 }
@@ -114,7 +121,8 @@ class KeepAlives implements RequestTaker<LeaseId> {
     this.count++;
     this.member.leases.renew(id, caller).settle(answer);
     if (answer.outcome === undefined && answer.failure === undefined) {
-      this.account.note(limits.turnBytesMin);
+      answer.account = this.account;
+      this.account.count(MemoryUse.Requests, renewalBytes);
       // A refusal would end the lease. So the stream continues, one request at a time.
       if (this.account.pressure >= Pressure.Full) return this.fewerThan(1);
     }

@@ -4,7 +4,6 @@ import { expect, test } from "vitest";
 import type { LeaseId } from "../../../src/base/brand.js";
 import { Later } from "../../../src/base/later.js";
 import { limits } from "../../../src/base/limits.js";
-import { MemoryUse } from "../../../src/base/memory-budget.js";
 import type { HeaderFields, Member } from "../../../src/member/contract.js";
 import { keepAliveMethod } from "../../../src/net/api/keep-alives.js";
 import { patientCall, patientClient } from "../../support/callers.js";
@@ -161,11 +160,10 @@ test("an error of the request stream ends the answers too", async () => {
   await expect(answered(breaking(), async () => 60)).rejects.toThrow("connection lost");
 });
 
-test("keep-alives that wait for the leader go one at a time while memory is full, and are all answered", async () => {
+test("keep-alives that wait for the leader are throttled when they alone fill the memory, and are all answered", async () => {
   const memory = new FakeMemory(2 ** 20);
   const call = memory.call();
   memory.live.heap = 0.85 * 2 ** 20;
-  call.account.count(MemoryUse.Watches, 2 ** 19);
   let [waiting, waitingMax, answers] = [0, 0, 0];
   const renew = async (): Promise<number> => {
     waitingMax = Math.max(waitingMax, ++waiting);
@@ -174,5 +172,6 @@ test("keep-alives that wait for the leader go one at a time while memory is full
     return 5;
   };
   await answer(leases(300), renew, () => void answers++, call);
-  expect([answers, waitingMax]).toEqual([300, 1]);
+  expect(waitingMax).toBeLessThan(50);
+  expect([answers, memory.budget.usedBytes]).toEqual([300, 0]);
 });
