@@ -165,6 +165,22 @@ describe("a collection", () => {
     expect(execFileSync(process.execPath, options, { encoding: "utf8" })).toBe("freed\n");
   });
 
+  it("reports its end, also if it was under way when it was asked for", () => {
+    const script = `
+      import { collectInSteps, garbageCollector } from ${collectorModule};
+      globalThis.kept = Array.from({ length: 200_000 }, (_, index) => ({ index }));
+      const collected = () => new Promise(collectInSteps);
+      const running = setInterval(() => {}, 10);
+      setTimeout(() => process.exit(), 60_000).unref();
+      await collected();
+      garbageCollector()();
+      await collected();
+      clearInterval(running);
+      console.log("ended");`;
+    const options = ["--no-memory-reducer", "--input-type=module", "-e", script];
+    expect(execFileSync(process.execPath, options, { encoding: "utf8" })).toBe("ended\n");
+  });
+
   it("would discard this code if it was forced with gc()", () => {
     expect(collectInProcess(`runInNewContext("gc")()`)).toContain("reason: weak objects");
   });

@@ -11,6 +11,7 @@
  * `--stress-incremental-marking` it always does, so we set that flag for a moment. Without it, V8 starts only if memory has
  * grown since the last collection, which is not so when a cache has dropped old blocks.
  */
+import { constants, type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
@@ -43,7 +44,6 @@ export function exposedCollector(): (options?: { readonly type: "minor" }) => vo
 }
 
 const collectors: { now?: ReturnType<typeof exposedCollector>; inSteps?: () => void } = {};
-const afterCollection = new FinalizationRegistry<() => void>((done) => done());
 
 /** Pauses the process. Afterwards only live memory is counted. */
 export function collectNow(): void {
@@ -53,9 +53,14 @@ export function collectNow(): void {
   collectors.now({ type: "minor" });
 }
 
-/** Without a long pause. The garbage that is made meanwhile stays. */
+/** Without a long pause. The garbage that is made meanwhile stays, so a finalizer cannot tell when the collection has ended. */
 export function collectInSteps(done: () => void): void {
   collectors.inSteps ??= garbageCollector();
-  afterCollection.register({}, done);
+  new PerformanceObserver((list, observer) => {
+    const collections = list.getEntries() as readonly (PerformanceEntry & { detail?: { kind: number } })[];
+    if (!collections.some(({ detail }) => detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) return;
+    observer.disconnect();
+    done();
+  }).observe({ type: "gc" });
   collectors.inSteps();
 }
