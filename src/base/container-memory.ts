@@ -4,10 +4,7 @@ import { processMemory } from "./process-memory.js";
 /** The part of the container that bin/limit-heap gives to the heap. */
 const heapPart = 0.6;
 
-/**
- * The memory of the machine, or of the control group. Node.js does not see the limit of a parent group. The limit of the heap
- * has it, and an operator who lowers that limit wants a small process too.
- */
+/** The memory of the machine, or of the control group. An operator who lowers the limit of the heap wants a small process too. */
 export function containerBytes(): number {
   return Math.min(processMemory.containerBytes, Math.ceil(processMemory.heapLimitBytes / heapPart));
 }

@@ -8,6 +8,7 @@ import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import v8 from "node:v8";
 import threads from "node:worker_threads";
+import { cgroupLimitBytes } from "./cgroup-limit.js";
 import { residentBytes } from "./resident-bytes.js";
 
 const mib = 1024 * 1024;
@@ -36,17 +37,17 @@ function anonymousBytes(): number {
   }
 }
 
-/** `containerBytes` is what Node.js sees, unless a member that has the process to itself knows better. */
+/** `containerBytes` is what the system says, unless a member that has the process to itself knows better. */
 export const processMemory = {
   heapLimitBytes: Math.min(
     oldGenerationBytes(
       v8.getHeapStatistics().heap_size_limit,
       `${process.env.NODE_OPTIONS} ${process.execArgv.join(" ")}`,
     ),
+    // The client loads this file too, also under Bun and Deno, which lack parts of Node.js.
     (threads.resourceLimits?.maxOldGenerationSizeMb ?? Number.POSITIVE_INFINITY) * mib,
   ),
-  // The client loads this file too, also under Bun and Deno, which lack parts of Node.js.
-  containerBytes: Math.min(totalmem(), process.constrainedMemory?.() || Number.POSITIVE_INFINITY),
+  containerBytes: Math.min(totalmem(), cgroupLimitBytes()),
   /** Stored data that other threads keep a copy of. Their heaps cannot be collected from here, so they count it themselves. */
   copiedBytes: 0,
   heapBytes() {
