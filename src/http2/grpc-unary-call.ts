@@ -31,6 +31,10 @@ export class SingleRequestCall<Request, Response>
   private reader: MessageReader | undefined;
   /** Where the message was assembled, if this memory can be used again. */
   private reused: Uint8Array | undefined;
+  /** What a unary handler that has not ended keeps in memory. */
+  private handlerBytes = 0;
+  /** The same after a cancellation. It then counts in place of the stream: without a quorum, the handler waits until its time limit. */
+  private abandonedBytes = 0;
 
   override data(bytes: Buffer, start: number, end: number, endStream: boolean): void {
     if (this.over || this.begun) return;
@@ -155,12 +159,11 @@ export class SingleRequestCall<Request, Response>
     }
     try {
       const response = method.handle(this.decode(message, "grpc: error unmarshalling request"), this);
-      if (response instanceof Later) {
+      if (response instanceof Later || response instanceof Promise) {
         this.armDeadline();
-        response.settle(this);
-      } else if (response instanceof Promise) {
-        this.armDeadline();
-        this.await(response);
+        this.handlerBytes = http2Limits.streamBytes + message.length;
+        if (response instanceof Later) response.settle(this);
+        else this.await(response);
       } else {
         this.answer(response);
       }
@@ -184,6 +187,7 @@ export class SingleRequestCall<Request, Response>
       this.await(response);
       return;
     }
+    this.handlerEnded();
     try {
       this.answer(response);
     } catch (error) {
@@ -192,12 +196,28 @@ export class SingleRequestCall<Request, Response>
   }
 
   reject(error: unknown): void {
+    this.handlerEnded();
     this.fail(error);
   }
 
   private await(response: Promise<Answered<Response>>): void {
     response
-      .then((value) => (value instanceof LongMessage ? this.answerLong(value) : this.resolve(value)))
-      .catch((error: unknown) => this.fail(error));
+      .then((value) => {
+        this.handlerEnded();
+        return value instanceof LongMessage ? this.answerLong(value) : this.resolve(value);
+      })
+      .catch((error: unknown) => this.reject(error));
+  }
+
+  protected override onCancelled(): void {
+    super.onCancelled();
+    this.abandonedBytes = this.handlerBytes;
+    this.account.count(MemoryUse.Requests, this.abandonedBytes);
+  }
+
+  private handlerEnded(): void {
+    if (this.abandonedBytes > 0) this.account.count(MemoryUse.Requests, -this.abandonedBytes);
+    this.handlerBytes = 0;
+    this.abandonedBytes = 0;
   }
 }
