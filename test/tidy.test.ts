@@ -335,7 +335,8 @@ describe("time", () => {
       const text = code(file);
       const [, own = ""] = /import \{([^}]*)\} from "[./]*(?:base\/)?timers\.js"/.exec(text) ?? [];
       const used = [...text.matchAll(/(?<![.\w])set(?:Timeout|Interval)(?=\()/g)].map(([name]) => name);
-      return /"(?:node:)?timers|\bglobalThis\.set[TI]/.test(text) || used.some((name) => !own.includes(name));
+      const ofNode = /(?:from |\()"(?:node:)?timers|\bglobalThis\.set[TI]/;
+      return ofNode.test(text) || used.some((name) => !own.includes(name));
     });
     expect(others).toEqual(["src/base/timers.ts"]);
   });
