@@ -11,7 +11,6 @@ import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import type { LaterListener } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 import { type MemoryAccount, MemoryUse } from "../../base/memory-budget.js";
-import { Pressure } from "../../base/memory-gauge.js";
 import { ProtoWriter } from "../../base/protowire.js";
 import { decodeLeaseId, encodeLeaseId } from "../../core/apply/lease-requests.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -123,8 +122,9 @@ class KeepAlives implements RequestTaker<LeaseId> {
     if (answer.outcome === undefined && answer.failure === undefined) {
       answer.account = this.account;
       this.account.count(MemoryUse.Requests, renewalBytes);
-      // A refusal would end the lease. So the stream continues, one request at a time.
-      if (this.account.pressure >= Pressure.Full) return this.fewerThan(1);
+      // A refusal would end the lease. So the stream continues, one request at a time. Full memory would be too late for that:
+      // a renewal takes most of its memory after this step, and more when it ends.
+      if (this.account.isFlooded) return this.fewerThan(1);
     }
     const { keepAlivesPerStreamMax } = limits;
     return this.count < keepAlivesPerStreamMax ? undefined : this.fewerThan(keepAlivesPerStreamMax);

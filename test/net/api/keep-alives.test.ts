@@ -160,10 +160,10 @@ test("an error of the request stream ends the answers too", async () => {
   await expect(answered(breaking(), async () => 60)).rejects.toThrow("connection lost");
 });
 
-test("keep-alives that wait for the leader are throttled when they alone fill the memory, and are all answered", async () => {
+test("keep-alives that wait for the leader take only the spare memory, and are all answered", async () => {
   const memory = new FakeMemory(2 ** 20);
   const call = memory.call();
-  memory.live.heap = 0.85 * 2 ** 20;
+  memory.live.heap = 0.65 * 2 ** 20;
   let [waiting, waitingMax, answers] = [0, 0, 0];
   const renew = async (): Promise<number> => {
     waitingMax = Math.max(waitingMax, ++waiting);
