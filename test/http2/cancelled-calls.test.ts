@@ -20,7 +20,11 @@ test.for([
   const server = await startServer({ methods: [waits] });
   onTestFinished(server.close);
   const session = connect(`http://127.0.0.1:${server.port}`).on("error", () => {});
-  const stream = session.request({ ":method": "POST", ":path": waits.path, "content-type": "application/grpc" });
+  const stream = session.request({
+    ":method": "POST",
+    ":path": waits.path,
+    "content-type": "application/grpc",
+  });
   stream.on("error", () => {}).end(message(Buffer.alloc(100_000)));
   const call = await begun;
   stream.close(constants.NGHTTP2_CANCEL);
