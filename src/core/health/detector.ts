@@ -35,6 +35,8 @@ export const healthFigures = {
   exitSteps: 50,
   /** A leader transfers its leadership after about this many steps with a slow disk. No client waits for that disk, so there is no hurry. */
   diskTransferSteps: 30,
+  /** For a disk alone, it risks an election only if this many round trips fit into the election timeout. */
+  electionRoundTrips: 3,
   /** For this many steps after a slow disk or CPU, a member gets no leadership by an automatic transfer. So leadership cannot circle. */
   probationSteps: 300,
 } as const;
@@ -167,7 +169,9 @@ export class HealthDetector {
     // An election needs durable votes. With a stalled disk, the others must form a quorum without this member.
     const mayElect = own.writeAgeMs < healthFigures.stalledSyncMs || 2 * serving.length > voterCount;
     const isDue =
-      starved.hasLasted(enterSteps) || lagging.hasLasted(enterSteps) || slowDisk.hasLasted(diskTransferSteps);
+      starved.hasLasted(enterSteps) ||
+      lagging.hasLasted(enterSteps) ||
+      (slowDisk.hasLasted(diskTransferSteps) && !serving.some(({ isDistant }) => isDistant));
     return isDue && mayElect ? fit.map(({ id }) => id) : [];
   }
 }

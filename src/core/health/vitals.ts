@@ -23,6 +23,8 @@ export interface ProbedPeer {
   readonly silentSteps: number;
   /** Whole steps in two round trips to it. Its answers can be so much later and older than on a fast network. */
   readonly delaySteps: number;
+  /** True if the round trip is so near the election timeout that elections can fail many times in a row. */
+  readonly isDistant: boolean;
   /** From its last answer. Undefined before that, and for etcd and older releases, which answer without any. */
   readonly vitals: Vitals | undefined;
   /** False if the link is up only by the peer's own calls. It cannot be probed then, so its silence proves little. */

@@ -2,6 +2,7 @@
 import { assert } from "../../base/assert.js";
 import type { MemberId } from "../../base/brand.js";
 import { isStoreError } from "../../base/etcd/errors.js";
+import { healthFigures } from "../../core/health/detector.js";
 import type { ProbedPeer, Vitals } from "../../core/health/vitals.js";
 import type { PartContext } from "../context.js";
 
@@ -30,6 +31,7 @@ export class PeerProbes {
         id,
         silentSteps,
         delaySteps,
+        isDistant: healthFigures.electionRoundTrips * roundTripMs > timeoutMs,
         vitals: isActive ? vitals : undefined,
         isCallable: !isUncallable,
       };

@@ -26,6 +26,7 @@ function peer(id: bigint, vitals: Partial<Vitals> = {}): ProbedPeer {
     id,
     silentSteps: 0,
     delaySteps: 0,
+    isDistant: false,
     isCallable: true,
     vitals: { ...healthy, degradation: undefined, ...vitals },
   };
@@ -100,6 +101,14 @@ test("a disk that stalls for a second every three seconds is reported once, and 
 test("a leader with a stalled disk stays if the election would need its vote", () => {
   const detector = after(100, { ...leader, writeAgeMs: 5_000 }, [peer(2n), silent(3n)]);
   expect(detector).toMatchObject({ degradation: "stalledDisk", successors: [] });
+});
+
+test("a distant leader with a stalled disk risks no election until its clients would wait", () => {
+  const peers = [peer(2n), { ...peer(3n), isDistant: true }];
+  const stalled = { ...leader, writeAgeMs: 5_000 };
+  const detector = after(100, stalled, peers);
+  expect(detector).toMatchObject({ degradation: "stalledDisk", successors: [] });
+  expect(after(enterSteps, { ...stalled, isNearBound: true }, peers, detector).successors).toEqual([2n, 3n]);
 });
 
 describe("a member is cut off", () => {
