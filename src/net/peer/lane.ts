@@ -74,7 +74,7 @@ export class Lane {
   /** The peer's call before that. It is still read, because messages that a cut has delayed come after the new call. */
   private replaced: PeerCall | undefined;
   private readonly redial: Redial;
-  /** When the own call broke in a silence of the peer, if that has not called since. */
+  /** When the own call timed out in a silence of the peer, if that has not called since. */
   private brokeMs: number | undefined;
   private isClosed = false;
 
@@ -208,7 +208,8 @@ export class Lane {
     own.channel.drain();
     this.failed(own.url, status.code === StatusCode.Ok ? new Error("the peer has ended the call") : status);
     if (!own.isAccepted) return;
-    if (this.deps.wasSilent()) this.brokeMs = this.deps.clock.monotonicMs();
+    // Silence alone proves no cut: a new leader was silent as a follower.
+    if (own.channel.isOverdue && this.deps.wasSilent()) this.brokeMs = this.deps.clock.monotonicMs();
     this.deps.events.unreachable();
     this.deps.broke();
   }

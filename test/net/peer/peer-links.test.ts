@@ -1,7 +1,7 @@
 /** Links between members over real sockets on loopback, in each protocol that members speak. */
 
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { MemberId } from "../../../src/base/brand.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
@@ -648,10 +648,11 @@ describe("members of quorate", () => {
   });
 
   test.each([
-    ["is silent", [], 0, false],
-    ["was silent until lately", [0, 1_000, 2_000, 5_500, 6_000], 6_000, false],
-    ["has been heard all the time", [0, 1_000, 2_000, 3_000, 4_000, 5_000, 6_000], 6_000, true],
-  ])("whose connection breaks while the peer %s", async (_, heardAtMs, breaksMs, trustsTheirsAtOnce) => {
+    ["times out", "is silent", [], 0, false],
+    ["times out", "was silent until lately", [0, 1_000, 2_000, 5_500, 6_000], 6_000, false],
+    ["times out", "has been heard all the time", [0, 1_000, 2_000, 3_000, 4_000, 5_000, 6_000], 6_000, true],
+    ["is reset", "has only just become the leader", [6_000], 6_000, true],
+  ])("whose connection %s while the peer %s", async (end, _, heardAtMs, breaksMs, trustsTheirsAtOnce) => {
     let [isCut, nowMs] = [false, 0];
     const channels: GrpcChannel[] = [];
     const connect: ConnectPeer = async (url) => {
@@ -673,7 +674,10 @@ describe("members of quorate", () => {
     expect(one.links.carriesEntries(2n)).toBe(true);
     for (nowMs of heardAtMs) one.links.received(2n, heartbeat(2n, 1n, 0));
     [isCut, nowMs] = [true, breaksMs];
-    for (const channel of channels) channel.close();
+    for (const channel of channels) {
+      vi.spyOn(channel, "isOverdue", "get").mockReturnValue(end === "times out");
+      channel.close();
+    }
     await expect.poll(() => stands(one, 2n)).toBe(false);
     expect(one.links.carriesEntries(2n)).toBe(trustsTheirsAtOnce);
     nowMs += limits.peerSilentMsMax + 1;
