@@ -24,7 +24,7 @@ import type { Scenario } from "../scenario.js";
 import { type Burst, Crowd } from "./crowd.js";
 import { greedyKeys, largeKey, RequestShape, smallKey } from "./draw.js";
 import { dnsPrefix, floods } from "./floods.js";
-import { addUsers, beModest, User } from "./users.js";
+import { addUsers, beModest, isLoggedOut, User } from "./users.js";
 
 export interface GreedyOptions {
   readonly seed: number;
@@ -154,7 +154,7 @@ async function overload(
       const statuses = Object.fromEntries(crowd.statuses);
       options.log(`${method.name} ${JSON.stringify({ connections, calls, requests, reads, statuses })}`);
       const startedMs = performance.now();
-      await repeated(isTimeout, () => beModest(modest));
+      await serveModest(modest, greedyUser);
       modestMsMax = Math.max(modestMsMax, Math.round(performance.now() - startedMs));
       served += crowd.statuses.get("0") ?? 0;
     }
@@ -171,7 +171,6 @@ async function flood(member: RunningMember, dnsPort: number, options: GreedyOpti
   const target = {
     clientPort: member.plan.clientPort,
     dnsPort,
-    token: greedyUser.token,
     bytes: options.burstBytes,
     random,
   };
@@ -182,9 +181,9 @@ async function flood(member: RunningMember, dnsPort: number, options: GreedyOpti
     const rounds = Array.from({ length: options.bursts }, () => Object.entries(floods));
     for (const [name, begin] of shuffled(random, rounds.flat())) {
       options.log(name);
-      if (ends.push(begin(target)) > 2) ends.shift()!();
+      if (ends.push(begin({ ...target, token: greedyUser.token })) > 2) ends.shift()!();
       await sleep(options.burstMs);
-      await repeated(isTimeout, () => beModest(modest));
+      await serveModest(modest, greedyUser);
     }
   } finally {
     for (const end of ends) end();
@@ -238,6 +237,14 @@ function drawBurst(
     reads: random.below(2) === 0,
     next: () => shape.next(),
   };
+}
+
+/** If the modest client had to log in again, so must the greedy one: its calls would all be refused at once. */
+async function serveModest(modest: User, greedyUser: User): Promise<void> {
+  const { token } = modest;
+  const isPassing = (error: unknown): boolean => isTimeout(error) || isLoggedOut(error);
+  await repeated(isPassing, () => beModest(modest));
+  if (modest.token !== token) await repeated(isOverload, () => greedyUser.logIn());
 }
 
 /** Entries are applied in the order of the log, so a write can time out behind long transactions. */

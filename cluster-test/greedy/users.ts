@@ -19,18 +19,31 @@ import { greedyKeys } from "./draw.js";
 
 const password = "secret";
 
-/** One connection. It repeats a call only if users changed while the call ran, as all clients of etcd do. */
+/** A member that falls behind and gets a snapshot forgets its tokens. */
+export function isLoggedOut(error: unknown): boolean {
+  return error instanceof Error && error.message.includes("invalid auth token");
+}
+
+/** One connection. It repeats a call only if users changed while the call ran or its token has ended, as all clients of etcd do. */
 export class User {
   token = "";
 
-  private constructor(private readonly channel: GrpcChannel) {}
+  private constructor(
+    private readonly channel: GrpcChannel,
+    private readonly name: string | undefined,
+  ) {}
 
   /** Without a name, it does not log in. */
   static async connect(endpoint: string, name?: string): Promise<User> {
-    const user = new User(await openChannel(endpoint));
-    if (name !== undefined)
-      user.token = (await user.call(pb.AuthDefinition, "authenticate", { name, password })).token;
+    const user = new User(await openChannel(endpoint), name);
+    await user.logIn();
     return user;
+  }
+
+  async logIn(): Promise<void> {
+    const { name } = this;
+    if (name === undefined) return;
+    this.token = (await this.call(pb.AuthDefinition, "authenticate", { name, password })).token;
   }
 
   async call<Service extends GeneratedService, Name extends CallName<Service>>(
@@ -41,13 +54,15 @@ export class User {
     const method = service.methods[name]!;
     const request = method.requestType as GeneratedMessage<object>;
     const bytes = request.encode(newMessage(request, fields as object)).finish();
-    const options = { timeoutMs: patienceMs, metadata: this.token === "" ? {} : { token: this.token } };
     while (true) {
+      const hasToken = this.token !== "" && name !== "authenticate";
+      const options = { timeoutMs: patienceMs, metadata: hasToken ? { token: this.token } : {} };
       try {
         const answer = await this.channel.unary(pathOf(service, name), bytes, options);
         return method.responseType.decode(answer) as ResponseOf<Service, Name>;
       } catch (error) {
-        if (!(error instanceof RpcStatus && error.message.includes("revision of auth store is old")))
+        if (this.name !== undefined && isLoggedOut(error)) await this.logIn();
+        else if (!(error instanceof RpcStatus && error.message.includes("revision of auth store is old")))
           throw error;
       }
     }
