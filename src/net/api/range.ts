@@ -27,14 +27,14 @@ import {
 } from "../../core/mvcc/codec.js";
 import { LongAnswer, PairMeter } from "../../core/mvcc/long-answer.js";
 import type { RangeCursor } from "../../core/mvcc/range-cursor.js";
-import type { RangeRequest } from "../../core/mvcc/requests.js";
+import { type RangeRequest, SortTarget } from "../../core/mvcc/requests.js";
 import type { DeleteRangeResult, TxnResult } from "../../core/mvcc/results.js";
 import { TxnReading } from "../../core/mvcc/txn-reading.js";
 import { type AnswerPart, UnreadPairs } from "../../core/mvcc/unread-pairs.js";
 import { type Answered, type ResponseSink, RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { type CallRow, reading } from "./call-row.js";
-import { nextTurnOf, resultFor, type Wanted } from "./long-work.js";
+import { nextTurnOf, resultFor, turnOf, type Wanted } from "./long-work.js";
 import type { ReadTimes } from "./read-times.js";
 import { keepBytes, type Received } from "./received.js";
 import type { ServerStreamService } from "./service.js";
@@ -60,6 +60,11 @@ export function rangeInSlices(
   const cursor = member.keys.openRange(request, caller);
   const header = member.header(cursor.revision);
   const { isSaturated } = call.account;
+  // The first step of a listing cannot be short, and one round of the quorum may confirm thousands of reads.
+  if (isSaturated && cursor.isListed && cursor.count > 1) {
+    cursor.hold();
+    return longRange(cursor, undefined, { header, call, sliceBytes: limits.listingBytes });
+  }
   const encoder = new RangeEncoder(header, pairFields.range);
   const isDone = cursor.nextInto(encoder, undefined, isSaturated ? limits.answerShortBytesMax : undefined);
   call.account.note(encoder.bytes);
@@ -238,6 +243,8 @@ export function rangeStreamMethod(
       const { message } = received;
       if (!message.serializable) await member.requests.linearize(caller);
       await sleepAt("beforeRangeStreamChunk");
+      if (call.account.isSaturated && message.sortTarget !== SortTarget.Key)
+        await turnOf(call, limits.listingBytes);
       await streamRange(member, message, { caller: renew(received, caller, call), call, sink, times });
     },
   };
