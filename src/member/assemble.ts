@@ -102,7 +102,8 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // The members of the cluster.
   const cluster = new ClusterControl(own, { ...context, leaders });
-  const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper });
+  const leaveStalledDisk = (): Promise<void> => monitor.leaveStalledDisk();
+  const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
   const changes = new MemberChanges(own, { ...context, decisions, leaders });
   const plans = new LearnerPlans(own, { ...context, decisions, requests });
   const versions = new ClusterVersions(own, { ...context, requests });

@@ -16,7 +16,6 @@ import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/con
 import { AlarmRequest } from "../../src/gen/etcdserver.js";
 import { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";
 import { MemoryState } from "../support/memory-state.js";
-import type { Parts } from "./fakes.js";
 
 const url = (id: number): string => `http://127.0.0.1:${id}`;
 const add = (id: number, isLearner = false): MemberChange => ({
@@ -43,6 +42,7 @@ class Leader {
   readonly alarms = new Alarms({ records: new MemoryState() });
   /** Reads that need a quorum end in a timeout. */
   isCutOff = false;
+  hasStalledDisk = false;
   /** Raft does not take this many changes. */
   refusals = 0;
   private readonly changes: ChangeDecisions;
@@ -93,6 +93,9 @@ class Leader {
             ? withoutLink
             : { isActive: true, activeMs: this.newcomers.has(id) ? 1_000 : 60_000 },
       },
+      leaveStalledDisk: async () => {
+        if (this.hasStalledDisk) this.role = "follower";
+      },
       keeper: {
         flushTo: async () => {
           this.flushes++;
@@ -116,7 +119,7 @@ class Leader {
       promotionRefused: (code: string) => this.promotionsRefused.push(code),
     };
     const own = { memberId: 1n, learnersMax: 1, strictChanges: true, ...options };
-    this.changes = new ChangeDecisions(own, deps as unknown as Parts);
+    this.changes = new ChangeDecisions(own, deps as never);
   }
 
   /** Returns the decision, or the name of the refusal. */
@@ -159,6 +162,16 @@ test("a learner with new peer URLs is still a learner in the log", async () => {
   const leader = new Leader([{}, learner]);
   await leader.decide({ kind: "update", id: 2n, peerUrls: [url(9)] });
   expect(leader.context).toMatchObject({ peerUrls: [url(9)], isLearner: true });
+});
+
+test.each<MemberChange>([
+  { kind: "remove", id: 3n },
+  { kind: "add", peerUrls: [url(9)], isLearner: false, plan: undefined },
+])("a leader with a stalled disk leaves a change to its successor: $kind", async (change) => {
+  const leader = new Leader([{}, {}, {}]);
+  leader.hasStalledDisk = true;
+  expect(await leader.decide(change)).toBe("notLeader");
+  expect(leader.membership.members()).toHaveLength(3);
 });
 
 describe("a learner is promoted", () => {

@@ -19,7 +19,7 @@ function setUp() {
     membership.add(member, { replaces: 0n });
   }
   const options = { ...defaultTimers, memberId: 1n, learnersMax: 2, strictChanges: true };
-  const decisions = new ChangeDecisions(options, { clock: nodeClock } as unknown as Parts);
+  const decisions = new ChangeDecisions(options, { clock: nodeClock } as never);
   decisions.decideNext = async ({ change }: ChangeRequest) => {
     if (change.kind !== "promote" || change.id === 2n) throw storeError("LearnerNotReady");
     membership.promote(change.id);

@@ -69,6 +69,8 @@ export class HealthDetector {
   healthyPeers: readonly MemberId[] = [];
   /** The voters that should lead in this member's place. Empty if nothing should move. */
   successors: readonly MemberId[] = [];
+  /** The voters that could lead in its place while its disk stalls, however distant they are. For work that needs the leader's disk. */
+  stallSuccessors: readonly MemberId[] = [];
   private readonly states: Readonly<Record<Degradation, Hysteresis>> = {
     cutOff: new Hysteresis(1, 2),
     lagging: new Hysteresis(2, healthFigures.lagSteps),
@@ -120,7 +122,9 @@ export class HealthDetector {
     this.probationSteps = isShort ? healthFigures.probationSteps : Math.max(0, this.probationSteps - 1);
     const serving = this.degradation === undefined ? [] : reporting.filter(canServe).sort(bestFirst(own));
     this.healthyPeers = serving.map(({ id }) => id);
-    this.successors = own.isLeader ? this.chooseSuccessors(own, peers.length + 1, serving) : [];
+    const fit = own.isLeader ? fitToLead(own, peers.length + 1, serving) : [];
+    this.successors = this.isTransferDue(serving) ? fit : [];
+    this.stallSuccessors = stalledDisk.hasLasted(1) ? fit : [];
     assert(!stalledDisk.isActive || slowDisk.isActive, "a stalled disk is also a slow one");
     assert(!isShort || this.wasDegraded, "a member with a slow disk or CPU is no successor");
     assert(
@@ -156,24 +160,29 @@ export class HealthDetector {
     return own.applied < othersApplied.splice(0, othersApplied.length - steps).at(-1)!;
   }
 
-  private chooseSuccessors(own: Symptoms, voterCount: number, serving: readonly ReportingPeer[]): MemberId[] {
+  private isTransferDue(serving: readonly ReportingPeer[]): boolean {
     const { lagging, starved, slowDisk } = this.states;
-    const { clearFactor, slowSyncMs, starvedMs, enterSteps, diskTransferSteps } = healthFigures;
-    const fit = serving.filter(
-      ({ vitals }) =>
-        vitals.degradation === undefined &&
-        !vitals.wasDegraded &&
-        vitals.syncMs <= Math.max(slowSyncMs, Math.max(own.syncMs, own.writeAgeMs) / clearFactor) &&
-        (vitals.cpuWaitMs ?? 0) <= Math.max(starvedMs, own.cpuWaitMs / clearFactor),
-    );
-    // An election needs durable votes. With a stalled disk, the others must form a quorum without this member.
-    const mayElect = own.writeAgeMs < healthFigures.stalledSyncMs || 2 * serving.length > voterCount;
-    const isDue =
+    const { enterSteps, diskTransferSteps } = healthFigures;
+    return (
       starved.hasLasted(enterSteps) ||
       lagging.hasLasted(enterSteps) ||
-      (slowDisk.hasLasted(diskTransferSteps) && !serving.some(({ isDistant }) => isDistant));
-    return isDue && mayElect ? fit.map(({ id }) => id) : [];
+      (slowDisk.hasLasted(diskTransferSteps) && !serving.some(({ isDistant }) => isDistant))
+    );
   }
+}
+
+function fitToLead(own: Symptoms, voterCount: number, serving: readonly ReportingPeer[]): MemberId[] {
+  const { clearFactor, slowSyncMs, starvedMs } = healthFigures;
+  const fit = serving.filter(
+    ({ vitals }) =>
+      vitals.degradation === undefined &&
+      !vitals.wasDegraded &&
+      vitals.syncMs <= Math.max(slowSyncMs, Math.max(own.syncMs, own.writeAgeMs) / clearFactor) &&
+      (vitals.cpuWaitMs ?? 0) <= Math.max(starvedMs, own.cpuWaitMs / clearFactor),
+  );
+  // An election needs durable votes. With a stalled disk, the others must form a quorum without this member.
+  const mayElect = own.writeAgeMs < healthFigures.stalledSyncMs || 2 * serving.length > voterCount;
+  return mayElect ? fit.map(({ id }) => id) : [];
 }
 
 export function isSilent({ silentSteps, delaySteps }: ProbedPeer): boolean {

@@ -57,6 +57,8 @@ export class ChangeDecisions {
       readonly cluster: ClusterControl;
       readonly requests: MemberRequests;
       readonly keeper: StoreKeeper;
+      /** As `HealthMonitor.leaveStalledDisk`. */
+      readonly leaveStalledDisk: () => Promise<void>;
     },
   ) {}
 
@@ -166,6 +168,9 @@ export class ChangeDecisions {
       // The next leader removes this member. Otherwise the cluster would wait an election timeout for a new leader.
       this.check(change);
       await this.handOver();
+    } else if (change.kind === "add" || change.kind === "remove") {
+      // A removal waits for this disk, and so does the snapshot for a new voter, without which the others may be no quorum.
+      await this.deps.leaveStalledDisk();
     }
     while (core.raft.state.role === "leader") {
       if (clock.monotonicMs() >= caller.untilMs) throw storeError("Timeout");

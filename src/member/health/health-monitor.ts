@@ -93,6 +93,11 @@ export class HealthMonitor {
     };
   }
 
+  /** Transfers leadership if this leader's disk has stalled, also where the disk alone is no reason. It may still lead afterwards. */
+  leaveStalledDisk(): Promise<void> {
+    return this.transferTo(this.detector.stallSuccessors);
+  }
+
   stop(): void {
     this.cpu.stop();
   }
@@ -115,18 +120,28 @@ export class HealthMonitor {
   }
 
   private act(): void {
-    const { core, driver, health, cluster, peers, logger, fail } = this.deps;
-    const { degradation, healthyPeers, successors } = this.detector;
+    const { core, driver, health, peers, fail } = this.deps;
+    const { degradation, healthyPeers, successors, stallSuccessors } = this.detector;
     if (driver.isStopped) return;
     // A relay passes on no calls of clients.
     const isDirect = (id: MemberId): boolean => peers.about(id).relay === undefined;
     health.update(degradation, healthyPeers.filter(isDirect));
+    // A snapshot is sent only after a flush of the store.
+    const owesSnapshot = [...core.raft.state.tracker.progress.values()].some(
+      ({ state }) => state === "snapshot",
+    );
+    this.transferTo(owesSnapshot && successors.length === 0 ? stallSuccessors : successors).catch(fail);
+  }
+
+  private async transferTo(successors: readonly MemberId[]): Promise<void> {
+    const { core, cluster, logger } = this.deps;
     if (!this.options.degradedMitigation || successors.length === 0) return;
     if (this.now < this.until.transferPaused || core.raft.state.leadership.transferee !== noMember) return;
     this.until.transferPaused = this.now + this.stepsIn(transferPauseMs);
     assert(!successors.includes(this.options.memberId), "a member is not its own successor");
-    logger.warn("member/health", "transferring leadership off this degraded member", { cause: degradation });
-    cluster.handOver((id) => successors.includes(id)).catch(fail);
+    const cause = this.detector.degradation;
+    logger.warn("member/health", "transferring leadership off this degraded member", { cause });
+    await cluster.handOver((id) => successors.includes(id));
   }
 
   private stepsIn(defaultMs: number): number {
