@@ -13,6 +13,7 @@ import { newMessage } from "../../src/base/new-message.js";
 import { type Random, seededRandom } from "../../src/base/prng.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { RpcStatus } from "../../src/http2/rpc.js";
+import { passingShortage } from "../../src/member/context.js";
 import { until } from "../../test/net/api/raw-client.js";
 import { TestProcess } from "../../test/support/child-process.js";
 import { memberArgs, planCluster, RunningMember } from "../../test/support/cluster.js";
@@ -242,7 +243,7 @@ function drawBurst(
 /** If the modest client had to log in again, so must the greedy one: its calls would all be refused at once. */
 async function serveModest(modest: User, greedyUser: User): Promise<void> {
   const { token } = modest;
-  const isPassing = (error: unknown): boolean => isTimeout(error) || isLoggedOut(error);
+  const isPassing = (error: unknown): boolean => isTimeout(error) || isBacklog(error) || isLoggedOut(error);
   await repeated(isPassing, () => beModest(modest));
   if (modest.token !== token) await repeated(isOverload, () => greedyUser.logIn());
 }
@@ -250,6 +251,11 @@ async function serveModest(modest: User, greedyUser: User): Promise<void> {
 /** Entries are applied in the order of the log, so a write can time out behind long transactions. */
 function isTimeout(error: unknown): boolean {
   return error instanceof RpcStatus && error.message.includes("request timed out");
+}
+
+/** For the same reason, the transactions that wait can fill the container for a while. */
+function isBacklog(error: unknown): boolean {
+  return error instanceof RpcStatus && error.message.includes(passingShortage);
 }
 
 function isOverload(error: unknown): boolean {

@@ -228,6 +228,9 @@ etcdserver: too many requests for the memory of this member: this connection hol
 Go's clientv3 gets \`there is no connection available\` instead, after which it also repeats writes. **Never refused** are probes, metrics,
 \`Status\`, \`Alarm\`, keep-alives, \`LeaseRevoke\`, \`DeleteRange\` and \`Compact\`. They end only with their connection.
 
+If work that no connection holds, such as a backlog of long transactions, makes the container's memory critical, all requests that add data get
+Unavailable until it has passed.
+
 | Always bounded | How |
 |---|---|
 | requests of an HTTP/1.1 connection | one at a time; the next begins when the answer to the last is sent |

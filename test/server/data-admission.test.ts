@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { interpreterFlags, repositoryRoot, requireOurBinary } from "../support/server-binary.js";
 
-const admissionModule = JSON.stringify(join(repositoryRoot, "dist/server/process/data-admission.js"));
+const built = (path: string): string => JSON.stringify(join(repositoryRoot, "dist", path));
+const admissionModule = built("server/process/data-admission.js");
 
 /** In a heap of 64 MiB, each of 500 turns makes a text of 1 MiB, and the last `kept` of them stay alive. Returns the warnings. */
 function warningsWith(kept: number): string {
@@ -20,6 +21,10 @@ function warningsWith(kept: number): string {
       texts[turn % ${kept}] = bytes.toString();
       if (turn % 16 === 0) await nextTurn();
     }`;
+  return outputOf(script);
+}
+
+function outputOf(script: string): string {
   const flags = [...interpreterFlags(requireOurBinary().path), "--max-old-space-size=64"];
   return execFileSync(process.execPath, [...flags, "--input-type=module", "-e", script], {
     encoding: "utf8",
@@ -32,4 +37,18 @@ test("texts that die while V8 marks the heap cause no shortage", () => {
 
 test("texts that stay do", () => {
   expect(warningsWith(48)).toContain("the memory for keys is nearly full");
+});
+
+test.each([
+  [256, "too many requests for the memory of this member"],
+  [70, "the memory for keys is nearly full: the container has 70 MiB"],
+])("a full container of %s MiB is blamed on keys only if they can fill it", (containerMib, reason) => {
+  const script = `
+    import { DataAdmission } from ${admissionModule};
+    import { processMemory } from ${built("base/process-memory.js")};
+    import { clientMemory } from ${built("http2/client-memory.js")};
+    processMemory.containerBytes = ${containerMib} * 2 ** 20;
+    Object.defineProperties(clientMemory.gauge, { isContainerCritical: { value: true }, pressure: { value: 3 } });
+    console.log(new DataAdmission("member", console).shortage("keys"));`;
+  expect(outputOf(script)).toContain(reason);
 });

@@ -16,6 +16,7 @@ import type { Later } from "../../base/later.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { CallContext } from "../../http2/rpc.js";
+import { passingShortage } from "../../member/context.js";
 import type { Member } from "../../member/contract.js";
 import { raiseAlarm } from "../../member/upkeep/alarm-request.js";
 import { errorText } from "./error-table.js";
@@ -62,6 +63,8 @@ export function refuseWithoutMemory(member: Member, { account }: CallContext, re
 }
 
 function shortageError(shortage: string): StoreError {
+  if (shortage === passingShortage)
+    return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${shortage}` });
   return new StoreError({
     code: "Other",
     status: "ResourceExhausted",

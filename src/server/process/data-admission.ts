@@ -25,7 +25,7 @@ import { processMemory } from "../../base/process-memory.js";
 import { collectInSteps } from "../../base/runtime/garbage-collector.js";
 import { sharedInterval } from "../../base/shared-interval.js";
 import { clientMemory } from "../../http2/client-memory.js";
-import { type DataKind, dataKinds } from "../../member/context.js";
+import { type DataKind, dataKinds, passingShortage } from "../../member/context.js";
 
 const caller = "server/heap";
 const mib = 1024 * 1024;
@@ -209,9 +209,11 @@ function areClientsBusy(): boolean {
   return passingBytes > limits.largeAccountBytes;
 }
 
-/** For a heap whose limit is too large for the container. While clients hold the memory, their connections are closed instead. */
+/** While clients hold the memory, their connections are closed instead. Keys can be the cause only if the heap may outgrow the container. */
 function containerShortage(): string | undefined {
   const { gauge } = clientMemory;
   if (!gauge.isContainerCritical || clientMemory.pressure === gauge.pressure) return undefined;
-  return `the memory for keys is nearly full: the container has ${Math.round(processMemory.containerBytes / mib)} MiB`;
+  const { heapLimitBytes, containerBytes } = processMemory;
+  if (heapLimitBytes <= pressureParts.container[0] * containerBytes) return passingShortage;
+  return `the memory for keys is nearly full: the container has ${Math.round(containerBytes / mib)} MiB`;
 }

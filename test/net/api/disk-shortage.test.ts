@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { StoreError } from "../../../src/base/etcd/errors.js";
 import { ownServer } from "../../../src/core/auth/caller.js";
+import { passingShortage } from "../../../src/member/context.js";
 import type { Member } from "../../../src/member/contract.js";
 import { isOverQuota, refuseForSpace } from "../../../src/net/api/quota.js";
 
@@ -28,4 +29,10 @@ test("refuses requests that add data like a full store, but without an alarm tha
   );
   shortage = undefined;
   expect(isOverQuota(member, new Uint8Array(70))).toBe(false);
+});
+
+test("does not call a store full whose container is filled by work in progress", () => {
+  const member = { upkeep: { shortage: () => passingShortage } } as unknown as Member;
+  expect(() => refuseForSpace(member, ownServer)).toThrow(/^etcdserver: too many requests for the memory/);
+  expect(() => refuseForSpace(member, ownServer)).toThrow(expect.objectContaining({ status: "Unavailable" }));
 });

@@ -11,6 +11,7 @@ import { ownServer } from "../../../core/auth/caller.js";
 import { wholeRange } from "../../../core/mvcc/requests.js";
 import { onlyGet, respond, respondError, respondText } from "../../../http2/respond.js";
 import type { HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
+import { passingShortage } from "../../../member/context.js";
 import type { Member } from "../../../member/contract.js";
 import { corruptionAdvice } from "../../../member/corruption/corruption-checks.js";
 import { degradationText, unreadyText } from "../degradation.js";
@@ -55,7 +56,7 @@ async function overallHealth(
   const alarm = member.upkeep.alarms().find((active) => !options.excludedAlarms.has(active.alarm));
   if (alarm !== undefined) return `ALARM ${alarm.alarm}`;
   const shortage = options.excludedAlarms.has("NOSPACE") ? undefined : member.upkeep.shortage(0);
-  if (shortage !== undefined) return `NOSPACE: ${shortage}`;
+  if (shortage !== undefined && shortage !== passingShortage) return `NOSPACE: ${shortage}`;
   if (!options.serializable && member.upkeep.status().leader === 0n) return "RAFT NO LEADER";
   const failure = await readFailure(member, options.serializable ? "serializable" : "linearizable");
   if (failure !== undefined) return `RANGE ERROR:${failure}`;
