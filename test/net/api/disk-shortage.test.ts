@@ -33,6 +33,8 @@ test("refuses requests that add data like a full store, but without an alarm tha
 
 test("does not call a store full whose container is filled by work in progress", () => {
   const member = { upkeep: { shortage: () => passingShortage } } as unknown as Member;
-  expect(() => refuseForSpace(member, ownServer)).toThrow(/^etcdserver: too many requests for the memory/);
-  expect(() => refuseForSpace(member, ownServer)).toThrow(expect.objectContaining({ status: "Unavailable" }));
+  const text = "etcdserver: too many requests for the memory of this member: its container is nearly full";
+  expect(() => refuseForSpace(member, ownServer)).toThrow(
+    new StoreError({ code: "Other", status: "Unavailable", text }),
+  );
 });
