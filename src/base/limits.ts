@@ -221,8 +221,21 @@ export const limits = {
   streamFirstChunkKeys: 10,
   /** A sliced job also yields after this many bytes. */
   sliceBytesMax: 2 * mib,
-  /** A sliced job also yields after it loaded this many bytes from disk: about 10 ms to read and check. */
-  sliceLoadedBytesMax: 4 * mib,
+  /** Bytes that one fetch reads from disk (storage/leveldb/value-fetch.ts). A long range has two of them under way. */
+  fetchBytesMax: 2 * mib,
+  /** The same while the memory for read-ahead is used up. */
+  fetchShortBytesMax: 64 * kib,
+  /** Memory for what long ranges have read ahead, as a part of the block cache's size. It comes on top of the cache. */
+  readAheadCachePart: 1 / 8,
+  /** Two values with at most this much between them are read in one call, which costs as much as copying 50 KB. */
+  readGapBytesMax: 16 * kib,
+  /**
+   * Reads of values in the thread pool at a time; bin/etcd adds as many threads. Each turn of the event loop collects at most so many,
+   * and with 4, a read took twice the CPU time.
+   */
+  readsAtOnceMax: 24,
+  /** After so many of its pairs were read one by one and are still cached, a block is read as a whole. */
+  cachedPairsOfBlockMax: 4,
 
   /**
    * A compaction that sleeps looks after so many ms whether its store was closed, whatever --compaction-sleep-interval says:

@@ -127,8 +127,10 @@ export interface KeyNames {
 export interface Keys {
   /** Bytes that live data may still grow by (--quota-backend-bytes); negative above the quota, Infinity without one. */
   readonly spaceLeftBytes: number;
-  /** Errors: Compacted, FutureRev. For ranges of unknown size use `openRange`. */
+  /** May block on the disk. Errors: Compacted, FutureRev. For ranges of unknown size use `openRange`. */
   range(request: RangeRequest, caller: Caller): RangeResult;
+  /** The same for one key or a count. Undefined if it needs the disk: use `openRange` then. */
+  rangeInMemory(request: RangeRequest, caller: Caller): RangeResult | undefined;
   /** The same in slices at one revision. */
   openRange(request: RangeRequest, caller: Caller): RangeCursor;
   /** Bytes of a key (latin1) and its newest value, for estimates of memory; 0 if it does not exist. */

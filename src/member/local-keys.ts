@@ -36,6 +36,10 @@ export class LocalKeys implements Keys {
     return this.readableBy(caller).range(request);
   }
 
+  rangeInMemory(request: RangeRequest, caller: Caller): RangeResult | undefined {
+    return this.readableBy(caller).rangeInMemory(request);
+  }
+
   openRange(request: RangeRequest, caller: Caller): RangeCursor {
     return this.readableBy(caller).openRange(request);
   }

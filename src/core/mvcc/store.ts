@@ -26,7 +26,7 @@ import { KeyIndex } from "./key-index.js";
 import { KeyValueHead } from "./key-value.js";
 import { LeasedKeys } from "./leased-keys.js";
 import { OperationCounts } from "./operation-counts.js";
-import { RangeCursor, type RangeRevisions, readRange } from "./range-cursor.js";
+import { RangeCursor, type RangeRevisions, readAtOnce, readRange } from "./range-cursor.js";
 import type { RangeResult } from "./range-result.js";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "./requests.js";
 import { Restore } from "./restore.js";
@@ -146,7 +146,7 @@ export class MvccStore {
   *readTxn(request: TxnRequest): Steps<TxnResult | TxnReading> {
     const { index, log, leased, counts, held, revision, compactedRevision, gaps } = this;
     const view = { index, log, leased, counts, held, revision, compactedRevision, gaps };
-    const hold = held.hold(revision);
+    let hold = held.hold(revision);
     try {
       const plan = yield* this.whileHeld(hold, planTxn(view, request, false));
       checkPlan(this, plan);
@@ -155,6 +155,11 @@ export class MvccStore {
         if (plan.ops.length > 1) counts.transactions++;
         return new TxnReading(lateTxn(this, plan, revision));
       }
+      // A compaction may come while a range at a past revision waits for its values.
+      held.release(hold);
+      hold = held.hold(
+        rangesOf(plan).reduce((oldest, range) => Math.min(oldest, range.revision > 0 ? range.revision : oldest), revision),
+      );
       const transaction = new Transaction(view);
       const result = yield* this.whileHeld(hold, transaction.run(plan));
       if (transaction.operations > 1) counts.transactions++;
@@ -169,7 +174,7 @@ export class MvccStore {
     for (;;) {
       const step = steps.next();
       if (step.done === true) return step.value;
-      yield;
+      yield step.value;
       if (!this.held.isHeld(hold)) throw storeError("Compacted");
     }
   }
@@ -183,7 +188,16 @@ export class MvccStore {
     return this.currentRevision;
   }
 
-  /** Reads a whole range at once. Errors: Compacted, FutureRev. */
+  /** Reads one key or a count; undefined if that needs the disk. Errors: Compacted, FutureRev. */
+  rangeInMemory(request: RangeRequest): RangeResult | undefined {
+    const revisions = this.revisionsOf(request);
+    const result = (request.countOnly ? readRange : readAtOnce)(this, request, revisions);
+    // The caller opens the range next.
+    if (result === undefined) this.counts.ranges--;
+    return result;
+  }
+
+  /** Reads a whole range at once, and may block on the disk. Errors: Compacted, FutureRev. */
   range(request: RangeRequest): RangeResult {
     return readRange(this, request, this.revisionsOf(request));
   }

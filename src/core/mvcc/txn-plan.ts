@@ -10,6 +10,7 @@ import { intervalOf } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import type { RevisionLog } from "./contract.js";
+import { fetchValues } from "./fetch-values.js";
 import { hasOperandInGap } from "./gap-compares.js";
 import { checkReadable, type ReadableRevisions } from "./gaps.js";
 import type { KeyRevision } from "./key-leaf.js";
@@ -88,12 +89,30 @@ function* holds(view: TransactionSource, compare: Compare): Steps<boolean> {
     return result;
   };
   for (let from: string | undefined = start; from !== undefined && result; ) {
-    from = view.index.visit({ start: from, end }, view.revision, limits.applyStepKeys, visitor);
+    const fetchedEnd: string | undefined = readsPairs(compare)
+      ? yield* fetchValues(
+          view,
+          { start: from, end },
+          { atMain: view.revision, keysMax: limits.applyStepKeys },
+        )
+      : undefined;
+    from =
+      view.index.visit(
+        { start: from, end: fetchedEnd ?? end },
+        view.revision,
+        limits.applyStepKeys,
+        visitor,
+      ) ?? fetchedEnd;
     if (from !== undefined && result) yield;
   }
   if (compared) return result;
   // A missing key has zeros in all number fields. It has no value, not even an empty one.
   return compare.target !== CompareTarget.Value && matches(compare.result, compareMissingKey(compare));
+}
+
+/** True if the key index does not have what is compared. */
+export function readsPairs({ target }: Compare): boolean {
+  return target === CompareTarget.Value || target === CompareTarget.Lease;
 }
 
 /** Compares a field of the key with the operand: negative if it is less, zero if equal, positive if greater. */

@@ -138,8 +138,11 @@ function answerRange(
   times: ReadTimes,
 ): Encoded | Promise<Answered<Encoded>> {
   if (request.countOnly || (isShort(request) && !by.call.account.isCongested)) {
-    const result = times.atOnce("Range", () => member.keys.range(request, by.caller));
-    return encodeRangeResponse(member.header(result.revision), result);
+    return times.atOnce("Range", () => {
+      const result = member.keys.rangeInMemory(request, by.caller);
+      if (result === undefined) return rangeInSlices(member, request, by);
+      return encodeRangeResponse(member.header(result.revision), result);
+    });
   }
   return times.local("Range", () => rangeInSlices(member, request, by));
 }

@@ -131,8 +131,8 @@ export class BlockFiles {
     return this.disk.readSync(file, offset, sizeBytes);
   }
 
-  read({ file, offset }: BlockLocation, sizeBytes: number): Promise<Uint8Array> {
-    return this.disk.read(file, offset, sizeBytes);
+  read({ file, offset }: BlockLocation, target: Uint8Array): Promise<Uint8Array> {
+    return this.disk.read(file, offset, target);
   }
 
   /** Call after the batch that deleted the keys of these blocks. Those in LevelDB have no effect here. */

@@ -44,7 +44,9 @@ export class ContentView implements StoreView {
         const key = decodeStoredKey(encodedKey);
         if (key === undefined) throw damagedStore(ordered.location, "it holds a block under a malformed key");
         seen++;
-        yield blocks.verified(bytes, key, key.location !== undefined);
+        const block = blocks.verified(bytes, key, key.location !== undefined);
+        if (block.isHead) blocks.noteHeads(key, block);
+        yield block;
       }
     }
     // LevelDB may end an iteration early without an error.

@@ -113,6 +113,10 @@ export class PendingUnits {
     return position < 0 ? undefined : this.revisions.valueAt(position);
   }
 
+  has(main: Revision, sub: number): boolean {
+    return this.hasAllFrom(main) && this.revisions.find(main, sub) >= 0;
+  }
+
   /** True if no revision from `fromMain` on is durable. */
   hasAllFrom(fromMain: Revision): boolean {
     return this.revisions.length > 0 && this.revisions.mainAt(0) <= fromMain;

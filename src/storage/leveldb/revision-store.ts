@@ -4,7 +4,8 @@
  * writes a mark, a summary of the whole content (mark.ts).
  *
  *   append, setState ─→ PendingUnits ──flush──→ DurableContent: BlockTable, StateTable, mark ─→ OrderedStore
- *   read ─→ PendingUnits, then BlockTable: index → cache → OrderedStore.getSync
+ *   read ─→ PendingUnits, then BlockTable: index → cache → disk
+ *   fetch ─→ ValueFetch: reads in the thread pool, so that `read` need not go to the disk
  *
  * Writers take turns (write-turns.ts): a flush, one slice of a compaction, the opening of a snapshot or of a scan.
  * Reads see a batch all at once, after it is durable. Until then they still find the blocks that it deletes.
@@ -18,7 +19,8 @@ import type { Index, Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { memoryShares } from "../../base/memory-shares.js";
-import type { RevisionId, RevisionRecord, RevisionSlice, ValueOrigin } from "../../core/mvcc/contract.js";
+import type { Wait } from "../../base/steps.js";
+import type { Fetch, RevisionId, RevisionRecord, RevisionSlice, ValueOrigin } from "../../core/mvcc/contract.js";
 import type {
   AppliedPosition,
   BlockTaker,
@@ -41,6 +43,7 @@ import { type PendingBatch, PendingUnits } from "./pending-units.js";
 import { RevisionColumns } from "./revision-columns.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
 import { StoreRewriter } from "./store-rewriter.js";
+import { Fetches, ValueFetch } from "./value-fetch.js";
 import { WriteTurns } from "./write-turns.js";
 
 export interface RevisionStoreOptions {
@@ -57,12 +60,14 @@ export class LevelRevisionStore implements RevisionStore {
   private flushing = false;
   private readonly rewriter: StoreRewriter;
   private readonly blockCheck: BlockCheck;
+  private readonly fetches: Fetches;
 
   private constructor(
     private readonly content: DurableContent,
+    newest: RevisionId | undefined,
     private readonly deps: RevisionStoreDeps,
   ) {
-    const newest = content.newestRevision();
+    this.fetches = new Fetches(content.blocks, content.files, (main, sub) => this.pending.has(main, sub));
     this.newestMain = newest?.main ?? 0;
     this.newestSub = newest?.sub ?? 0;
     const { turns } = this;
@@ -78,7 +83,8 @@ export class LevelRevisionStore implements RevisionStore {
     options: RevisionStoreOptions,
     deps: RevisionStoreDeps & { readonly ordered: OrderedStore },
   ): Promise<LevelRevisionStore> {
-    return new LevelRevisionStore(await DurableContent.open(options, deps), deps);
+    const content = await DurableContent.open(options, deps);
+    return new LevelRevisionStore(content, await content.newestRevision(), deps);
   }
 
   get durableApplied(): AppliedPosition {
@@ -90,7 +96,7 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   get cachedBytes(): number {
-    return this.content.blocks.cachedBytes;
+    return this.content.blocks.cache.sizeBytes;
   }
 
   get sizeBytes(): number {
@@ -107,12 +113,24 @@ export class LevelRevisionStore implements RevisionStore {
     return value;
   }
 
-  sizeOf(main: Revision, sub: number): number {
-    return this.content.blocks.sizeOfLarge(main, sub) ?? this.read(main, sub).length;
+  peek(main: Revision, sub: number): Uint8Array | undefined {
+    return this.pending.read(main, sub) ?? this.content.blocks.peek(main, sub);
   }
 
-  get loadedBytes(): number {
-    return this.content.blocks.loadedBytes;
+  isInMemory(main: Revision, sub: number): boolean {
+    return this.pending.has(main, sub) || this.content.blocks.peek(main, sub) !== undefined;
+  }
+
+  sizeOf(main: Revision, sub: number): number | undefined {
+    return this.pending.read(main, sub)?.length ?? this.content.blocks.sizeOf(main, sub);
+  }
+
+  fetch(): Fetch {
+    return new ValueFetch(this.fetches);
+  }
+
+  fetchHistory(fromMain: Revision, bytes: number): Wait | undefined {
+    return this.pending.hasAllFrom(fromMain) ? undefined : this.fetches.ofHistory(fromMain, bytes);
   }
 
   walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): void {
@@ -233,7 +251,8 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   dropUnread(): void {
-    this.content.blocks.dropUnread();
+    this.content.blocks.cache.dropUnread();
+    this.fetches.dropUnused();
   }
 
   async close(): Promise<void> {
@@ -284,7 +303,7 @@ export class LevelRevisionStore implements RevisionStore {
     const from = index.length - joined;
     const revisions = new RevisionColumns();
     for (let at = from; at < index.length; at++) {
-      const block = durable.blockAt(at);
+      const block = await durable.load(at);
       durable.pin(at, block);
       revisions.appendAll(block.records());
     }

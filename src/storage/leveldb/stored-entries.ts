@@ -2,6 +2,7 @@
  * Reads a range of records as if LevelDB held them all: each large block is fetched from its file, and its key loses the
  * location.
  */
+import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { BlockFiles } from "./block-files.js";
 import {
@@ -81,7 +82,7 @@ function continues(run: Run, location: BlockLocation | undefined): boolean {
 
 async function readRun(files: BlockFiles, run: Run): Promise<readonly StoreEntry[]> {
   if (run.location === undefined) return run.entries;
-  const bytes = await files.read(run.location, run.sizeBytes);
+  const bytes = await files.read(run.location, allocateBytes(run.sizeBytes));
   let end = 0;
   return run.entries.map(([key], at): StoreEntry => {
     const start = end;

@@ -107,7 +107,7 @@ it("can be read from more files than a process may open", async () => {
     for (const file of files) await disk.append([{ file, offset: 0, parts: [bytesOf(file, 0, 100)] }]);
     const opened = (await readdir("/proc/self/fd").catch(() => [])).length;
     expect(opened).toBeLessThan(files.length);
-    const read = await Promise.all(files.map((file) => disk.read(file, 0, 100)));
+    const read = await Promise.all(files.map((file) => disk.read(file, 0, Buffer.alloc(100))));
     expect(read).toEqual(files.map((file) => bytesOf(file, 0, 100)));
     await disk.close();
     expect((await disk.list()).map(({ sizeBytes }) => sizeBytes)).toEqual(files.map(() => 100));

@@ -36,7 +36,6 @@ export function readSlice(
 ): HistorySlice {
   const { store, history, eventBytesMax } = source;
   const events = new SliceEvents(store);
-  const loadedBytesMax = store.log.loadedBytes + limits.sliceLoadedBytesMax;
   let to = last;
   let main = from;
   let records = 0;
@@ -48,8 +47,7 @@ export function readSlice(
     const isFull =
       records >= limits.sliceKeysMax ||
       bytes + events.previousBytes >= limits.watchSliceBytes ||
-      events.memoryBytes >= limits.sliceBytesMax ||
-      store.log.loadedBytes >= loadedBytesMax;
+      events.memoryBytes >= limits.sliceBytesMax;
     if (record.main !== main && (isFull || events.oversized.size > 0)) {
       to = record.main - 1;
       return false;

@@ -73,13 +73,12 @@ export class LongEvents {
     if (!readable || !store.held.isHeld(this.hold)) throw overtaken();
     const events: Event[] = [];
     const from = this.sub ?? Number.POSITIVE_INFINITY;
-    const loadedBytesMax = store.log.loadedBytes + limits.sliceLoadedBytesMax;
     let bytes = 0;
     this.sub = undefined;
     const visit = (record: RevisionRecord): boolean => {
       if (record.main !== this.main) return false;
       if (record.sub < from) return true;
-      const isFull = bytes >= limits.watchSliceBytes || store.log.loadedBytes > loadedBytesMax;
+      const isFull = bytes >= limits.watchSliceBytes;
       if (record.sub > from && (isFull || record.sub - from >= limits.sliceKeysMax)) {
         this.sub = record.sub;
         return false;

@@ -1,0 +1,27 @@
+import type { Revision } from "../../../src/base/brand.js";
+import type { Fetch } from "../../../src/core/mvcc/contract.js";
+
+/** The reads of a revision log that has all values in memory. */
+export abstract class LogInMemory {
+  abstract read(main: Revision, sub: number): Uint8Array;
+
+  peek(main: Revision, sub: number): Uint8Array | undefined {
+    return this.read(main, sub);
+  }
+
+  isInMemory(): boolean {
+    return true;
+  }
+
+  sizeOf(main: Revision, sub: number): number {
+    return this.read(main, sub).length;
+  }
+
+  fetch(): Fetch {
+    throw new Error("nothing is fetched from a log in memory");
+  }
+
+  fetchHistory(): undefined {
+    return undefined;
+  }
+}
