@@ -17,8 +17,11 @@ export type RevisionAlive = (record: RevisionRecord) => boolean;
 /** Everything that was durable at one moment, for any number of passes. Later changes do not show. */
 export interface StoreView {
   readonly applied: AppliedPosition;
-  /** All revisions in order, in slices of about one block. Errors: DamageError. */
-  revisions(): AsyncIterable<RevisionSlice>;
+  /**
+   * All revisions in order, in slices of about one block. `borrows`: a slice is needed only until the next one is asked for, so its
+   * memory is used again. Errors: DamageError.
+   */
+  revisions(options?: { readonly borrows: boolean }): AsyncIterable<RevisionSlice>;
   /** The same with the heads of long pairs in place of the pairs, which takes much less time. Errors: DamageError. */
   heads(): AsyncIterable<RevisionSlice>;
   /** All state records in the order of their keys, in slices. Errors: DamageError. */

@@ -17,7 +17,7 @@ import { encodeMark, type StoreMark } from "./mark.js";
 import type { KeyRange, OrderedStore, OrderedView, StoreEntry, StoreOperation } from "./ordered-store.js";
 import type { StateChanges } from "./pending-units.js";
 import { encodeState, StateTable } from "./state-table.js";
-import { type NeedsBlock, storedEntries } from "./stored-entries.js";
+import { type Pass, storedEntries } from "./stored-entries.js";
 
 /** The content of one atomic batch. */
 export interface ContentChange {
@@ -32,7 +32,7 @@ export interface ContentChange {
 /** The content at one moment. The files of its blocks stay until it is closed. */
 export interface HeldView {
   /** As `storedEntries`. */
-  entries(range: KeyRange, needs: NeedsBlock): AsyncIterable<readonly StoreEntry[]>;
+  entries(range: KeyRange, pass: Pass): AsyncIterable<readonly StoreEntry[]>;
   /** May be called twice. */
   close(): Promise<void>;
 }
@@ -106,7 +106,7 @@ export class DurableContent {
     const view: OrderedView = ordered.view();
     const release = files.hold();
     return {
-      entries: (range, needs) => storedEntries(ordered, files, range, { needs, view }),
+      entries: (range, pass) => storedEntries(ordered, files, range, { ...pass, view }),
       async close() {
         await view.close();
         await release();

@@ -14,9 +14,8 @@ import type { Fetch, RevisionId } from "../../core/mvcc/contract.js";
 import type { BlockFiles } from "./block-files.js";
 import type { IndexedBlock } from "./block-index.js";
 import { type BlockTable, cachedValue, isIntact, locationOf, pairToRead, valueIn } from "./block-table.js";
-import { type FilePart, fileRuns, partIn, targetOf } from "./file-runs.js";
+import type { FilePart } from "./file-runs.js";
 import type { PairExtent } from "./pair-directory.js";
-import { ReadQueue } from "./read-queue.js";
 
 interface Wanted extends RevisionId {
   /** Only the whole block will do. */
@@ -38,7 +37,6 @@ interface Plan {
 
 /** What the fetches of one store share. */
 export class Fetches {
-  readonly queue = new ReadQueue();
   /** Fetches that keep their values, and whether each was used since the last `dropUnused`. */
   readonly scans = new Map<ValueFetch, boolean>();
   /** Reads into the cache that are under way, by block and by the position of the pair; −1 for the whole block. */
@@ -240,7 +238,7 @@ export class ValueFetch implements Fetch {
         ...pairs.map(({ indexed, extent, wanted: one }) => ({ indexed, extent, served: [one] })),
         ...[...whole].map(([indexed, served]) => ({ indexed, extent: undefined, served })),
       ];
-      await shared.queue.run(reads, { isUrgent: !this.isScan }, ({ indexed, extent }) => {
+      await shared.files.reads.run(reads, { isUrgent: !this.isScan }, ({ indexed, extent }) => {
         const isCached = indexed.cached !== undefined || indexed.cachedPairs?.has(extent?.position ?? -1);
         return isCached === true || this.isReleased ? undefined : shared.cache(indexed, extent);
       });
@@ -249,26 +247,19 @@ export class ValueFetch implements Fetch {
   }
 
   private async readForScan(): Promise<void> {
-    const { queue, blocks, files, scans } = this.shared;
+    const { blocks, files, scans } = this.shared;
     scans.set(this, true);
-    const { pairs, whole } = this.plan(this.wanted, 1);
-    const { runs, bytes } = fileRuns(pairs);
-    if (bytes > 0) this.buffer = reusedMemory.take(bytes);
-    const readingPairs = queue.run(runs, { isUrgent: false }, async (run) => {
-      if (this.isReleased) return;
-      const read = await files.read(run.location, targetOf(run, this.buffer!));
-      for (const part of run.parts) {
-        const pair = partIn(read, run, part);
-        if (isIntact(pair, part.extent)) part.wanted.value = pair;
-      }
-    });
-    await queue.run([...whole], { isUrgent: false }, async ([indexed, served]) => {
-      if (this.isReleased) return;
+    const { pairs, whole } = this.plan(this.wanted, Number.POSITIVE_INFINITY);
+    const readingBlocks = files.reads.run([...whole], { isUrgent: false }, async ([indexed, served]) => {
       const block = await blocks.loadFromDisk(indexed);
       for (const wanted of served) wanted.value = valueIn(block, wanted.main, wanted.sub);
       if (blocks.cache.sizeBytes + block.sizeBytes <= blocks.cache.bytesMax) blocks.keep(indexed, block);
     });
-    await readingPairs;
+    const read = await files.readParts(pairs, (bytes) => reusedMemory.take(bytes)).catch(() => undefined);
+    this.buffer = read?.buffer;
+    for (const [{ wanted, extent }, pair] of read?.values ?? [])
+      if (isIntact(pair, extent)) wanted.value = pair;
+    await readingBlocks;
   }
 }
 
