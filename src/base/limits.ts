@@ -134,6 +134,10 @@ export const limits = {
    * about 1 ms.
    */
   blockReadBytesMax: 512 * kib,
+  /** Bytes of blocks that a compaction copies in one batch. Each batch syncs the disk twice, and the log's next sync may wait for it. */
+  compactionCopyBytesMax: 4 * mib,
+  /** Bytes of blocks that are moved out of sparse files with each heartbeat of 100 ms: 20 MB/s, which frees at least as much. */
+  reclaimStepBytes: 2 * mib,
   /** An idle member collects garbage if its memory grew by this much. A smaller gain is not worth a collection. */
   idleGarbageBytesMin: 8 * mib,
   /**

@@ -97,7 +97,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   /**
    * Rewrites the blocks that start at or below `upTo`: removes records for which `alive` is false, merges small
    * neighbouring blocks and deletes empty ones. Works in slices and yields between them. A crash between slices loses
-   * no data.
+   * no data. Files then take at most twice the space in use, and `check` gives back more.
    */
   compact(upTo: Revision, alive: RevisionAlive): Promise<void>;
 
@@ -108,8 +108,8 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   defragment(): Promise<void>;
 
   /**
-   * Reads and verifies the next part of the values, because a start reads only what is around them. To be called with each heartbeat,
-   * once the last call has ended. Errors: DamageError; Stopped.
+   * Reads and verifies the next part of the values, because a start reads only what is around them. Also gives back some of the
+   * space that a compaction has freed. To be called with each heartbeat, once the last call has ended. Errors: DamageError; Stopped.
    */
   check(): Promise<void>;
   /** Frees cached revisions that were not read since the last call. */

@@ -4,12 +4,14 @@ import type { Revision } from "../../base/brand.js";
 import { allocateBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { limits } from "../../base/limits.js";
+import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
 import { BlockCache } from "./block-cache.js";
 import { Block, decodeAt, decodeBlock } from "./block-codec.js";
 import type { BlockFiles } from "./block-files.js";
 import { BlockIndex, type IndexedBlock, indexedBlock } from "./block-index.js";
 import { damagedStore } from "./damage.js";
+import type { FilePart } from "./file-runs.js";
 import { type BlockKey, type BlockLocation, encodeBlockKey, type StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
 import { findPair, type PairExtent, pairDirectoryOf } from "./pair-directory.js";
@@ -98,6 +100,30 @@ export class BlockTable {
   async load(position: number): Promise<Block> {
     const indexed = this.index.at(position);
     return indexed.cached ?? this.loadFromDisk(indexed);
+  }
+
+  /**
+   * The same for many blocks, which are read together into pooled memory. Returns a function that verifies the block at one of the positions
+   * and returns it. Give back `buffer` when they are no longer needed.
+   */
+  async loadAll(
+    positions: readonly number[],
+  ): Promise<{ readonly buffer: Uint8Array; readonly blockAt: (position: number) => Promise<Block> }> {
+    const parts = new Map<number, FilePart>();
+    for (const position of positions) {
+      const { location, sizeBytes } = this.index.at(position);
+      if (location !== undefined) parts.set(position, { location, sizeBytes });
+    }
+    const { buffer, values } = await this.files.readParts([...parts.values()], (bytes) =>
+      reusedMemory.take(bytes),
+    );
+    const blockAt = async (position: number): Promise<Block> => {
+      const part = parts.get(position);
+      return part === undefined
+        ? this.load(position)
+        : this.verified(values.get(part), this.index.at(position));
+    };
+    return { buffer, blockAt };
   }
 
   /** Reads a block even if it is cached. */

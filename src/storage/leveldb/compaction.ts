@@ -1,9 +1,10 @@
 /**
  * One slice of a compaction: reads the heads of some blocks, decides which blocks to rewrite, and returns the change. A block of
- * long values is only read if some of them stay and others go.
+ * long values is only read if some of them stay and others go. All such blocks of a slice are read together, and written in one batch.
  */
 import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { RevisionAlive } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
@@ -37,6 +38,8 @@ interface CompactionStep {
   readonly from: CompactionCursor;
   readonly upTo: Revision;
   readonly alive: RevisionAlive;
+  /** The slice ends when it has about so many bytes of blocks to copy. */
+  readonly copyBytesMax: number;
   /** See RevisionStoreDeps. */
   readonly yieldTurn: () => Promise<unknown>;
 }
@@ -47,7 +50,8 @@ export async function compactSlice(content: DurableContent, step: CompactionStep
   const from = Math.max(index.floor(step.from.main, step.from.sub), 0);
   const heads = await readHeads(content, from, sliceEnd(index, from, step.upTo));
   if (heads.length === 0) return { splices: [], dropped: 0, next: undefined };
-  const { splices, dropped, to } = await planCompaction(content, { from, heads }, step);
+  const { runs, dropped, to } = await planCompaction(content, { from, heads }, step);
+  const splices = await repack(content, runs, step);
   const atEnd = to === index.length || index.at(to).main > step.upTo;
   return { splices, dropped, next: atEnd ? undefined : index.at(to) };
 }
@@ -119,37 +123,31 @@ export function reclaimRanges(index: BlockIndex): KeyRange[] {
   return bounds.slice(1).map((to, at) => ({ from: bounds[at]!, to }));
 }
 
+/** Neighbouring blocks that are replaced, from the position `from` on, each with the positions of its records that stay. */
+interface Run {
+  readonly from: number;
+  readonly blocks: { readonly heads: Block; readonly living: readonly number[] }[];
+}
+
 /**
- * Rewrites each run of neighbouring blocks that are small or hold dead records, and packs their live records into
- * full blocks. Keeps every other block, and also a single small block between such blocks. Ends early, at the position `to`, when
- * it has copied about limits.blockReadBytesMax.
+ * Finds each run of neighbouring blocks that are small or hold dead records. Keeps every other block, and also a single small block between
+ * such blocks. Ends early, at the position `to`, when there is enough to copy.
  */
 async function planCompaction(
-  { blocks }: DurableContent,
+  { blocks: { index } }: DurableContent,
   { from, heads }: { readonly from: number; readonly heads: readonly Block[] },
-  { from: first, upTo, alive, yieldTurn }: CompactionStep,
-): Promise<{ readonly splices: readonly BlockSplice[]; readonly dropped: number; readonly to: number }> {
-  const { index } = blocks;
+  { from: first, upTo, alive, copyBytesMax, yieldTurn }: CompactionStep,
+): Promise<{ readonly runs: readonly Run[]; readonly dropped: number; readonly to: number }> {
   // The slice before has decided on what a flush merged with its last block since.
   const isDecided = ({ main, sub }: RevisionId) =>
     main < first.main || (main === first.main && sub < first.sub);
-  const splices: BlockSplice[] = [];
+  const runs: Run[] = [];
   let dropped = 0;
   let looked = 0;
   let copiedBytes = 0;
-  let run = { from, kept: new RevisionColumns(), hasDead: false };
-  const closeRun = (to: number) => {
-    if (to > run.from && (run.hasDead || to - run.from > 1)) {
-      for (let at = run.from; at < to; at++) {
-        const block = heads[at - from]!;
-        if (!block.isHead) blocks.pin(at, block);
-      }
-      splices.push({ from: run.from, to, blocks: [...packBlocks(run.kept)] });
-    }
-  };
   let at = from;
   for (const block of heads) {
-    if (copiedBytes >= limits.blockReadBytesMax) break;
+    if (copiedBytes >= copyBytesMax) break;
     looked += block.count;
     // A block of short revisions has thousands of them.
     if (looked >= limits.sliceKeysMax) {
@@ -160,21 +158,52 @@ async function planCompaction(
     block.records().forEach((record, position) => {
       if (record.main > upTo || isDecided(record) || alive(record)) living.push(position);
     });
-    const hasDead = living.length < block.count;
-    if (!hasDead && index.at(at).sizeBytes >= limits.blockInFileBytesMin) {
-      closeRun(at);
-      run = { from: at + 1, kept: new RevisionColumns(), hasDead: false };
-    } else {
+    const { sizeBytes } = index.at(at);
+    if (living.length < block.count || sizeBytes < limits.blockInFileBytesMin) {
+      const last = runs.at(-1);
+      if (last === undefined || last.from + last.blocks.length < at) runs.push({ from: at, blocks: [] });
+      runs.at(-1)!.blocks.push({ heads: block, living });
       dropped += block.count - living.length;
-      run.hasDead ||= hasDead;
-      if (living.length > 0) {
-        const whole = block.isHead ? await blocks.load(at) : block;
-        run.kept.appendAll(living.map((position) => whole.recordAt(position)));
-        copiedBytes += whole.sizeBytes;
-      }
+      if (living.length > 0) copiedBytes += sizeBytes;
     }
     at++;
   }
-  closeRun(at);
-  return { splices, dropped, to: at };
+  const changes = ({ blocks }: Run) => blocks.length > 1 || blocks[0]!.living.length < blocks[0]!.heads.count;
+  return { runs: runs.filter(changes), dropped, to: at };
+}
+
+/** Packs the live records of each run into full blocks. */
+async function repack(
+  { blocks }: DurableContent,
+  runs: readonly Run[],
+  { yieldTurn }: CompactionStep,
+): Promise<readonly BlockSplice[]> {
+  const unread = runs.flatMap((run) =>
+    run.blocks.flatMap(({ heads, living }, at) => (heads.isHead && living.length > 0 ? [run.from + at] : [])),
+  );
+  const { buffer, blockAt } = await blocks.loadAll(unread);
+  let bytes = 0;
+  const isTurnOver = ({ sizeBytes }: Block): boolean => {
+    bytes = (bytes >= limits.blockReadBytesMax ? 0 : bytes) + sizeBytes;
+    return bytes >= limits.blockReadBytesMax;
+  };
+  const splices: BlockSplice[] = [];
+  for (const { from, blocks: replaced } of runs) {
+    const kept = new RevisionColumns(replaced.reduce((count, { living }) => count + living.length, 1));
+    for (const [at, { heads, living }] of replaced.entries()) {
+      if (!heads.isHead) blocks.pin(from + at, heads);
+      if (living.length === 0) continue;
+      const whole = heads.isHead ? await blockAt(from + at) : heads;
+      kept.appendAll(living.map((position) => whole.recordAt(position)));
+      if (isTurnOver(whole)) await yieldTurn();
+    }
+    const packed: Block[] = [];
+    for (const block of packBlocks(kept)) {
+      packed.push(block);
+      if (isTurnOver(block)) await yieldTurn();
+    }
+    splices.push({ from, to: from + replaced.length, blocks: packed });
+  }
+  reusedMemory.giveBack(buffer);
+  return splices;
 }

@@ -246,8 +246,9 @@ export class LevelRevisionStore implements RevisionStore {
     return this.rewriter.defragment();
   }
 
-  check(): Promise<void> {
-    return this.blockCheck.step();
+  async check(): Promise<void> {
+    await this.blockCheck.step();
+    await this.rewriter.reclaimSome();
   }
 
   dropUnread(): void {

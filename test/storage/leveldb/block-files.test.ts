@@ -142,9 +142,30 @@ describe("a file of blocks", () => {
       most = Math.max(most, inFiles());
     };
     await store.compact(101, ({ main }) => main % 5 < 2);
+    expect(inFiles()).toBeLessThan(before * 0.81);
+    // The rest comes back in the background.
+    for (let heartbeats = 0; heartbeats < 30; heartbeats++) await store.check();
     expect(most).toBeGreaterThan(0);
     expect(most).toBeLessThan(before + 200_000);
     expect(inFiles()).toBeLessThan(before * 0.6);
+  });
+
+  it("is emptied in the background, a bounded part with each heartbeat, while the files are dense enough", async () => {
+    changeLimits({ blockFileBytes: 400_000, reclaimStepBytes: 80_000 });
+    const ordered = new MemoryOrderedStore();
+    const store = await openOn(ordered);
+    await fill(store, 2, 41, 40_000);
+    let batches = 0;
+    ordered.beforeBatch = () => void batches++;
+    const alive = (main: number) => main > 11 || main % 3 === 0;
+    await store.compact(41, ({ main }) => alive(main));
+    expect([batches, ordered.blockDisk.files.has(1)]).toEqual([1, true]);
+    await store.check();
+    expect([batches, ordered.blockDisk.files.has(1)]).toEqual([2, true]);
+    await expectRevisions(await openOn(ordered), counted(2, 41).filter(alive), 40_000);
+    await store.check();
+    expect([batches, ordered.blockDisk.files.has(1)]).toEqual([3, false]);
+    await expectRevisions(await openOn(ordered), counted(2, 41).filter(alive), 40_000);
   });
 
   it("is emptied during a compaction on a nearly full disk, which would otherwise take more space than it frees", async () => {
@@ -195,7 +216,7 @@ describe("a file of blocks", () => {
 
   // Known bug (durability): A crash in the middle of a defragmentation.
   it("loses nothing if the member crashes at any step of a defragmentation", async () => {
-    changeLimits({ blockFileBytesMin: 200_000, blockReadBytesMax: 100_000 });
+    changeLimits({ blockFileBytesMin: 200_000, blockReadBytesMax: 100_000, reclaimStepBytes: 100_000 });
     let crashes = 0;
     for (let steps = 0; crashes === steps; steps++) {
       const ordered = new MemoryOrderedStore();
