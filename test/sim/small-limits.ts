@@ -12,6 +12,12 @@ const small = {
   blockInFileBytesMin: 600,
   blockFileBytes: 4 * 1024,
   blockFileBytesMin: 1024,
+  // Many values are then fetched, for entries, reads and watches.
+  blockCacheBytesMax: 8 * 1024,
+  headPairBytesMin: 200,
+  fetchBytesMax: 2 * 1024,
+  compactionCopyBytesMax: 4 * 1024,
+  reclaimStepBytes: 1024,
   restoreRunRevisions: 20,
   watchSliceBytes: 2_000,
   watchNearRevisions: 30,

@@ -299,7 +299,7 @@ export class MemberCore {
       if (!raft.hasReady()) break;
       this.absorbReady();
     }
-    if (this.committed.prepare()) raft.commitHeld();
+    if (this.committed.prepare(this.effects)) raft.commitHeld();
     this.releaseReads();
     this.effects.renewals = this.leases.takeAnswers();
     this.effects.more = this.leases.wantsTurn || raft.hasReady() || this.committed.wantsTurn;

@@ -28,6 +28,8 @@ export interface RevisionLog {
   isInMemory(main: Revision, sub: number): boolean;
   /** The length of what `read` returns; undefined if that would need the disk. Long values need not be in memory for it. */
   sizeOf(main: Revision, sub: number): number | undefined;
+  /** Fetched values stay in memory until about so many bytes of others were read. */
+  readonly cacheBytesMax: number;
   /** Returns an empty fetch. */
   fetch(): Fetch;
   /**

@@ -19,6 +19,7 @@ import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import { CompactionHashes } from "./compaction-hash.js";
 import type { LeaseBook, RevisionLog, RevisionRecord, RevisionSlice } from "./contract.js";
+import { fetchOne, missingForPut, noPreviousWatches } from "./fetch-values.js";
 import { checkReadable, type Gap, Gaps } from "./gaps.js";
 import { HashKv } from "./hash-kv.js";
 import { HeldRevisions, type Hold } from "./held-revisions.js";
@@ -60,6 +61,8 @@ export class MvccStore {
   readonly compactionHashes = new CompactionHashes({ countMax: limits.compactionHashesMax });
   /** The revisions up to here are those of the store that this one has replaced. */
   agreesUpTo: Revision = Number.POSITIVE_INFINITY;
+  /** The watch hub sets it when it begins to serve this store. */
+  watches = noPreviousWatches;
   private leftOut = new Gaps();
   private currentRevision: Revision = 1;
   private compacted: Revision = -1;
@@ -118,6 +121,18 @@ export class MvccStore {
     return result;
   }
 
+  /** The same in steps, if the put must wait for the pair that it replaces. Otherwise undefined, and nothing has happened. */
+  putAfterFetch(request: PutRequest): Steps<PutResult> | undefined {
+    const missing = missingForPut(this, request);
+    if (missing === undefined) return undefined;
+    checkPutTarget(this, request);
+    const fetch = fetchOne(this.log, missing);
+    return this.inSteps(function* (transaction) {
+      yield fetch;
+      return transaction.put(request);
+    });
+  }
+
   deleteRangeInSteps(request: DeleteRangeRequest): Steps<DeleteRangeResult> {
     return this.inSteps((transaction) => transaction.deleteRange(request));
   }
@@ -144,8 +159,8 @@ export class MvccStore {
    * the result. Errors: as of `txnInSteps`.
    */
   *readTxn(request: TxnRequest): Steps<TxnResult | TxnReading> {
-    const { index, log, leased, counts, held, revision, compactedRevision, gaps } = this;
-    const view = { index, log, leased, counts, held, revision, compactedRevision, gaps };
+    const { index, log, leased, counts, held, revision, compactedRevision, gaps, watches } = this;
+    const view = { index, log, leased, counts, held, revision, compactedRevision, gaps, watches };
     let hold = held.hold(revision);
     try {
       const plan = yield* this.whileHeld(hold, planTxn(view, request, false));

@@ -10,7 +10,7 @@ import { intervalOf } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import type { RevisionLog } from "./contract.js";
-import { fetchValues } from "./fetch-values.js";
+import { fetchValues, type PreviousWatches, readsPairs } from "./fetch-values.js";
 import { hasOperandInGap } from "./gap-compares.js";
 import { checkReadable, type ReadableRevisions } from "./gaps.js";
 import type { KeyRevision } from "./key-leaf.js";
@@ -110,11 +110,6 @@ function* holds(view: TransactionSource, compare: Compare): Steps<boolean> {
   return compare.target !== CompareTarget.Value && matches(compare.result, compareMissingKey(compare));
 }
 
-/** True if the key index does not have what is compared. */
-export function readsPairs({ target }: Compare): boolean {
-  return target === CompareTarget.Value || target === CompareTarget.Lease;
-}
-
 /** Compares a field of the key with the operand: negative if it is less, zero if equal, positive if greater. */
 function compareField(log: RevisionLog, compare: Compare, revision: KeyRevision): number {
   switch (compare.target) {
@@ -182,4 +177,5 @@ function matches(result: number, order: number): boolean {
 /** `revision`: that of the store before the transaction. */
 export interface TransactionSource extends RangeSource, ReadableRevisions {
   readonly counts: OperationCounts;
+  readonly watches: PreviousWatches;
 }

@@ -125,6 +125,10 @@ export class LevelRevisionStore implements RevisionStore {
     return this.pending.read(main, sub)?.length ?? this.content.blocks.sizeOf(main, sub);
   }
 
+  get cacheBytesMax(): number {
+    return this.content.blocks.cache.bytesMax;
+  }
+
   fetch(): Fetch {
     return new ValueFetch(this.fetches);
   }

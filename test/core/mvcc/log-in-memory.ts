@@ -3,6 +3,8 @@ import type { Fetch } from "../../../src/core/mvcc/contract.js";
 
 /** The reads of a revision log that has all values in memory. */
 export abstract class LogInMemory {
+  readonly cacheBytesMax = Number.POSITIVE_INFINITY;
+
   abstract read(main: Revision, sub: number): Uint8Array;
 
   peek(main: Revision, sub: number): Uint8Array | undefined {

@@ -2,7 +2,8 @@
 
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
-import type { RevisionHistory, RevisionRecord } from "../contract.js";
+import type { Wait } from "../../../base/steps.js";
+import type { Fetch, RevisionHistory, RevisionRecord } from "../contract.js";
 import { storedKey } from "../key-value.js";
 import type { MvccStore } from "../store.js";
 import { EventBatch, type WatchedWrite } from "./event-batch.js";
@@ -69,6 +70,36 @@ export function readSlice(
     (group) => [group, new LongBatch(source.later, group, from)] as const,
   );
   return { batches: [...events.batches(), ...long], to: long.length > 0 ? from : to };
+}
+
+/** Fetches a part of what `readSlice` needs and is not in memory. Undefined if nothing is missing. */
+export function fetchSlice(
+  { store, history }: WatchSource,
+  index: WatchIndex,
+  from: Revision,
+): Wait | undefined {
+  const revisions = history.fetchHistory(from, limits.watchSliceBytes);
+  if (revisions !== undefined || !index.wantAny) return revisions;
+  const { log } = store;
+  let fetch: Fetch | undefined;
+  let last = from;
+  let records = 0;
+  let bytes = 0;
+  history.walk(from, ({ main, keyValue }) => {
+    const isFull = records >= limits.sliceKeysMax || bytes >= limits.watchSliceBytes;
+    if (main > store.revision || (main !== last && isFull)) return false;
+    last = main;
+    records++;
+    bytes += keyValue.length;
+    const key = storedKey(keyValue);
+    const isWanted = main > store.compactedRevision && index.wantsPrevious(key);
+    const previous = isWanted ? store.index.get(key, main - 1) : undefined;
+    if (previous === undefined || log.isInMemory(previous.main, previous.sub)) return true;
+    fetch ??= log.fetch();
+    fetch.add(previous.main, previous.sub);
+    return !fetch.isFull;
+  });
+  return fetch;
 }
 
 /** Heap of an event, of the pair before it, and of its place in the list of one group. */

@@ -57,6 +57,7 @@ export class WatchHub implements StreamHub {
 
   constructor(private readonly deps: WatchHubDeps) {
     this.behind = new CatchUp({
+      wake: () => deps.wake(),
       maySend: () => this.sendsLeft-- > 0,
       park: (watch) => this.move(watch, "parked"),
       promote: (watch) => this.move(watch, "live"),
@@ -118,9 +119,9 @@ export class WatchHub implements StreamHub {
     if (!source.readable || !this.hasWork) return;
     for (const stream of this.resumed) this.unparkSome(stream);
     this.sendsLeft = limits.watchSendsPerStep;
-    this.behind.step(source);
+    const isWaiting = this.behind.step(source) === "waiting";
     this.answerProgress();
-    if (this.hasWork) this.deps.wake();
+    if (isWaiting ? this.resumed.size > 0 : this.hasWork) this.deps.wake();
   }
 
   // The methods from here on are for the streams: `StreamHub` describes them.
@@ -191,6 +192,7 @@ export class WatchHub implements StreamHub {
    */
   private adopt(store: MvccStore): void {
     this.store = store;
+    store.watches = this.live;
     this.behind.forgetEvents();
     for (const stream of this.streams) {
       for (const watch of stream.watches.values()) {
