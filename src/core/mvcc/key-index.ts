@@ -233,6 +233,24 @@ export class KeyIndex {
     }
   }
 
+  /**
+   * True if no key of the interval was written or deleted at `fromMain` or later, which must not be below the compacted revision. False
+   * if one was, and if it has more than about `examinedMax` keys.
+   */
+  isUnchangedFrom({ start, end }: KeyInterval, fromMain: Revision, examinedMax: number): boolean {
+    this.tree.seek(start);
+    let { leaf, slot } = this.tree;
+    for (let examined = 0; examined < examinedMax; examined += Math.max(leaf.size, 1)) {
+      const isLast = end !== undefined && leaf.size > 0 && leaf.keys[leaf.size - 1]! >= end;
+      const stop = isLast ? leaf.lowerBound(end) : leaf.size;
+      for (; slot < stop; slot++) if (leaf.newest(slot).main >= fromMain) return false;
+      if (isLast || leaf.next === undefined) return true;
+      leaf = leaf.next;
+      slot = 0;
+    }
+    return false;
+  }
+
   /** Returns the existing key that has `rank` existing keys before it. `rank` must be below `live`. */
   keyAtRank(rank: number): string {
     assert(rank >= 0 && rank < this.live, "a rank is below the number of keys");

@@ -2,7 +2,7 @@
  * Sends committed changes to watches. A watch that keeps up is *live*: the hub finds it by the written keys
  * and sends it the events after each turn, several whole revisions in one answer. A watch that lags, or that
  * starts at a past revision, is served from history (catch-up.ts) until it has received everything. Then it
- * is live.
+ * is live. A new watch whose keys have not changed since its start revision needs no history: the key index knows that.
  *
  *   create(past) ──▶ catchUp ──received everything──▶ live ◀── create(now, future)
  *                    ▲     │                           │
@@ -20,6 +20,7 @@
 
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
+import { keyAlone } from "../../../base/key-interval.js";
 import { limits } from "../../../base/limits.js";
 import type { MvccStore } from "../store.js";
 import { CatchUp } from "./catch-up.js";
@@ -131,7 +132,10 @@ export class WatchHub implements StreamHub {
   }
 
   begin(watch: Watch): void {
-    this.move(watch, watch.next > this.current().store.revision ? "live" : "catchUp");
+    const source = this.current();
+    const { revision } = source.store;
+    if (watch.next <= revision && hasMissedNothing(source, watch)) watch.next = revision + 1;
+    this.move(watch, watch.next > revision ? "live" : "catchUp");
   }
 
   end(watch: Watch): void {
@@ -276,4 +280,12 @@ export class WatchHub implements StreamHub {
     for (const stream of this.awaitingProgress)
       if (stream.tryProgress()) this.awaitingProgress.delete(stream);
   }
+}
+
+/** Most watches that clients resume after a restart have missed nothing. Each would otherwise wait for a sweep through the history. */
+function hasMissedNothing({ store, readable }: WatchSource, { key, rangeEnd, next }: Watch): boolean {
+  if (!readable || store.watchableFrom(next) !== next || store.gaps.isBetween(next - 1, store.revision))
+    return false;
+  const keys = rangeEnd === "" ? keyAlone(key) : { start: key, end: rangeEnd === "\0" ? undefined : rangeEnd };
+  return store.index.isUnchangedFrom(keys, next, limits.watchUnchangedKeysMax);
 }
