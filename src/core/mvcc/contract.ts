@@ -32,6 +32,8 @@ export interface RevisionLog {
   readonly cacheBytesMax: number;
   /** Returns an empty fetch. */
   fetch(): Fetch;
+  /** A compaction has removed the revision from the key index. The log looks for dead revisions only where it was told of one. */
+  noteDead(main: Revision, sub: number): void;
   /**
    * Returns memory for the value of the next revision, so that it need not be copied. The log uses it again when the revision is
    * durable: never refer to it after `append`.

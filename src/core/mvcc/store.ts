@@ -247,7 +247,7 @@ export class MvccStore {
       this.pruneFrom = "";
     }
     if (this.pruneFrom === undefined) return false;
-    this.pruneFrom = this.index.prune(this.pruneFrom, upTo, limits.sliceKeysMax);
+    this.pruneFrom = this.index.prune(this.pruneFrom, upTo, limits.sliceKeysMax, (main, sub) => this.log.noteDead(main, sub));
     return this.pruneFrom !== undefined;
   }
 

@@ -3,6 +3,7 @@
  * index), and writes both in the same atomic batches. The index over them is in memory (mvcc).
  */
 import type { Index, Revision, Term } from "../../base/brand.js";
+import type { LiveRun } from "../mvcc/compaction-hash.js";
 import type { RevisionHistory, RevisionLog, RevisionRecord, RevisionSlice } from "../mvcc/contract.js";
 
 /** The last log entry whose effects the store contains. */
@@ -98,8 +99,11 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
    * Rewrites the blocks that start at or below `upTo`: removes records for which `alive` is false, merges small
    * neighbouring blocks and deletes empty ones. Works in slices and yields between them. A crash between slices loses
    * no data. Files then take at most twice the space in use, and `check` gives back more.
+   *
+   * With `skipped`, it does not read a block again that was all alive at an earlier such call, unless `noteDead` has named one of its
+   * revisions since. It calls `skipped` for the block, in place of `alive` for each revision.
    */
-  compact(upTo: Revision, alive: RevisionAlive): Promise<void>;
+  compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void>;
 
   /**
    * Gives the space of removed and replaced records back to the file system. The content stays the same, even if this fails.

@@ -105,7 +105,7 @@ export class Compactor {
         const isAlive = state.mvcc.isAlive(record, revision);
         hash?.take(record, isAlive);
         return isAlive;
-      }),
+      }, (run) => hash?.takeRun(run)),
     );
     if (this.stopped || state !== this.deps.core.state) return;
     const hashed = hash?.result();

@@ -1,6 +1,7 @@
 /** The durable blocks in order. Blocks are appended at the end; a flush or a compaction replaces a run of them. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type { Block } from "./block-codec.js";
 import type { BlockKey, BlockLocation, StoredBlockKey } from "./keys.js";
 import type { PairDirectory } from "./pair-directory.js";
@@ -12,6 +13,8 @@ export interface IndexedBlock extends StoredBlockKey {
   cachedPairs: Map<number, Uint8Array> | undefined;
   /** Known from the first time that the heads of the block are written or read. */
   directory: PairDirectory | undefined;
+  /** Set while all its revisions are known to be alive, so that a compaction skips it. */
+  liveRun: LiveRun | undefined;
   /** True if it was read since the cache has last looked. */
   wasRead: boolean;
 }
@@ -89,6 +92,7 @@ export function indexedBlock(
     directory,
     cached: undefined,
     cachedPairs: undefined,
+    liveRun: undefined,
     wasRead: false,
   };
 }

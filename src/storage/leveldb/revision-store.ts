@@ -20,7 +20,14 @@ import { bytesToLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import type { Wait } from "../../base/steps.js";
-import type { Fetch, RevisionId, RevisionRecord, RevisionSlice, ValueOrigin } from "../../core/mvcc/contract.js";
+import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
+import type {
+  Fetch,
+  RevisionId,
+  RevisionRecord,
+  RevisionSlice,
+  ValueOrigin,
+} from "../../core/mvcc/contract.js";
 import type {
   AppliedPosition,
   BlockTaker,
@@ -217,8 +224,13 @@ export class LevelRevisionStore implements RevisionStore {
     }
   }
 
-  compact(upTo: Revision, alive: RevisionAlive): Promise<void> {
-    return this.rewriter.compact(upTo, alive);
+  compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void> {
+    return this.rewriter.compact(upTo, alive, skipped);
+  }
+
+  noteDead(main: Revision, sub: number): void {
+    const indexed = this.content.blocks.index.holderOf(main, sub);
+    if (indexed !== undefined) indexed.liveRun = undefined;
   }
 
   openSnapshot(): Promise<StoreSnapshot> {

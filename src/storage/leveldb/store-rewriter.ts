@@ -9,6 +9,7 @@ import { StoreError } from "../../base/etcd/errors.js";
 import { failpoints, sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
 import { reusedMemory } from "../../base/reused-memory.js";
+import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type { RevisionAlive } from "../../core/ports/revision-store.js";
 import type { BlockIndex } from "./block-index.js";
 import type { BlockSplice } from "./block-table.js";
@@ -41,7 +42,7 @@ export class StoreRewriter {
   ) {}
 
   /** See the port. */
-  async compact(upTo: Revision, alive: RevisionAlive): Promise<void> {
+  async compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void> {
     assert(!this.compacting, "one compaction at a time");
     const { clock, observer } = this.deps;
     const startedMs = clock.monotonicMs();
@@ -54,13 +55,18 @@ export class StoreRewriter {
         revisions++;
         return alive(record);
       };
+      const countedRun = (run: LiveRun): void => {
+        revisions += run.count;
+        skipped?.(run);
+      };
+      const decisions = { alive: counted, skipped: skipped && countedRun };
       let sliceStartedMs = startedMs;
       const sliceFrom = async (from: CompactionCursor): Promise<CompactionSlice> => {
         sliceStartedMs = clock.monotonicMs();
         await sleepAt("compactAfterAcquiredBatchTxLock");
         const { yieldTurn, headroom } = this.deps;
         const copyBytesMax = headroom.isTight ? limits.blockReadBytesMax : limits.compactionCopyBytesMax;
-        return compactSlice(this.store.content, { from, upTo, alive: counted, copyBytesMax, yieldTurn });
+        return compactSlice(this.store.content, { from, upTo, ...decisions, copyBytesMax, yieldTurn });
       };
       await this.rewrite(sliceFrom, async () => {
         observer.sliceCompacted(clock.monotonicMs() - sliceStartedMs);

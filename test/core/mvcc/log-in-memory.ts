@@ -23,6 +23,8 @@ export abstract class LogInMemory {
     throw new Error("nothing is fetched from a log in memory");
   }
 
+  noteDead(): void {}
+
   fetchHistory(): undefined {
     return undefined;
   }
