@@ -167,8 +167,9 @@ export async function enter(
   return { createRevision: pair.createRevision, isNew: false, value: pair.value, revision };
 }
 
+/** Without its value, which may be on disk. */
 function pairOf(member: Member, key: Uint8Array): KeyValue | undefined {
-  return firstPair(member.keys.range({ ...wholeRange, key, rangeEnd: emptyBytes }, ownServer));
+  return firstPair(member.keys.range({ ...wholeRange, key, rangeEnd: emptyBytes, keysOnly: true }, ownServer));
 }
 
 /** Returns the existing pair with the lowest create revision, from the local state. */
@@ -206,7 +207,7 @@ export async function waitForTurn(
 function lastCreatedBefore(member: Member, span: KeySpan, createRevision: Revision): RangeResult {
   const maxCreateRevision = createRevision - 1;
   const request = { ...byCreation, ...span, limit: 1, sortOrder: SortOrder.Descend, maxCreateRevision };
-  return member.keys.range(request, ownServer);
+  return member.keys.range({ ...request, keysOnly: true }, ownServer);
 }
 
 function firstPair({ kvs }: RangeResult): KeyValue | undefined {
