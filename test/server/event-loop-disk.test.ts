@@ -107,9 +107,13 @@ async function useStoredValues(client: ReturnType<typeof connect>): Promise<void
   await client.kv.delete("live/1");
   await client.leases.revoke(lease);
   const past = client.watch("history/0", { prevKv: true, startRevision: header!.revision });
-  for (const [watcher, count] of [[live, 3], [past, 1]] as const) {
+  for (const [watcher, count] of [
+    [live, 3],
+    [past, 1],
+  ] as const) {
     const total = pairs.length + count;
-    for await (const { events } of watcher) if (pairs.push(...events.map(({ prevKv }) => prevKv)) === total) break;
+    for await (const { events } of watcher)
+      if (pairs.push(...events.map(({ prevKv }) => prevKv)) === total) break;
   }
   expect(pairs.map((pair) => pair?.value.length)).toEqual(Array.from({ length: 18 }, () => value.length));
 }

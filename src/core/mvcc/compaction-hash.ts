@@ -134,7 +134,8 @@ export class RevisionHash {
     const keyBytes = tombstone ? tombstoneKeyBytes : revisionKeyBytes;
     const afterKey = crc32c(revisionKey, this.hash, 0, keyBytes);
     const sum = isHead === true ? sumInHead(keyValue) : undefined;
-    this.hash = sum === undefined ? crc32c(keyValue, afterKey) : joinCrc32c(afterKey, sum.checksum, sum.sizeBytes);
+    this.hash =
+      sum === undefined ? crc32c(keyValue, afterKey) : joinCrc32c(afterKey, sum.checksum, sum.sizeBytes);
     this.sizeBytes += keyBytes + (sum?.sizeBytes ?? keyValue.length);
   }
 

@@ -262,10 +262,19 @@ export class KeyIndex {
    * Drops everything that no read at `compacted` or later can see. Starts at the key `from` and looks at
    * about `examinedMax` keys. Returns the key to continue at; undefined if all is done.
    */
-  prune(from: string, compacted: Revision, examinedMax: number, dropped: Dropped = () => {}): string | undefined {
+  prune(
+    from: string,
+    compacted: Revision,
+    examinedMax: number,
+    dropped: Dropped = () => {},
+  ): string | undefined {
     let next: string | undefined = from;
     for (let examined = 0; next !== undefined && examined < examinedMax; ) {
-      const step: { next: string | undefined; examined: number } = this.tree.pruneLeaf(next, compacted, dropped);
+      const step: { next: string | undefined; examined: number } = this.tree.pruneLeaf(
+        next,
+        compacted,
+        dropped,
+      );
       next = step.next;
       // Removing an emptied leaf takes time too, even if no key was looked at.
       examined += Math.max(step.examined, 1);

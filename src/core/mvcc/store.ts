@@ -173,7 +173,10 @@ export class MvccStore {
       // A compaction may come while a range at a past revision waits for its values.
       held.release(hold);
       hold = held.hold(
-        rangesOf(plan).reduce((oldest, range) => Math.min(oldest, range.revision > 0 ? range.revision : oldest), revision),
+        rangesOf(plan).reduce(
+          (oldest, range) => Math.min(oldest, range.revision > 0 ? range.revision : oldest),
+          revision,
+        ),
       );
       const transaction = new Transaction(view);
       const result = yield* this.whileHeld(hold, transaction.run(plan));
@@ -247,7 +250,9 @@ export class MvccStore {
       this.pruneFrom = "";
     }
     if (this.pruneFrom === undefined) return false;
-    this.pruneFrom = this.index.prune(this.pruneFrom, upTo, limits.sliceKeysMax, (main, sub) => this.log.noteDead(main, sub));
+    this.pruneFrom = this.index.prune(this.pruneFrom, upTo, limits.sliceKeysMax, (main, sub) =>
+      this.log.noteDead(main, sub),
+    );
     return this.pruneFrom !== undefined;
   }
 

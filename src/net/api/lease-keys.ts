@@ -169,7 +169,9 @@ export async function enter(
 
 /** Without its value, which may be on disk. */
 function pairOf(member: Member, key: Uint8Array): KeyValue | undefined {
-  return firstPair(member.keys.range({ ...wholeRange, key, rangeEnd: emptyBytes, keysOnly: true }, ownServer));
+  return firstPair(
+    member.keys.range({ ...wholeRange, key, rangeEnd: emptyBytes, keysOnly: true }, ownServer),
+  );
 }
 
 /** Returns the existing pair with the lowest create revision, from the local state. */

@@ -65,11 +65,17 @@ export class SlicePlan {
   }
 
   get isFull(): boolean {
-    return this.hasEnoughToCopy || this.headBytes >= limits.blockReadBytesMax || this.at - this.first >= sliceBlocksMax;
+    return (
+      this.hasEnoughToCopy ||
+      this.headBytes >= limits.blockReadBytesMax ||
+      this.at - this.first >= sliceBlocksMax
+    );
   }
 
   get changedRuns(): readonly Run[] {
-    return this.runs.filter(({ blocks }) => blocks.length > 1 || blocks[0]!.living.length < blocks[0]!.heads.count);
+    return this.runs.filter(
+      ({ blocks }) => blocks.length > 1 || blocks[0]!.living.length < blocks[0]!.heads.count,
+    );
   }
 
   isSkipped(position: number): boolean {

@@ -49,12 +49,18 @@ export async function compactSlice(content: DurableContent, step: CompactionStep
 }
 
 /** Undefined stands for a block that is skipped. Reads fewer blocks if they have no heads. */
-async function readHeads(content: DurableContent, from: number, to: number, isSkipped: (position: number) => boolean): Promise<(Block | undefined)[]> {
+async function readHeads(
+  content: DurableContent,
+  from: number,
+  to: number,
+  isSkipped: (position: number) => boolean,
+): Promise<(Block | undefined)[]> {
   const { blocks, ordered, files } = content;
   const { index } = blocks;
   const read: (Block | undefined)[] = [];
   let bytes = 0;
-  const needs: NeedsBlock = (key, heads) => blocksWithoutHeads(key, heads) && !isSkipped(index.floor(key.main, key.sub));
+  const needs: NeedsBlock = (key, heads) =>
+    blocksWithoutHeads(key, heads) && !isSkipped(index.floor(key.main, key.sub));
   const pass = { needs, view: undefined };
   for await (const entries of storedEntries(ordered, files, keyRange(index, from, to), pass)) {
     for (const [encodedKey, value] of entries) {
@@ -63,7 +69,11 @@ async function readHeads(content: DurableContent, from: number, to: number, isSk
       if (key === undefined || key.main !== expected?.main || key.sub !== expected.sub) {
         throw damagedStore(ordered.location, "its blocks are not those that it had when it was opened");
       }
-      read.push(isSkipped(from + read.length) ? undefined : blocks.verified(value, expected, key.location !== undefined));
+      read.push(
+        isSkipped(from + read.length)
+          ? undefined
+          : blocks.verified(value, expected, key.location !== undefined),
+      );
       bytes += value.length;
     }
     if (bytes >= limits.blockReadBytesMax) return read;

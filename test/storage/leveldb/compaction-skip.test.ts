@@ -20,7 +20,11 @@ async function openStore({ skips }: { readonly skips: boolean }) {
   const compact = async (revision: number) => {
     log.seal({ index: Number(store.revision), term: 1 });
     await log.flush();
-    const hash = new CompactionHash({ revision, compactedBefore: store.compactedRevision, isBeforeFinished: true });
+    const hash = new CompactionHash({
+      revision,
+      compactedBefore: store.compactedRevision,
+      isBeforeFinished: true,
+    });
     store.compact(revision);
     while (store.pruneSlice(revision));
     let examined = 0;
@@ -48,22 +52,26 @@ test("a compaction looks only at the blocks with new or dead revisions", async (
 test("a compaction that skips blocks leaves the same revisions and hash as one that reads all", async () => {
   const write = fc.record({ key: fc.nat(30), isDelete: fc.boolean(), count: fc.integer({ min: 1, max: 4 }) });
   const round = fc.record({ writes: fc.array(write, { maxLength: 8 }), lag: fc.nat(3) });
-  const property = fc.asyncProperty(fc.array(round, { minLength: 6 }), fc.boolean(), async (rounds, hasHeads) => {
-    Object.assign(limits, { blockBytesMax: 120, blockInFileBytesMin: 40, blockReadBytesMax: 400 });
-    Object.assign(limits, { compactionCopyBytesMax: 200, headPairBytesMin: hasHeads ? 1 : 1_000 });
-    const both = [await openStore({ skips: true }), await openStore({ skips: false })] as const;
-    const name = (key: number) => `${100 + key}`;
-    for (const { writes, lag } of rounds) {
-      for (const { store } of both) {
-        for (const { key, isDelete, count } of writes) {
-          if (isDelete) store.deleteRange(del(name(key), name(key + count)));
-          else for (let at = key; at < key + count; at++) store.put(put(name(at), "value"));
+  const property = fc.asyncProperty(
+    fc.array(round, { minLength: 6 }),
+    fc.boolean(),
+    async (rounds, hasHeads) => {
+      Object.assign(limits, { blockBytesMax: 120, blockInFileBytesMin: 40, blockReadBytesMax: 400 });
+      Object.assign(limits, { compactionCopyBytesMax: 200, headPairBytesMin: hasHeads ? 1 : 1_000 });
+      const both = [await openStore({ skips: true }), await openStore({ skips: false })] as const;
+      const name = (key: number) => `${100 + key}`;
+      for (const { writes, lag } of rounds) {
+        for (const { store } of both) {
+          for (const { key, isDelete, count } of writes) {
+            if (isDelete) store.deleteRange(del(name(key), name(key + count)));
+            else for (let at = key; at < key + count; at++) store.put(put(name(at), "value"));
+          }
         }
+        const revision = both[0].store.revision - lag;
+        if (revision <= Math.max(both[0].store.compactedRevision, 0)) continue;
+        expect((await both[0].compact(revision)).outcome).toEqual((await both[1].compact(revision)).outcome);
       }
-      const revision = both[0].store.revision - lag;
-      if (revision <= Math.max(both[0].store.compactedRevision, 0)) continue;
-      expect((await both[0].compact(revision)).outcome).toEqual((await both[1].compact(revision)).outcome);
-    }
-  });
+    },
+  );
   await fc.assert(property, { numRuns: runs(40) });
 });

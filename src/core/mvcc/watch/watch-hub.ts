@@ -286,6 +286,7 @@ export class WatchHub implements StreamHub {
 function hasMissedNothing({ store, readable }: WatchSource, { key, rangeEnd, next }: Watch): boolean {
   if (!readable || store.watchableFrom(next) !== next || store.gaps.isBetween(next - 1, store.revision))
     return false;
-  const keys = rangeEnd === "" ? keyAlone(key) : { start: key, end: rangeEnd === "\0" ? undefined : rangeEnd };
+  const keys =
+    rangeEnd === "" ? keyAlone(key) : { start: key, end: rangeEnd === "\0" ? undefined : rangeEnd };
   return store.index.isUnchangedFrom(keys, next, limits.watchUnchangedKeysMax);
 }
