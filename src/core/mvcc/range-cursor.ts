@@ -16,6 +16,7 @@ import { limits } from "../../base/limits.js";
 import { finish, type Steps, type Wait, waitIn } from "../../base/steps.js";
 import { hasRevisionFilters } from "./checks.js";
 import type { Fetch, RevisionId } from "./contract.js";
+import { fetchOne } from "./fetch-values.js";
 import type { Hold } from "./held-revisions.js";
 import type { KeyVisitor } from "./key-index.js";
 import type { KeyRevision } from "./key-leaf.js";
@@ -177,23 +178,37 @@ export class RangeCursor {
 
   /** Returns the bytes of the pair; undefined if it must be fetched first. */
   private give(sink: PairSink, key: string, revision: KeyRevision): number | undefined {
-    const { source } = this;
-    const { keysOnly } = this.request;
+    if (this.request.keysOnly) return this.giveKey(sink, key, revision);
+    const { log } = this.source;
     const { main, sub } = revision;
-    const bytes = sink.takeSize === undefined || keysOnly ? undefined : source.log.sizeOf(main, sub);
-    if (bytes !== undefined) {
-      sink.takeSize?.(bytes);
+    if (sink.takeSize !== undefined) {
+      const bytes = log.sizeOf(main, sub) ?? this.borrow(sink, key, revision)?.length;
+      if (bytes !== undefined) sink.takeSize(bytes);
       return bytes;
     }
-    const needsStored = !keysOnly || needsStoredLease(source, key, revision);
-    const cached = needsStored ? source.log.peek(main, sub) : undefined;
-    const stored = needsStored ? (cached ?? this.borrow(sink, key, revision)) : undefined;
-    if (needsStored && stored === undefined) return undefined;
-    const pair = keysOnly ? withoutValue(source, key, revision, stored) : stored!;
-    if (sink.takeSize !== undefined) sink.takeSize(pair.length);
-    else if (keysOnly || cached !== undefined) sink.take(pair);
-    else if (sink.takeBorrowed !== undefined) sink.takeBorrowed(pair);
-    else sink.take(copyBytes(pair));
+    const cached = log.peek(main, sub);
+    if (cached !== undefined) {
+      sink.take(cached);
+      return cached.length;
+    }
+    const borrowed = this.borrow(sink, key, revision);
+    if (borrowed === undefined) return undefined;
+    if (sink.takeBorrowed === undefined) sink.take(copyBytes(borrowed));
+    else sink.takeBorrowed(borrowed);
+    return borrowed.length;
+  }
+
+  /** The same for keys_only. */
+  private giveKey(sink: PairSink, key: string, revision: KeyRevision): number | undefined {
+    const { source } = this;
+    let stored: Uint8Array | undefined;
+    if (needsStoredLease(source, key, revision)) {
+      stored = source.log.peek(revision.main, revision.sub) ?? this.borrow(sink, key, revision);
+      if (stored === undefined) return undefined;
+    }
+    const pair = withoutValue(source, key, revision, stored);
+    if (sink.takeSize === undefined) sink.take(pair);
+    else sink.takeSize(pair.length);
     return pair.length;
   }
 
@@ -252,7 +267,10 @@ export function readRange(
   request: RangeRequest,
   revisions: RangeRevisions,
 ): RangeResult {
-  return readAtOnce(source, request, revisions) ?? finish(readInSteps(source, request, revisions));
+  const atOnce = readAtOnce(source, request, revisions);
+  return atOnce === undefined || "isOver" in atOnce
+    ? finish(readInSteps(source, request, revisions))
+    : atOnce;
 }
 
 /** Reads a whole range. No compaction may pass its revision meanwhile. */
@@ -262,7 +280,7 @@ export function* readInSteps(
   revisions: RangeRevisions,
 ): Steps<RangeResult> {
   const atOnce = readAtOnce(source, request, revisions);
-  if (atOnce !== undefined) return atOnce;
+  if (atOnce !== undefined && !("isOver" in atOnce)) return atOnce;
   const cursor = new RangeCursor(source, request, revisions);
   const kvs: Uint8Array[] = [];
   const sink: PairSink = { take: (pair) => void kvs.push(pair) };
@@ -270,12 +288,12 @@ export function* readInSteps(
   return { kvs, more: cursor.more, count: cursor.count, revision: cursor.revision };
 }
 
-/** Reads a single key, which needs no limit and no sorting. Undefined for other ranges, and if the value is not in memory. */
+/** Reads a single key, which needs no limit and no sorting, or returns the fetch of its value. Undefined for other ranges. */
 export function readAtOnce(
   source: RangeSource,
   request: RangeRequest,
   revisions: RangeRevisions,
-): RangeResult | undefined {
+): RangeResult | Wait | undefined {
   if (!isSingleKey(request) || hasRevisionFilters(request)) return undefined;
   const key = bytesToLatin1(request.key);
   const found = source.index.get(key, revisions.atMain);
@@ -284,7 +302,7 @@ export function readAtOnce(
   if (request.countOnly) return { kvs: [], more: false, count: 1, revision };
   const needsStored = !request.keysOnly || needsStoredLease(source, key, found);
   const stored = needsStored ? source.log.peek(found.main, found.sub) : undefined;
-  if (needsStored && stored === undefined) return undefined;
+  if (needsStored && stored === undefined) return fetchOne(source.log, found);
   const kvs = [request.keysOnly ? withoutValue(source, key, found, stored) : stored!];
   return { kvs, more: false, count: 1, revision };
 }

@@ -16,7 +16,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { allKeys } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import type { Steps } from "../../base/steps.js";
+import type { Steps, Wait } from "../../base/steps.js";
 import { CompactionHashes } from "./compaction-hash.js";
 import type { LeaseBook, RevisionLog, RevisionRecord, RevisionSlice } from "./contract.js";
 import { fetchOne, missingForPut, noPreviousWatches } from "./fetch-values.js";
@@ -206,12 +206,12 @@ export class MvccStore {
     return this.currentRevision;
   }
 
-  /** Reads one key or a count; undefined if that needs the disk. Errors: Compacted, FutureRev. */
-  rangeInMemory(request: RangeRequest): RangeResult | undefined {
+  /** Reads one key or a count, or returns what to wait for before `range`. Errors: Compacted, FutureRev. */
+  rangeOrWait(request: RangeRequest): RangeResult | Wait {
     const revisions = this.revisionsOf(request);
-    const result = (request.countOnly ? readRange : readAtOnce)(this, request, revisions);
-    // The caller opens the range next.
-    if (result === undefined) this.counts.ranges--;
+    const result = readAtOnce(this, request, revisions) ?? readRange(this, request, revisions);
+    // The caller reads it again.
+    if ("isOver" in result) this.counts.ranges--;
     return result;
   }
 
