@@ -12,7 +12,7 @@ import { packBlocks } from "./block-packer.js";
 import type { BlockSplice } from "./block-table.js";
 import { type CompactionStep, type Run, SlicePlan } from "./compaction-plan.js";
 import { damagedStore } from "./damage.js";
-import { type DurableContent } from "./durable-content.js";
+import type { DurableContent } from "./durable-content.js";
 import { decodeStoredKey, endOfKind, lowestBlockKey, recordKinds, startOfKind } from "./keys.js";
 import type { KeyRange } from "./ordered-store.js";
 import { RevisionColumns } from "./revision-columns.js";

@@ -8,9 +8,9 @@
 import { type DescEnum, type DescField, type DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { base64Text, bytesToLatin1 } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
-import type { Wait } from "../../../base/steps.js";
 import type { LongMessage } from "../../../base/long-message.js";
 import { wireBytes } from "../../../base/protowire.js";
+import type { Wait } from "../../../base/steps.js";
 import { PartReader } from "./part-reader.js";
 import { enumNumber, numberCodecs } from "./scalars.js";
 import type { LongText } from "./text-sender.js";
