@@ -3,11 +3,11 @@
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
 import type { Wait } from "../../../base/steps.js";
-import type { Fetch, RevisionHistory, RevisionRecord } from "../contract.js";
+import type { Fetch, RevisionHistory, RevisionId, RevisionRecord } from "../contract.js";
 import { storedKey } from "../key-value.js";
 import type { MvccStore } from "../store.js";
 import { EventBatch, type WatchedWrite } from "./event-batch.js";
-import { LongBatch, pairBefore, writeOf } from "./long-events.js";
+import { LongBatch, writeOf } from "./long-events.js";
 import type { WatchGroup } from "./watch.js";
 import type { WatchIndex } from "./watch-index.js";
 
@@ -92,8 +92,7 @@ export function fetchSlice(
     records++;
     bytes += keyValue.length;
     const key = storedKey(keyValue);
-    const isWanted = main > store.compactedRevision && index.wantsPrevious(key);
-    const previous = isWanted ? store.index.get(key, main - 1) : undefined;
+    const previous = index.wantsPrevious(key) ? revisionBefore(store, key, main) : undefined;
     if (previous === undefined || log.isInMemory(previous.main, previous.sub)) return true;
     fetch ??= log.fetch();
     fetch.add(previous.main, previous.sub);
@@ -138,7 +137,8 @@ class SliceEvents {
       this.memoryBytes += matchBytes;
       if (group.previousWanted === 0 || previous.has(write)) return;
       // A small write may have replaced a large pair.
-      const pair = write.main > this.store.compactedRevision ? pairBefore(this.store, write) : undefined;
+      const before = revisionBefore(this.store, write.key, write.main);
+      const pair = before && this.store.log.read(before.main, before.sub);
       previous.set(write, pair);
       this.previousBytes += pair?.length ?? 0;
       this.memoryBytes += previousPairBytes + (pair?.length ?? 0);
@@ -176,4 +176,9 @@ class SliceEvents {
     const before = withPrevious ? previousPairBytes + (this.previous.get(write)?.length ?? 0) : 0;
     return writeBytes + write.keyValue.length + before;
   }
+}
+
+/** What a read at the revision before a write finds; undefined if that revision is compacted. */
+function revisionBefore(store: MvccStore, key: string, main: Revision): RevisionId | undefined {
+  return main > store.compactedRevision ? store.index.get(key, main - 1) : undefined;
 }

@@ -50,6 +50,8 @@ export class LongEvents {
   private readonly store: MvccStore;
   private readonly hold: Hold;
   private readonly withPrevious: boolean;
+  /** About what the current part has read. Nothing is fetched for it, so this bounds how long it blocks on the disk. */
+  private readBytes = 0;
 
   constructor(
     private readonly source: () => LongSource,
@@ -75,14 +77,16 @@ export class LongEvents {
     const from = this.sub ?? Number.POSITIVE_INFINITY;
     let bytes = 0;
     this.sub = undefined;
+    this.readBytes = 0;
     const visit = (record: RevisionRecord): boolean => {
       if (record.main !== this.main) return false;
       if (record.sub < from) return true;
-      const isFull = bytes >= limits.watchSliceBytes;
+      const isFull = bytes >= limits.watchSliceBytes || this.readBytes >= limits.sliceBytesMax;
       if (record.sub > from && (isFull || record.sub - from >= limits.sliceKeysMax)) {
         this.sub = record.sub;
         return false;
       }
+      this.readBytes += record.keyValue.length;
       const event = this.eventOf(record);
       if (event === undefined) return true;
       events.push(event);
@@ -109,7 +113,11 @@ export class LongEvents {
     if (!isWatched) return undefined;
     const write = writeOf(record, key);
     if (isFiltered(write, this.options)) return undefined;
-    const previous = this.withPrevious ? pairBefore(this.store, write) : undefined;
+    const { index, log } = this.store;
+    const before = this.withPrevious ? index.get(key, this.main - 1) : undefined;
+    if (before !== undefined && !log.isInMemory(before.main, before.sub))
+      this.readBytes += limits.blockBytesMax;
+    const previous = before && log.read(before.main, before.sub);
     return { kind: write.kind, pair: write.keyValue, previous };
   }
 }
@@ -118,12 +126,6 @@ export class LongEvents {
 export function writeOf({ tombstone, keyValue, main }: RevisionRecord, key: string): WatchedWrite {
   if (!tombstone) return { kind: "put", key, keyValue, main };
   return { kind: "delete", key, keyValue: encodeDeleted(storedKeyBytes(keyValue), main), main };
-}
-
-/** Returns the pair as a read at the revision before the write would. That revision must still be in the store. */
-export function pairBefore(store: MvccStore, { key, main }: WatchedWrite): Uint8Array | undefined {
-  const previous = store.index.get(key, main - 1);
-  return previous === undefined ? undefined : store.log.read(previous.main, previous.sub);
 }
 
 /** The client watches again, and then learns what has happened. */
