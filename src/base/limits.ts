@@ -134,10 +134,6 @@ export const limits = {
    * about 1 ms.
    */
   blockReadBytesMax: 512 * kib,
-  /** Bytes of blocks that a compaction copies in one batch. Each batch syncs the disk twice, and the log's next sync may wait for it. */
-  compactionCopyBytesMax: 4 * mib,
-  /** Bytes of blocks that are moved out of sparse files with each heartbeat of 100 ms: 20 MB/s, which frees at least as much. */
-  reclaimStepBytes: 2 * mib,
   /** An idle member collects garbage if its memory grew by this much. A smaller gain is not worth a collection. */
   idleGarbageBytesMin: 8 * mib,
   /**
@@ -225,9 +221,7 @@ export const limits = {
   streamFirstChunkKeys: 10,
   /** A sliced job also yields after this many bytes. */
   sliceBytesMax: 2 * mib,
-  /** Bytes that one fetch reads from disk (storage/leveldb/value-fetch.ts). A long range has two of them under way. */
-  fetchBytesMax: 2 * mib,
-  /** The same while the memory for read-ahead is used up. */
+  /** Bytes that one fetch of a long range reads while the memory for read-ahead is used up. */
   fetchShortBytesMax: 64 * kib,
   /** Memory for what long ranges have read ahead, as a part of the block cache's size. It comes on top of the cache. */
   readAheadCachePart: 1 / 8,

@@ -8,6 +8,7 @@ import type { Revision } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { failpoints, sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type { RevisionAlive } from "../../core/ports/revision-store.js";
@@ -65,7 +66,9 @@ export class StoreRewriter {
         sliceStartedMs = clock.monotonicMs();
         await sleepAt("compactAfterAcquiredBatchTxLock");
         const { yieldTurn, headroom } = this.deps;
-        const copyBytesMax = headroom.isTight ? limits.blockReadBytesMax : limits.compactionCopyBytesMax;
+        const copyBytesMax = headroom.isTight
+          ? limits.blockReadBytesMax
+          : memoryShares.compactionCopyBytesMax;
         return compactSlice(this.store.content, { from, upTo, ...decisions, copyBytesMax, yieldTurn });
       };
       await this.rewrite(sliceFrom, async () => {
@@ -105,13 +108,13 @@ export class StoreRewriter {
     }
   }
 
-  /** Moves the next limits.reclaimStepBytes out of a sparse file. A start forgets these files, and the next compaction finds them again. */
+  /** Moves the next memoryShares.reclaimStepBytes out of a sparse file. A start forgets these files, and the next compaction finds them again. */
   async reclaimSome(): Promise<void> {
     const { content, turns } = this.store;
     const file = this.sparse.at(-1);
     if (file === undefined || this.compacting) return;
-    if (!this.deps.headroom.fits(limits.reclaimStepBytes, "kept")) return;
-    const step = { from: { main: 0, sub: 0 }, file, bytesMax: limits.reclaimStepBytes };
+    if (!this.deps.headroom.fits(memoryShares.reclaimStepBytes, "kept")) return;
+    const step = { from: { main: 0, sub: 0 }, file, bytesMax: memoryShares.reclaimStepBytes };
     const next = await turns.write(async () => this.writeSlice(await moveSlice(content, step)));
     if (next === undefined && this.sparse.at(-1) === file) this.sparse.pop();
   }
@@ -164,7 +167,7 @@ export class StoreRewriter {
       await this.deps.headroom.measure();
       // A later compaction tries again.
       if (!this.deps.headroom.fits(liveBytes, "used")) continue;
-      const bytesMax = this.deps.headroom.isTight ? limits.blockReadBytesMax : limits.reclaimStepBytes;
+      const bytesMax = this.deps.headroom.isTight ? limits.blockReadBytesMax : memoryShares.reclaimStepBytes;
       await this.rewrite((from) => moveSlice(content, { from, file, bytesMax }), this.deps.yieldTurn);
     }
     this.sparse = left.reverse();

@@ -9,6 +9,7 @@
 import type { Revision } from "../../base/brand.js";
 import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { Fetch, RevisionId } from "../../core/mvcc/contract.js";
 import type { BlockFiles } from "./block-files.js";
@@ -51,7 +52,7 @@ export class Fetches {
   /** A range needs two fetches, however small the cache is. */
   get hasRoomForScan(): boolean {
     const bytesMax = this.blocks.cache.bytesMax * limits.readAheadCachePart;
-    return this.scans.size < Math.max(2, bytesMax / limits.fetchBytesMax);
+    return this.scans.size < Math.max(2, bytesMax / memoryShares.fetchBytesMax);
   }
 
   /** See `RevisionHistory.fetchHistory`. */
@@ -67,7 +68,7 @@ export class Fetches {
     ) {
       const { main, sizeBytes, cached } = index.at(at);
       isMissing = cached === undefined;
-      if (main > lastMain || seen > limits.fetchBytesMax) break;
+      if (main > lastMain || seen > memoryShares.fetchBytesMax) break;
       if (at > first) seen += sizeBytes;
       if (seen >= bytes) lastMain = Math.min(lastMain, index.at(Math.min(at + 1, index.length - 1)).main);
     }
@@ -75,7 +76,7 @@ export class Fetches {
     const fetch = new ValueFetch(this);
     for (
       let at = first, seen = 0;
-      at < index.length && seen < 2 * limits.fetchBytesMax && !fetch.isFull;
+      at < index.length && seen < 2 * memoryShares.fetchBytesMax && !fetch.isFull;
       at++
     ) {
       fetch.addBlock(index.at(at));
@@ -135,7 +136,7 @@ export class ValueFetch implements Fetch {
 
   get isFull(): boolean {
     const isShort = this.isScan && !this.shared.hasRoomForScan;
-    return this.bytes >= (isShort ? limits.fetchShortBytesMax : limits.fetchBytesMax);
+    return this.bytes >= (isShort ? limits.fetchShortBytesMax : memoryShares.fetchBytesMax);
   }
 
   add(main: Revision, sub: number): void {

@@ -5,7 +5,6 @@
 import fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
 import { StoreError } from "../../../src/base/etcd/errors.js";
-import { limits } from "../../../src/base/limits.js";
 import { waitOver } from "../../../src/base/next-turn.js";
 import { reusedMemory } from "../../../src/base/reused-memory.js";
 import { type Steps, waitIn } from "../../../src/base/steps.js";
@@ -15,13 +14,13 @@ import { RangeCursor } from "../../../src/core/mvcc/range-cursor.js";
 import type { RequestOp } from "../../../src/core/mvcc/requests.js";
 import { MvccStore } from "../../../src/core/mvcc/store.js";
 import { openOn } from "../../storage/leveldb/fixture.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { runs } from "../../support/runs.js";
 import { deleteRequest, leaseIds, putRequest, rangeRequest, txnRequest } from "./arbitraries.js";
 import { MemoryLeases, MemoryLog, put } from "./fakes.js";
 
-const usual = { ...limits };
-afterEach(() => void Object.assign(limits, usual));
+afterEach(restoreLimits);
 
 function storeOn(log: RevisionLog): MvccStore {
   const leases = new MemoryLeases();
@@ -92,7 +91,7 @@ test("requests have the same results with values on disk, and wait for them inst
   expect(reusedMemory.overwritesFree).toBe(true);
   let waits = 0;
   const property = fc.asyncProperty(layouts, fc.array(request, { minLength: 10 }), async (layout, ops) => {
-    Object.assign(limits, layout);
+    changeLimits(layout);
     const ordered = new MemoryOrderedStore();
     const log = await openOn(ordered, 9_000);
     const blocks = (): never => expect.fail("a read blocks on the disk");

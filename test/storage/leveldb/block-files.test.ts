@@ -8,13 +8,12 @@ import type { RevisionId } from "../../../src/core/mvcc/contract.js";
 import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { BlockDirectory } from "../../../src/storage/leveldb/block-directory.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { bytesOf, deps, fill, openIn, openOn, options, withDirectory } from "./fixture.js";
 
-const usual = { ...limits };
-const changeLimits = (some: Partial<Record<keyof typeof limits, number>>) => Object.assign(limits, some);
-afterEach(() => changeLimits(usual));
+afterEach(restoreLimits);
 
 async function expectRevisions(store: LevelRevisionStore, mains: readonly number[], length: number) {
   const records = await storedRecords(store);
@@ -71,7 +70,7 @@ describe("a large value", () => {
       const files = () => readdir(join(directory, "db-1", "blocks")).catch(() => []);
       expect(await files()).toEqual([]);
 
-      changeLimits(usual);
+      restoreLimits();
       const store = await openIn(directory);
       await expectRevisions(store, counted(2, 100), 20_000);
       await store.compact(100, ({ main }) => main % 2 === 0);

@@ -1,18 +1,17 @@
 /** If a compaction skips a block that it must not, deleted keys come back at the next start, or members report different hashes. */
 import fc from "fast-check";
 import { afterEach, expect, test } from "vitest";
-import { limits } from "../../../src/base/limits.js";
 import { CompactionHash } from "../../../src/core/mvcc/compaction-hash.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
 import { del, MemoryLeases, put } from "../../core/mvcc/fakes.js";
 import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { runs } from "../../support/runs.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { openOn } from "./fixture.js";
 
-const usual = { ...limits };
-afterEach(() => void Object.assign(limits, usual));
+afterEach(restoreLimits);
 
 async function openStore({ skips }: { readonly skips: boolean }) {
   const log = await openOn(new MemoryOrderedStore());
@@ -56,8 +55,8 @@ test("a compaction that skips blocks leaves the same revisions and hash as one t
     fc.array(round, { minLength: 6 }),
     fc.boolean(),
     async (rounds, hasHeads) => {
-      Object.assign(limits, { blockBytesMax: 120, blockInFileBytesMin: 40, blockReadBytesMax: 400 });
-      Object.assign(limits, { compactionCopyBytesMax: 200, headPairBytesMin: hasHeads ? 1 : 1_000 });
+      changeLimits({ blockBytesMax: 120, blockInFileBytesMin: 40, blockReadBytesMax: 400 });
+      changeLimits({ compactionCopyBytesMax: 200, headPairBytesMin: hasHeads ? 1 : 1_000 });
       const both = [await openStore({ skips: true }), await openStore({ skips: false })] as const;
       const name = (key: number) => `${100 + key}`;
       for (const { writes, lag } of rounds) {

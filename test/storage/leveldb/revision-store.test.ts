@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it, vi } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { AssertionError } from "../../../src/base/assert.js";
 import { DamageError, isStoreError } from "../../../src/base/etcd/errors.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
@@ -6,6 +6,7 @@ import { limits } from "../../../src/base/limits.js";
 import { memoryShares } from "../../../src/base/memory-shares.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { bytesOf, deps, fill, openOn, options } from "./fixture.js";
@@ -288,7 +289,8 @@ describe("a compaction", () => {
   ] as const;
   for (const location of locations) {
     it(`that crashes at ${location} of any slice loses no live revision`, async () => {
-      Object.assign(limits, { compactionCopyBytesMax: limits.blockReadBytesMax });
+      changeLimits({ compactionCopyBytesMax: limits.blockReadBytesMax });
+      onTestFinished(restoreLimits);
       for (let crashAt = 1; crashAt <= 4; crashAt++) {
         const ordered = new MemoryOrderedStore();
         const store = await openOn(ordered);
