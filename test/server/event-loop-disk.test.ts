@@ -86,6 +86,7 @@ async function useStoredValues(client: ReturnType<typeof connect>): Promise<void
   const keys = names.flatMap((name) => [0, 1, 2].map((count) => `${name}/${count}`));
   const lease = (await client.leases.grant(600)).ID;
   await Promise.all(keys.map((key) => client.kv.put(key, value, key === "live/2" ? { lease } : {})));
+  await client.electionService.campaign("election", lease, value);
   const { header } = await client.kv.put("history/0", value);
   // It flushes the store.
   await client.maintenance.hashKv(0);
@@ -95,6 +96,7 @@ async function useStoredValues(client: ReturnType<typeof connect>): Promise<void
     ...(await client.kv.get("get/0")).kvs,
     ...(await client.kv.get("range/", { prefix: true })).kvs,
     ...(await client.kv.get("sorted/", { prefix: true, sortBy: "value" })).kvs,
+    (await client.electionService.leader("election")).kv,
     (await client.kv.put("prev/0", "", { prevKv: true })).prevKv,
     ...(await client.kv.delete("delete/", { prefix: true, prevKv: true })).prevKvs,
   ];
@@ -115,5 +117,5 @@ async function useStoredValues(client: ReturnType<typeof connect>): Promise<void
     for await (const { events } of watcher)
       if (pairs.push(...events.map(({ prevKv }) => prevKv)) === total) break;
   }
-  expect(pairs.map((pair) => pair?.value.length)).toEqual(Array.from({ length: 18 }, () => value.length));
+  expect(pairs.map((pair) => pair?.value.length)).toEqual(Array.from({ length: 19 }, () => value.length));
 }
