@@ -110,7 +110,7 @@ export interface RevisionHistory {
    */
   walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub?: number): void;
   /** Fetches what a walk from `fromMain` needs for about `bytes` of whole revisions. Undefined if that is in memory. */
-  fetchHistory(fromMain: Revision, bytes: number): Wait | undefined;
+  fetchHistory(fromMain: Revision, bytes: number, fromSub?: number): Wait | undefined;
 }
 
 /**

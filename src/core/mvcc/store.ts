@@ -16,7 +16,7 @@ import { emptyBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { allKeys } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import type { Steps, Wait } from "../../base/steps.js";
+import { type Steps, type Wait, waitIn } from "../../base/steps.js";
 import { CompactionHashes } from "./compaction-hash.js";
 import type { LeaseBook, RevisionLog, RevisionRecord, RevisionSlice } from "./contract.js";
 import { fetchOne, missingForPut, noPreviousWatches } from "./fetch-values.js";
@@ -35,6 +35,7 @@ import type { DeleteRangeResult, PutResult, TxnResult } from "./results.js";
 import { Transaction } from "./transaction.js";
 import { checkPlan, checkPutTarget, planTxn, type TxnPlan } from "./txn-plan.js";
 import { areLong, hasLateRanges, lateTxn, rangesOf, TxnReading } from "./txn-reading.js";
+import { ValueGuess } from "./value-guess.js";
 
 interface MvccStoreDeps {
   readonly log: RevisionLog;
@@ -163,7 +164,7 @@ export class MvccStore {
     const view = { index, log, leased, counts, held, revision, compactedRevision, gaps, watches };
     let hold = held.hold(revision);
     try {
-      const plan = yield* this.whileHeld(hold, planTxn(view, request, false));
+      const plan = yield* this.whileHeld(hold, request, planTxn(view, request, false));
       checkPlan(this, plan);
       if (revision !== this.currentRevision || areLong(this, rangesOf(plan), revision)) {
         counts.ranges += plan.ops.length;
@@ -179,7 +180,7 @@ export class MvccStore {
         ),
       );
       const transaction = new Transaction(view);
-      const result = yield* this.whileHeld(hold, transaction.run(plan));
+      const result = yield* this.whileHeld(hold, request, transaction.run(plan));
       if (transaction.operations > 1) counts.transactions++;
       return hasLateRanges(result) ? new TxnReading(result) : result;
     } finally {
@@ -188,10 +189,16 @@ export class MvccStore {
   }
 
   /** Errors: Compacted, if a compaction has waited too long for the next step. */
-  private *whileHeld<Result>(hold: Hold, steps: Steps<Result>): Steps<Result> {
-    for (;;) {
+  private *whileHeld<Result>(hold: Hold, request: TxnRequest, steps: Steps<Result>): Steps<Result> {
+    for (let guess: ValueGuess | undefined; ; ) {
       const step = steps.next();
       if (step.done === true) return step.value;
+      // Otherwise each operation would wait for its own read.
+      if (guess === undefined && waitIn(step.value) !== undefined) {
+        guess = new ValueGuess(this);
+        guess.txn(request, true);
+        guess.fetch.whenOver(() => {});
+      }
       yield step.value;
       if (!this.held.isHeld(hold)) throw storeError("Compacted");
     }

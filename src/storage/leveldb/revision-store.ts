@@ -140,8 +140,8 @@ export class LevelRevisionStore implements RevisionStore {
     return new ValueFetch(this.fetches);
   }
 
-  fetchHistory(fromMain: Revision, bytes: number): Wait | undefined {
-    return this.pending.hasAllFrom(fromMain) ? undefined : this.fetches.ofHistory(fromMain, bytes);
+  fetchHistory(fromMain: Revision, bytes: number, fromSub = 0): Wait | undefined {
+    return this.pending.hasAllFrom(fromMain) ? undefined : this.fetches.ofHistory(fromMain, fromSub, bytes);
   }
 
   walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): void {

@@ -56,9 +56,9 @@ export class Fetches {
   }
 
   /** See `RevisionHistory.fetchHistory`. */
-  ofHistory(fromMain: Revision, bytes: number): Fetch | undefined {
+  ofHistory(fromMain: Revision, fromSub: number, bytes: number): Fetch | undefined {
     const { index } = this.blocks;
-    const first = Math.max(index.floor(fromMain, 0), 0);
+    const first = Math.max(index.floor(fromMain, fromSub), 0);
     let isMissing = false;
     // The walk may begin at the end of the first block. It ends at the first record of a later revision.
     for (
