@@ -228,10 +228,10 @@ export const limits = {
   /** Two values with at most this much between them are read in one call, which costs as much as copying 50 KB. */
   readGapBytesMax: 16 * kib,
   /**
-   * Reads of values in the thread pool at a time; bin/etcd adds as many threads. Each turn of the event loop collects at most so many,
-   * and with 4, a read took twice the CPU time.
+   * Reads of values that are under way at a time; bin/etcd adds as many threads. Each turn of the event loop collects at most so many,
+   * and with 24, a get takes a sixth more CPU time.
    */
-  readsAtOnceMax: 24,
+  readsAtOnceMax: 64,
   /** After so many of its pairs were read one by one and are still cached, a block is read as a whole. */
   cachedPairsOfBlockMax: 4,
 

@@ -13,6 +13,8 @@ const pairOverheadBytes = 256;
 export class BlockCache {
   /** Oldest first. */
   private readonly blocks = new Set<IndexedBlock>();
+  /** Stands before the oldest block. A new iterator would first pass the places of all that were removed: 30 µs in a full cache. */
+  private hand: Iterator<IndexedBlock, undefined> | undefined;
   private bytes = 0;
 
   constructor(readonly bytesMax: number) {}
@@ -56,6 +58,8 @@ export class BlockCache {
 
   /** Removes the blocks that were not read since the last call. */
   dropUnread(): void {
+    // At rest, it keeps each table that the set has outgrown.
+    this.hand = undefined;
     for (const indexed of this.blocks) {
       if (!indexed.wasRead) this.remove(indexed);
       indexed.wasRead = false;
@@ -64,7 +68,10 @@ export class BlockCache {
 
   /** Ends after at most two rounds, because the first one clears all flags. */
   private evictNext(): void {
-    for (const indexed of this.blocks) {
+    this.hand ??= this.blocks.values();
+    for (;;) {
+      const indexed = this.hand.next().value;
+      assert(indexed !== undefined, "a cache that holds bytes has a block");
       if (!indexed.wasRead) {
         this.remove(indexed);
         return;

@@ -1,5 +1,5 @@
 /** The files of large blocks in a directory: `<database>/blocks/<number>.blocks`. They are created with the first block. */
-import { close, constants, fdatasync, ftruncate, open, openSync, read, readSync, statSync } from "node:fs";
+import { close, constants, fdatasync, ftruncate, open, openSync, readSync, statSync } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -11,6 +11,7 @@ import { makeSubdirectory, syncDirectory } from "../directory.js";
 import { writeParts } from "../write-parts.js";
 import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
 import type { BlockAppend, BlockDisk, BlockFileSize } from "./block-disk.js";
+import { FileReads } from "./file-reads.js";
 
 const namePattern = /^([1-9][0-9]{0,9})\.blocks$/;
 const openFile = promisify(open);
@@ -38,6 +39,7 @@ export class BlockDirectory implements BlockDisk {
   private readonly opening = new Map<number, Promise<OpenFile>>();
   /** Files to be synced in `close`. */
   private readonly unsynced = new Set<number>();
+  private readonly reads = new FileReads();
   private closed = false;
 
   constructor(
@@ -87,12 +89,16 @@ export class BlockDirectory implements BlockDisk {
   /** StoreError Stopped after `close`. */
   async read(file: number, offset: number, target: Uint8Array): Promise<Uint8Array> {
     this.checkOpen();
-    const found = await this.use(file).catch(undefinedIfMissing);
+    const found = this.useOpen(file) ?? (await this.use(file).catch(undefinedIfMissing));
     if (found === undefined) return emptyBytes;
     let done = 0;
     try {
       for (let count = -1; done < target.length && count !== 0; done += count)
-        count = await readPart(found.descriptor, target, done, offset + done);
+        count = await this.reads.read(
+          found.descriptor,
+          offset + done,
+          done === 0 ? target : target.subarray(done),
+        );
     } finally {
       endUse(found);
     }
@@ -118,6 +124,7 @@ export class BlockDirectory implements BlockDisk {
       if (this.unsynced.size > 0) await syncDirectory(this.directory);
     } finally {
       for (const file of this.open.keys()) await this.closeFile(file);
+      await this.reads.close();
     }
   }
 
@@ -164,11 +171,8 @@ export class BlockDirectory implements BlockDisk {
       await Promise.allSettled([this.opening.get(file)]);
       this.checkOpen();
     }
-    const found = this.open.get(file);
-    if (found !== undefined) {
-      found.uses++;
-      return found;
-    }
+    const found = this.useOpen(file);
+    if (found !== undefined) return found;
     const opening = openFile(this.path(file), constants.O_RDWR | flags, 0o600)
       .then((descriptor) => {
         const opened = this.keep(file, descriptor);
@@ -178,6 +182,12 @@ export class BlockDirectory implements BlockDisk {
       .finally(() => this.opening.delete(file));
     this.opening.set(file, opening);
     return opening;
+  }
+
+  private useOpen(file: number): OpenFile | undefined {
+    const found = this.open.get(file);
+    if (found !== undefined) found.uses++;
+    return found;
   }
 
   /** Undefined if the file is missing. */
@@ -222,15 +232,6 @@ export class BlockDirectory implements BlockDisk {
 
 function endUse(file: OpenFile): void {
   if (--file.uses === 0) file.unused?.();
-}
-
-/** Reads into `target` from `at` on, and returns the number of bytes. */
-function readPart(descriptor: number, target: Uint8Array, at: number, offset: number): Promise<number> {
-  return new Promise((resolve, reject) =>
-    read(descriptor, target, at, target.length - at, offset, (error, count) =>
-      error === null ? resolve(count) : reject(error),
-    ),
-  );
 }
 
 function undefinedIfMissing(error: unknown): undefined {

@@ -16,6 +16,7 @@ import type { BlockFiles } from "./block-files.js";
 import type { IndexedBlock } from "./block-index.js";
 import { type BlockTable, cachedValue, isIntact, locationOf, pairToRead, valueIn } from "./block-table.js";
 import type { FilePart } from "./file-runs.js";
+import type { BlockLocation } from "./keys.js";
 import type { PairExtent } from "./pair-directory.js";
 
 interface Wanted extends RevisionId {
@@ -31,6 +32,13 @@ interface WantedPair extends FilePart {
   readonly extent: PairExtent;
 }
 
+/** Of a pair, or without `extent` of its block. */
+interface CacheRead {
+  readonly indexed: IndexedBlock;
+  readonly extent: PairExtent | undefined;
+  readonly served: readonly Wanted[];
+}
+
 interface Plan {
   readonly pairs: readonly WantedPair[];
   readonly whole: ReadonlyMap<IndexedBlock, Wanted[]>;
@@ -40,8 +48,8 @@ interface Plan {
 export class Fetches {
   /** Fetches that keep their values, and whether each was used since the last `dropUnused`. */
   readonly scans = new Map<ValueFetch, boolean>();
-  /** Reads into the cache that are under way, by block and by the position of the pair; −1 for the whole block. */
-  private readonly reading = new Map<string, Promise<void>>();
+  /** Reads into the cache that are under way: of a whole block, or of the pair at a place in the files. */
+  private readonly reading = new Map<IndexedBlock | number, Promise<void>>();
 
   constructor(
     readonly blocks: BlockTable,
@@ -87,7 +95,7 @@ export class Fetches {
 
   /** Reads a pair into the cache, or without `extent` the block. Joins a read of the same that is under way. */
   cache(indexed: IndexedBlock, extent: PairExtent | undefined): Promise<void> {
-    const name = `${indexed.main}.${indexed.sub} ${indexed.checksum} ${indexed.location?.file} ${extent?.position ?? -1}`;
+    const name = extent === undefined ? indexed : placeOf(locationOf(indexed, extent));
     let reading = this.reading.get(name);
     if (reading === undefined) {
       reading = this.readToCache(indexed, extent).finally(() => this.reading.delete(name));
@@ -112,6 +120,11 @@ export class Fetches {
   }
 }
 
+/** The same only for files whose numbers are millions apart. A fetch that joins the wrong read costs time, and changes no result. */
+function placeOf({ file, offset }: BlockLocation): number {
+  return offset * 2 ** 21 + (file % 2 ** 21);
+}
+
 /** A flush or a compaction may replace a block while it is read. Then the new one is read. */
 const attemptsMax = 3;
 
@@ -119,7 +132,7 @@ export class ValueFetch implements Fetch {
   bytes = 0;
   private wanted: Wanted[] = [];
   /** The blocks that `bytes` counts as a whole. */
-  private readonly counted = new Set<IndexedBlock>();
+  private counted: Set<IndexedBlock> | undefined;
   private state: "open" | "reading" | "over" = "open";
   private isScan = false;
   private isReleased = false;
@@ -206,6 +219,7 @@ export class ValueFetch implements Fetch {
   }
 
   private count(indexed: IndexedBlock): void {
+    this.counted ??= new Set();
     if (!this.counted.has(indexed)) this.bytes += indexed.sizeBytes;
     this.counted.add(indexed);
   }
@@ -234,17 +248,30 @@ export class ValueFetch implements Fetch {
     const { shared } = this;
     let { wanted } = this;
     for (let attempt = 0; attempt < attemptsMax && wanted.length > 0; attempt++) {
-      const { pairs, whole } = this.plan(wanted, this.isScan && this.fitsInCache ? 0 : 1 / 2);
-      const reads = [
-        ...pairs.map(({ indexed, extent, wanted: one }) => ({ indexed, extent, served: [one] })),
-        ...[...whole].map(([indexed, served]) => ({ indexed, extent: undefined, served })),
-      ];
+      const reads = this.readsOf(wanted);
       await shared.files.reads.run(reads, { isUrgent: !this.isScan }, ({ indexed, extent }) => {
         const isCached = indexed.cached !== undefined || indexed.cachedPairs?.has(extent?.position ?? -1);
         return isCached === true || this.isReleased ? undefined : shared.cache(indexed, extent);
       });
-      wanted = reads.flatMap(({ indexed, served }) => (shared.blocks.index.has(indexed) ? [] : served));
+      wanted = [];
+      for (const { indexed, served } of reads) if (!shared.blocks.index.has(indexed)) wanted.push(...served);
     }
+  }
+
+  private readsOf(wanted: readonly Wanted[]): readonly CacheRead[] {
+    // Most fetches are for one value, and a plan would cost as much as its read.
+    if (wanted.length === 1 && !this.isScan) {
+      const { main, sub, needsBlock } = wanted[0]!;
+      const indexed = this.shared.blocks.index.holderOf(main, sub);
+      const extent = indexed === undefined || needsBlock ? undefined : pairToRead(indexed, main, sub);
+      if (extent !== undefined && 2 * extent.sizeBytes < indexed!.sizeBytes)
+        return [{ indexed: indexed!, extent, served: wanted }];
+    }
+    const { pairs, whole } = this.plan(wanted, this.isScan && this.fitsInCache ? 0 : 1 / 2);
+    return [
+      ...pairs.map(({ indexed, extent, wanted: one }) => ({ indexed, extent, served: [one] })),
+      ...[...whole].map(([indexed, served]) => ({ indexed, extent: undefined, served })),
+    ];
   }
 
   private async readForScan(): Promise<void> {
