@@ -9,7 +9,7 @@ import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { RevisionAlive } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
 import type { BlockIndex, IndexedBlock } from "./block-index.js";
-import { headsPart } from "./durable-content.js";
+import { pairCount } from "./pair-directory.js";
 
 export interface CompactionStep {
   readonly from: RevisionId;
@@ -17,7 +17,7 @@ export interface CompactionStep {
   readonly alive: RevisionAlive;
   /** See `RevisionStore.compact`. */
   readonly skipped: ((run: LiveRun) => void) | undefined;
-  /** The slice ends when it has about so many bytes of blocks to copy. */
+  /** The slice ends when it has about so many bytes of blocks to copy, or has read so many to decide. */
   readonly copyBytesMax: number;
   /** See RevisionStoreDeps. */
   readonly yieldTurn: () => Promise<unknown>;
@@ -29,11 +29,11 @@ export interface Run {
   readonly blocks: { readonly heads: Block; readonly living: readonly number[] }[];
 }
 
-/** About the size of the heads of a block with one pair. */
-const loneHeadBytes = 256;
+/** About the size of the head of a pair. */
+const pairHeadBytes = 256;
 /** A pass over LevelDB ends before so many blocks that are skipped. To begin another one costs as much as their keys. */
 const gapBlocksMax = 32;
-/** Flushes wait for a slice, so it ends after so many blocks even if all are skipped: about 10 ms. */
+/** Flushes wait for a slice, so it ends after so many blocks even if all are skipped. */
 const sliceBlocksMax = 4_096;
 
 export class SlicePlan {
@@ -67,7 +67,7 @@ export class SlicePlan {
   get isFull(): boolean {
     return (
       this.hasEnoughToCopy ||
-      this.headBytes >= limits.blockReadBytesMax ||
+      this.headBytes >= this.step.copyBytesMax ||
       this.at - this.first >= sliceBlocksMax
     );
   }
@@ -85,7 +85,7 @@ export class SlicePlan {
   /** The end of the next blocks whose heads are read in one pass. The next block is not skipped. */
   groupEnd(): number {
     let end = this.at;
-    let bytes = this.headBytes;
+    let bytes = 0;
     for (let at = end; !this.isEnd(at) && at - end < gapBlocksMax && bytes < limits.blockReadBytesMax; at++) {
       if (this.isSkipped(at)) continue;
       bytes += headBytesOf(this.index.at(at));
@@ -140,7 +140,5 @@ export class SlicePlan {
 
 /** About what is read to decide on a block. */
 function headBytesOf({ sizeBytes, location, directory }: IndexedBlock): number {
-  if (location === undefined || directory === undefined) return sizeBytes;
-  // Larger blocks have one pair.
-  return sizeBytes > limits.blockBytesMax ? loneHeadBytes : sizeBytes * headsPart;
+  return location === undefined || directory === undefined ? sizeBytes : pairCount(directory) * pairHeadBytes;
 }

@@ -46,7 +46,7 @@ interface PreparedChange {
 }
 
 /** Heads take at most this part of the blocks in files: limits.headPairBytesMin. */
-export const headsPart = 1 / 16;
+const headsPart = 1 / 16;
 /** The size on disk is measured again after this many bytes were written. */
 const remeasureBytes = (): number => 2 * memoryShares.storeWriteBufferBytes;
 

@@ -43,9 +43,13 @@ export function pairDirectoryOf(heads: Block, blockBytes: number): PairDirectory
     : undefined;
 }
 
+export function pairCount(directory: PairDirectory): number {
+  return directory.length / entryBytes;
+}
+
 /** `distance`: from the first main revision of the block. Undefined if the block does not have the revision. */
 export function findPair(directory: PairDirectory, distance: Revision, sub: number): PairExtent | undefined {
-  const count = directory.length / entryBytes;
+  const count = pairCount(directory);
   let low = 0;
   let high = count - 1;
   while (low <= high) {

@@ -233,6 +233,16 @@ describe("a compaction", () => {
     expect((await storedRecords(await openOn(ordered))).length).toBe(250);
   });
 
+  it("syncs once for a few dead revisions that are spread over many blocks", async () => {
+    const ordered = new MemoryOrderedStore();
+    const store = await openOn(ordered);
+    await fill(store, 2, 2_001, 10_000);
+    let batches = 0;
+    ordered.beforeBatch = () => void batches++;
+    await store.compact(2_001, ({ main }) => main % 200 > 0);
+    expect(batches).toBe(1);
+  });
+
   it("writes nothing if no revision is dead", async () => {
     const ordered = new MemoryOrderedStore();
     const store = await openOn(ordered);
