@@ -35,7 +35,7 @@ export function* fetchValues(
   return next;
 }
 
-/** The live watches that get the pair before each write (watch/watch-index.ts). */
+/** The watches that get the pair before each write (watch/watch-index.ts). */
 export interface PreviousWatches {
   /** False if there is no such watch. */
   readonly wantAny: boolean;

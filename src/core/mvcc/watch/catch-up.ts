@@ -59,7 +59,7 @@ interface SliceFetches {
 const fetchesOfSliceMax = 8;
 
 export class CatchUp {
-  private readonly index = new WatchIndex();
+  readonly index = new WatchIndex();
   private readonly watches = new Set<Watch>();
   private readonly postponed = new Map<Watch, Delivery>();
   private sweep: Revision = 0;

@@ -2,6 +2,7 @@
 
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
+import { memoryShares } from "../../../base/memory-shares.js";
 import type { Wait } from "../../../base/steps.js";
 import type { Fetch, RevisionHistory, RevisionId, RevisionRecord } from "../contract.js";
 import { storedKey } from "../key-value.js";
@@ -72,13 +73,23 @@ export function readSlice(
   return { batches: [...events.batches(), ...long], to: long.length > 0 ? from : to };
 }
 
-/** Fetches a part of what `readSlice` needs and is not in memory. Undefined if nothing is missing. */
-export function fetchSlice(
+/**
+ * Fetches a part of what `readSlice` needs and is not in memory, and with it what the next slices need. A wait for each slice would make
+ * watches slower than the writes. Undefined if nothing is missing.
+ */
+export function fetchSlice(source: WatchSource, index: WatchIndex, from: Revision): Wait | undefined {
+  const missing = missingIn(source, index, from, limits.watchSliceBytes);
+  const aheadBytes = Math.max(memoryShares.fetchBytesMax / 2, limits.watchSliceBytes);
+  return missing && missingIn(source, index, from, aheadBytes);
+}
+
+function missingIn(
   { store, history }: WatchSource,
   index: WatchIndex,
   from: Revision,
+  bytesMax: number,
 ): Wait | undefined {
-  const revisions = history.fetchHistory(from, limits.watchSliceBytes);
+  const revisions = history.fetchHistory(from, bytesMax);
   if (revisions !== undefined || !index.wantAny) return revisions;
   const { log } = store;
   let fetch: Fetch | undefined;
@@ -86,7 +97,7 @@ export function fetchSlice(
   let records = 0;
   let bytes = 0;
   history.walk(from, ({ main, keyValue }) => {
-    const isFull = records >= limits.sliceKeysMax || bytes >= limits.watchSliceBytes;
+    const isFull = records >= limits.sliceKeysMax || bytes >= bytesMax;
     if (main > store.revision || (main !== last && isFull)) return false;
     last = main;
     records++;

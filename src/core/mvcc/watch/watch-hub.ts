@@ -22,6 +22,7 @@ import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
 import { keyAlone } from "../../../base/key-interval.js";
 import { limits } from "../../../base/limits.js";
+import type { PreviousWatches } from "../fetch-values.js";
 import type { MvccStore } from "../store.js";
 import { CatchUp } from "./catch-up.js";
 import type { EventBatch } from "./event-batch.js";
@@ -196,7 +197,7 @@ export class WatchHub implements StreamHub {
    */
   private adopt(store: MvccStore): void {
     this.store = store;
-    store.watches = this.live;
+    store.watches = eitherOf(this.live, this.behind.index);
     this.behind.forgetEvents();
     for (const stream of this.streams) {
       for (const watch of stream.watches.values()) {
@@ -280,6 +281,16 @@ export class WatchHub implements StreamHub {
     for (const stream of this.awaitingProgress)
       if (stream.tryProgress()) this.awaitingProgress.delete(stream);
   }
+}
+
+/** A watch that catches up counts too. Otherwise new writes would need their own fetch during each fetch, and it would never be live. */
+function eitherOf(live: PreviousWatches, behind: PreviousWatches): PreviousWatches {
+  return {
+    get wantAny() {
+      return live.wantAny || behind.wantAny;
+    },
+    wantsPrevious: (key) => live.wantsPrevious(key) || behind.wantsPrevious(key),
+  };
 }
 
 /** Most watches that clients resume after a restart have missed nothing. Each would otherwise wait for a sweep through the history. */
