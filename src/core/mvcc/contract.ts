@@ -42,15 +42,14 @@ export interface RevisionLog {
   /**
    * Appends the next revision. `read` finds it at once. It becomes durable later; until then the Raft log has
    * it. The value is copied, unless it lies in the memory that `allocate` has just returned.
+   *
+   * `origin`: the revision whose value a put keeps. A request of a few bytes can write any amount of these, so a log that is full keeps the
+   * origin instead of the bytes.
    */
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void;
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: RevisionId): void;
+  /** The same for the tombstone of a key (latin1). It is encoded later, so that the writes after a large delete need not wait for that. */
+  appendTombstone(main: Revision, sub: number, key: string): void;
 }
-
-/**
- * Where the bytes of a revision come from, if not from its request: the key (latin1) of a tombstone, or the revision whose value a put
- * keeps. A request of a few bytes can write any amount of these, so a log that is full keeps the origin instead of the bytes.
- */
-export type ValueOrigin = string | RevisionId;
 
 /**
  * Brings values into memory without blocking. Add revisions, wait, and then `read` finds them in the cache. A fetch never fails: `read`

@@ -57,6 +57,11 @@ export class KeyIndex {
     return this.tree.leaf.revisionAt(this.tree.slot, atMain);
   }
 
+  /** True if `key` exists now. Fast for keys that are asked for in ascending order. */
+  has(key: string): boolean {
+    return this.tree.seekNear(key) && this.tree.leaf.isLive(this.tree.slot);
+  }
+
   /** True if `key` was not written after the revision. Fast for keys that are asked for in ascending order. */
   isNewest(key: string, main: Revision, sub: number): boolean {
     const { tree } = this;

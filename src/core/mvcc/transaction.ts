@@ -9,13 +9,13 @@
  */
 
 import type { Revision } from "../../base/brand.js";
-import { bytesToLatin1, emptyBytes, latin1ToBytes, partsBytes } from "../../base/bytes.js";
+import { bytesToLatin1, emptyBytes, partsBytes } from "../../base/bytes.js";
 import { intervalOf } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import type { Fetch } from "./contract.js";
 import { fetchOne, missingForPut } from "./fetch-values.js";
-import { encodeKeyValue, encodeTombstone, storedLease, storedValue } from "./key-value.js";
+import { encodeKeyValue, storedLease, storedValue } from "./key-value.js";
 import { readInSteps } from "./range-cursor.js";
 import type { RangeResult } from "./range-result.js";
 import {
@@ -144,7 +144,7 @@ export class Transaction {
         yield* this.fetchDeleted(keys.slice(at, at + limits.sliceKeysMax), false);
       this.operations++;
       counts.deletes++;
-      if (index.get(key, this.revision) !== undefined) this.delete(key);
+      if (index.has(key)) this.delete(key);
       if (this.isStepOver(1)) yield;
     }
   }
@@ -241,7 +241,7 @@ export class Transaction {
     const main = this.baseRevision + 1;
     const sub = this.writes++;
     index.tombstone(key, main, sub);
-    log.append(main, sub, true, encodeTombstone(latin1ToBytes(key)), key);
+    log.appendTombstone(main, sub, key);
     leased.move(key, 0n);
   }
 }

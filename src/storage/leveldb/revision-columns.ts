@@ -67,7 +67,7 @@ export class RevisionColumns {
     end: number,
   ): void {
     assert(sub >= 0 && sub <= subMax && Number.isSafeInteger(main), "main and sub revision are in range");
-    if (this.buffers.at(-1)?.memory !== memory) this.buffers.push({ first: this.count, memory });
+    if (this.lastMemory !== memory) this.buffers.push({ first: this.count, memory });
     if (this.count === this.mains.length) this.resize(2 * this.count);
     const at = this.count++;
     this.mains[at] = main;
@@ -120,6 +120,10 @@ export class RevisionColumns {
     const memory = this.memoryAt(position);
     const start = this.starts[position]!;
     return memory.encode?.(start) ?? copyPooledBytes(memory.bytes.subarray(start, this.ends[position]!));
+  }
+
+  get lastMemory(): ValueMemory | undefined {
+    return this.buffers.at(-1)?.memory;
   }
 
   memoryAt(position: number): ValueMemory {

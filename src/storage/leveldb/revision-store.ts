@@ -19,15 +19,10 @@ import type { Index, Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { memoryShares } from "../../base/memory-shares.js";
+import { waitOver } from "../../base/next-turn.js";
 import type { Wait } from "../../base/steps.js";
 import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
-import type {
-  Fetch,
-  RevisionId,
-  RevisionRecord,
-  RevisionSlice,
-  ValueOrigin,
-} from "../../core/mvcc/contract.js";
+import type { Fetch, RevisionId, RevisionRecord, RevisionSlice } from "../../core/mvcc/contract.js";
 import type {
   AppliedPosition,
   BlockTaker,
@@ -43,6 +38,7 @@ import { type Block, blockHeaderBytes } from "./block-codec.js";
 import { packBlocks, trailingBlocksToJoin } from "./block-packer.js";
 import type { BlockSplice } from "./block-table.js";
 import { ContentView } from "./content-view.js";
+import { originsOfBlock } from "./deferred-values.js";
 import { DurableContent } from "./durable-content.js";
 import type { StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
@@ -164,12 +160,21 @@ export class LevelRevisionStore implements RevisionStore {
     return this.pending.allocate(sizeBytes);
   }
 
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void {
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: RevisionId): void {
+    this.advanceTo(main, sub);
+    this.pending.append(main, sub, tombstone, keyValue, origin);
+  }
+
+  appendTombstone(main: Revision, sub: number, key: string): void {
+    this.advanceTo(main, sub);
+    this.pending.appendTombstone(main, sub, key);
+  }
+
+  private advanceTo(main: Revision, sub: number): void {
     const ascends = main > this.newestMain || (main === this.newestMain && sub > this.newestSub);
     assert(ascends, "revisions are appended in ascending order");
     this.newestMain = main;
     this.newestSub = sub;
-    this.pending.append(main, sub, tombstone, keyValue, origin);
   }
 
   getState(key: string): Uint8Array | undefined {
@@ -305,7 +310,7 @@ export class LevelRevisionStore implements RevisionStore {
    * memory, most blocks go to their files at once, and into `written`.
    */
   private async spliceOf(
-    { recordCount, recordBytes }: PendingBatch,
+    { recordCount, recordBytes, hasDeferredPuts }: PendingBatch,
     written: StoredBlockKey[],
   ): Promise<BlockSplice[]> {
     if (recordCount === 0) return [];
@@ -328,7 +333,10 @@ export class LevelRevisionStore implements RevisionStore {
     const blocks: Block[] = [];
     const isTooLarge = recordBytes > memoryShares.pendingRevisionBytesMax;
     let bytes = 0;
+    let packed = 0;
+    if (hasDeferredPuts) await this.fetchAll(originsOfBlock(revisions, packed));
     for (const block of packBlocks(revisions)) {
+      packed += block.count;
       blocks.push(block);
       bytes += block.sizeBytes;
       if (isTooLarge && bytes >= memoryShares.storeBatchBytesMax) {
@@ -336,8 +344,15 @@ export class LevelRevisionStore implements RevisionStore {
         bytes = 0;
       }
       await this.deps.yieldTurn();
+      if (hasDeferredPuts) await this.fetchAll(originsOfBlock(revisions, packed));
     }
     await sleepAt("afterWritebackBuf");
     return [{ from, to: index.length, blocks }];
+  }
+
+  private fetchAll(revisions: readonly RevisionId[]): Promise<void> {
+    const fetch = this.fetch();
+    for (const { main, sub } of revisions) fetch.add(main, sub);
+    return waitOver(fetch);
   }
 }

@@ -3,9 +3,12 @@ import { afterEach, expect, test } from "vitest";
 import { concatBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { waitOver } from "../../../src/base/next-turn.js";
 import { waitIn } from "../../../src/base/steps.js";
+import { fetchOne } from "../../../src/core/mvcc/fetch-values.js";
+import { storedValue } from "../../../src/core/mvcc/key-value.js";
 import { CompareResult, CompareTarget, type RequestOp } from "../../../src/core/mvcc/requests.js";
 import { ValueGuess } from "../../../src/core/mvcc/value-guess.js";
 import { LongEvents } from "../../../src/core/mvcc/watch/long-events.js";
+import { WatchHub } from "../../../src/core/mvcc/watch/watch-hub.js";
 import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
 import { WatchResponse } from "../../../src/gen/etcdserver.js";
 import { openOn } from "../../storage/leveldb/fixture.js";
@@ -13,6 +16,7 @@ import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { del, MemoryLeases, put, range, txn } from "./fakes.js";
 import { StoreAtOnce } from "./store-at-once.js";
+import { FakeClient, type WatchBench } from "./watch/fixture.js";
 
 afterEach(restoreLimits);
 
@@ -70,4 +74,45 @@ test("a compare-and-swap that will fail has the value of its other branch fetche
   };
   expect(bytesIfAt(7)).toBe(0);
   expect(bytesIfAt(6)).toBeGreaterThan(0);
+});
+
+test("a flush waits for the values that its deferred puts keep", async () => {
+  const { store, log } = await coldStore();
+  changeLimits({ pendingRevisionBytesMax: 0 });
+  for (const key of keys) {
+    const steps = store.putAfterFetch(put(key, "", { ignoreValue: true }));
+    if (steps === undefined) store.put(put(key, "", { ignoreValue: true }));
+    else for (const step of steps) if (waitIn(step) !== undefined) await waitOver(waitIn(step)!);
+  }
+  log.dropUnread();
+  log.dropUnread();
+  log.seal({ index: 2, term: 1 });
+  await log.flush();
+  await waitOver(fetchOne(log, { main: store.revision, sub: 0 }));
+  expect(`${Buffer.from(storedValue(log.read(store.revision, 0)))}`).toBe(keys.at(-1)!.repeat(20));
+});
+
+test("a watch that catches up waits once for several slices, and writes fetch for it meanwhile", async () => {
+  const { store, log } = await coldStore((filled) => {
+    for (const key of keys.slice(1)) filled.put(put(key, key.repeat(20)));
+  });
+  let wake = () => {};
+  const source = () => ({ store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY });
+  const hub = new WatchHub({ source, wake: () => wake() });
+  const client = new FakeClient({ hub, store } as WatchBench);
+  const id = client.create("key", { rangeEnd: "kez", startRevision: 42, options: WatchOption.PrevKv });
+  expect(store.putAfterFetch(put(keys[0]!, ""))).toBeDefined();
+  let waits = 0;
+  for (let steps = 0; hub.laggingCount > 0 && steps < keys.length; steps++) {
+    const answers = client.received.length;
+    const woken = new Promise<void>((resolve) => {
+      wake = resolve;
+    });
+    hub.catchUp();
+    if (client.received.length > answers) continue;
+    waits++;
+    await woken;
+  }
+  expect(client.eventsOf(id)).toHaveLength(keys.length - 1);
+  expect(waits).toBeLessThan(client.eventBytes.length / 2);
 });
