@@ -54,7 +54,7 @@ export function divideMemory(containerBytes: number) {
     /** What one fetch reads from disk (storage/leveldb/value-fetch.ts). A long range has two of them under way. */
     fetchBytesMax: share(1 / 256, 2),
     /** Blocks that a compaction copies in one batch. Each batch syncs the disk twice, and the log's next sync may wait for it. */
-    compactionCopyBytesMax: share(1 / 128, 4),
+    compactionCopyBytesMax: share(1 / 128, 8),
     /** Blocks that are moved out of sparse files with each heartbeat of 100 ms: up to 20 MB/s, which frees at least as much. */
     reclaimStepBytes: share(1 / 256, 2),
     /** Revisions that the key index sorts in one run at start, while the block cache is still empty. */

@@ -122,8 +122,8 @@ async function repack(
   const { buffer, blockAt } = await blocks.loadAll(unread);
   let bytes = 0;
   const isTurnOver = ({ sizeBytes }: Block): boolean => {
-    bytes = (bytes >= limits.blockReadBytesMax ? 0 : bytes) + sizeBytes;
-    return bytes >= limits.blockReadBytesMax;
+    bytes = (bytes >= limits.sliceBytesMax ? 0 : bytes) + sizeBytes;
+    return bytes >= limits.sliceBytesMax;
   };
   const splices: BlockSplice[] = [];
   for (const { from, blocks: replaced } of runs) {

@@ -32,10 +32,16 @@ interface RewrittenStore {
   readonly turns: WriteTurns;
 }
 
+interface SparseFile {
+  readonly file: number;
+  /** No block before this is left in it. To search the whole index for each step would take 10 ms at 15 GB. */
+  from: CompactionCursor;
+}
+
 export class StoreRewriter {
   private compacting = false;
   /** The files that the last compaction has left to be emptied, the next one last. */
-  private sparse: number[] = [];
+  private sparse: SparseFile[] = [];
 
   constructor(
     private readonly store: RewrittenStore,
@@ -111,12 +117,13 @@ export class StoreRewriter {
   /** Moves the next memoryShares.reclaimStepBytes out of a sparse file. A start forgets these files, and the next compaction finds them again. */
   async reclaimSome(): Promise<void> {
     const { content, turns } = this.store;
-    const file = this.sparse.at(-1);
-    if (file === undefined || this.compacting) return;
+    const sparse = this.sparse.at(-1);
+    if (sparse === undefined || this.compacting) return;
     if (!this.deps.headroom.fits(memoryShares.reclaimStepBytes, "kept")) return;
-    const step = { from: { main: 0, sub: 0 }, file, bytesMax: memoryShares.reclaimStepBytes };
+    const step = { ...sparse, bytesMax: memoryShares.reclaimStepBytes };
     const next = await turns.write(async () => this.writeSlice(await moveSlice(content, step)));
-    if (next === undefined && this.sparse.at(-1) === file) this.sparse.pop();
+    if (next !== undefined) sparse.from = next;
+    else if (this.sparse.at(-1) === sparse) this.sparse.pop();
   }
 
   /** Rewrites blocks in slices, one in each turn, until `sliceFrom` returns the last one. Calls `between` after each. */
@@ -157,11 +164,11 @@ export class StoreRewriter {
     const sparse = content.files.closeSparse(livePart);
     await turns.run(() => content.files.removeUnused());
     const inLevel = { file: undefined, liveBytes: largeBytesInLevel(content.blocks.index) };
-    const left: number[] = [];
+    const left: SparseFile[] = [];
     for (const { file, liveBytes } of [...sparse, inLevel]) {
       if (liveBytes === 0) continue;
       if (file !== undefined && isEnough()) {
-        left.push(file);
+        left.push({ file, from: { main: 0, sub: 0 } });
         continue;
       }
       await this.deps.headroom.measure();
