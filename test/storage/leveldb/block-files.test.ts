@@ -168,7 +168,7 @@ describe("a file of blocks", () => {
   });
 
   it("is emptied during a compaction on a nearly full disk, which would otherwise take more space than it frees", async () => {
-    changeLimits({ blockFileBytesMin: 200_000 });
+    changeLimits({ blockFileBytesMin: 200_000, compactionCopyBytesMax: 2 * limits.blockReadBytesMax });
     const mostExtra = async (isTight: boolean) => {
       const ordered = new MemoryOrderedStore();
       const store = await LevelRevisionStore.open(options, {
