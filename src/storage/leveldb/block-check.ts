@@ -7,6 +7,7 @@
 
 import { equalBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { DiskHeadroom } from "../../core/ports/disk-headroom.js";
@@ -50,7 +51,10 @@ export class BlockCheck {
       // A start has read the others.
       if (key.location === undefined) continue;
       bytes += key.sizeBytes;
-      const heads = await this.missingHeads(await this.read(key), key);
+      // With new memory for each block, V8 would mark the whole heap every few seconds.
+      const memory = reusedMemory.take(key.sizeBytes);
+      const heads = await this.missingHeads(await this.read(key, memory), key);
+      reusedMemory.giveBack(memory);
       if (heads === undefined) continue;
       missing.push([key, heads]);
       missingBytes += heads.length;
@@ -69,11 +73,11 @@ export class BlockCheck {
     return found?.main === main && found.sub === sub ? floor : floor + 1;
   }
 
-  private async read(key: StoredBlockKey): Promise<Block> {
+  private async read(key: StoredBlockKey, memory: Uint8Array): Promise<Block> {
     const { blocks, files } = this.store.content;
     const release = files.hold();
     try {
-      return await blocks.loadFromDisk(key);
+      return await blocks.loadFromDisk(key, memory);
     } finally {
       await release();
     }

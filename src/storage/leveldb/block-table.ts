@@ -126,13 +126,13 @@ export class BlockTable {
     return { buffer, blockAt };
   }
 
-  /** Reads a block even if it is cached. */
-  async loadFromDisk(key: StoredBlockKey): Promise<Block> {
+  /** Reads a block even if it is cached. One in a file goes into `memory`, if that is given. */
+  async loadFromDisk(key: StoredBlockKey, memory?: Uint8Array): Promise<Block> {
     const { location, sizeBytes } = key;
     const reading =
       location === undefined
         ? this.ordered.get(encodeBlockKey(key))
-        : this.files.read(location, allocateBytes(sizeBytes));
+        : this.files.read(location, memory?.subarray(0, sizeBytes) ?? allocateBytes(sizeBytes));
     return this.verified(await reading, key);
   }
 
