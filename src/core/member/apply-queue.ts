@@ -52,6 +52,8 @@ export class ApplyQueue {
   private keysTouchedMax = 0;
   private isPaused = false;
   private readonly ahead: FetchAhead;
+  /** What the next entry waited for at the last tick, and for how many ticks it had. */
+  private waited: { readonly wait: Wait | undefined; ticks: number } = { wait: undefined, ticks: 0 };
 
   /** Index of the last entry that reads can see. */
   appliedIndex: Index;
@@ -87,6 +89,21 @@ export class ApplyQueue {
     const { committed, decided } = this.deps.raft.state.log;
     const next = this.appliedIndex + 1;
     return this.isEmpty && committed < next && decided >= next && !this.isPrepared(next) && this.mayStep;
+  }
+
+  /**
+   * True while one fetch has taken an election timeout. A leader then holds no entry back: all writes would wait for its disk, and no member
+   * would be ahead to show that it lags.
+   */
+  get isStalled(): boolean {
+    const { wait, ticks } = this.waited;
+    return ticks >= this.deps.raft.state.config.electionTicks && wait === this.waitsFor;
+  }
+
+  tick(): void {
+    const wait = this.waitsFor;
+    if (wait !== this.waited.wait) this.waited = { wait, ticks: 0 };
+    if (wait !== undefined) this.waited.ticks++;
   }
 
   isPrepared(index: Index): boolean {
