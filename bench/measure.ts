@@ -107,21 +107,14 @@ export interface LoadFigures {
   readonly written: number | undefined;
 }
 
-/** `started`: as for `runLoad`. */
-export async function measureLoad(
-  bench: Bench,
-  cluster: BenchCluster,
-  load: Load,
-  started?: (stop: () => void) => void,
-): Promise<LoadFigures> {
+export async function measureLoad(bench: Bench, cluster: BenchCluster, load: Load): Promise<LoadFigures> {
   let before = { cpu: cluster.cpuSeconds, written: cluster.writtenBytes };
   const summary: LoadSummary = await runLoad(
     bench.generator,
     cluster.endpoints,
     { ...load, tls: cluster.tls },
-    (stop) => {
+    () => {
       before = { cpu: cluster.cpuSeconds, written: cluster.writtenBytes };
-      started?.(stop);
     },
   );
   await delay(settleMs);

@@ -1,16 +1,15 @@
 /** Long streams of bytes in chunks. */
 import { createHash } from "node:crypto";
-import { concatBytes, emptyBytes } from "../base/bytes.js";
-import { reusedMemory } from "../base/reused-memory.js";
+import { allocateBytes, concatBytes, emptyBytes } from "../base/bytes.js";
 
-/** Cuts bytes into chunks of one size. The receiver may keep a chunk, so each has its own memory, which it may give back to the pool. */
+/** Cuts bytes into chunks of one size. The receiver may keep a chunk, so each has its own memory. */
 export class Chunks {
   private readonly full: Uint8Array[] = [];
   private chunk: Uint8Array;
   private used = 0;
 
   constructor(private readonly chunkBytes: number) {
-    this.chunk = this.newChunk();
+    this.chunk = allocateBytes(chunkBytes);
   }
 
   add(bytes: Uint8Array): void {
@@ -21,7 +20,7 @@ export class Chunks {
       from += count;
       if (this.used < this.chunkBytes) continue;
       this.full.push(this.chunk);
-      this.chunk = this.newChunk();
+      this.chunk = allocateBytes(this.chunkBytes);
       this.used = 0;
     }
   }
@@ -32,10 +31,6 @@ export class Chunks {
 
   takeAll(): readonly Uint8Array[] {
     return this.used > 0 ? [...this.takeFull(), this.chunk.subarray(0, this.used)] : this.takeFull();
-  }
-
-  private newChunk(): Uint8Array {
-    return reusedMemory.take(this.chunkBytes).subarray(0, this.chunkBytes);
   }
 }
 

@@ -27,7 +27,7 @@ beforeAll(async () => {
     openRange: () => {
       throw damage;
     },
-    rangeOrWait: () => {
+    range: () => {
       throw damage;
     },
   };

@@ -13,7 +13,7 @@ import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { KeyBranch, type Node } from "./key-branch.js";
-import { type Dropped, KeyLeaf, leafKeysMax } from "./key-leaf.js";
+import { KeyLeaf, leafKeysMax } from "./key-leaf.js";
 
 const childrenMax = 64;
 
@@ -152,12 +152,11 @@ export class KeyTree {
   pruneLeaf(
     from: string,
     compacted: Revision,
-    dropped: Dropped,
   ): { readonly next: string | undefined; readonly examined: number } {
     this.seek(from);
     const { leaf } = this;
     const examined = leaf.size;
-    leaf.prune(compacted, dropped);
+    leaf.prune(compacted);
     const next = leaf.next?.keys[0];
     if (leaf.size === 0) this.removeLeaf();
     else if (leaf.size < examined) this.joinRight();

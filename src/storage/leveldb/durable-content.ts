@@ -10,14 +10,21 @@ import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
 import { BlockFiles } from "./block-files.js";
 import { headsOf } from "./block-heads.js";
-import { type BlockSplice, BlockTable, type PlacedBlock } from "./block-table.js";
-import { encodeBlockKey, encodeStateKey, encodeStoredKey, markKey, type StoredBlockKey } from "./keys.js";
+import { type BlockSplice, BlockTable } from "./block-table.js";
+import {
+  type BlockLocation,
+  encodeBlockKey,
+  encodeStateKey,
+  encodeStoredKey,
+  markKey,
+  type StoredBlockKey,
+} from "./keys.js";
 import { loadContent } from "./load-content.js";
 import { encodeMark, type StoreMark } from "./mark.js";
 import type { KeyRange, OrderedStore, OrderedView, StoreEntry, StoreOperation } from "./ordered-store.js";
 import type { StateChanges } from "./pending-units.js";
 import { encodeState, StateTable } from "./state-table.js";
-import { type Pass, storedEntries } from "./stored-entries.js";
+import { type NeedsBlock, storedEntries } from "./stored-entries.js";
 
 /** The content of one atomic batch. */
 export interface ContentChange {
@@ -32,7 +39,7 @@ export interface ContentChange {
 /** The content at one moment. The files of its blocks stay until it is closed. */
 export interface HeldView {
   /** As `storedEntries`. */
-  entries(range: KeyRange, pass: Pass): AsyncIterable<readonly StoreEntry[]>;
+  entries(range: KeyRange, needs: NeedsBlock): AsyncIterable<readonly StoreEntry[]>;
   /** May be called twice. */
   close(): Promise<void>;
 }
@@ -46,7 +53,7 @@ interface PreparedChange {
 }
 
 /** Heads take at most this part of the blocks in files: limits.headPairBytesMin. */
-const headsPart = 1 / 16;
+export const headsPart = 1 / 16;
 /** The size on disk is measured again after this many bytes were written. */
 const remeasureBytes = (): number => 2 * memoryShares.storeWriteBufferBytes;
 
@@ -106,7 +113,7 @@ export class DurableContent {
     const view: OrderedView = ordered.view();
     const release = files.hold();
     return {
-      entries: (range, pass) => storedEntries(ordered, files, range, { ...pass, view }),
+      entries: (range, needs) => storedEntries(ordered, files, range, { needs, view }),
       async close() {
         await view.close();
         await release();
@@ -115,10 +122,10 @@ export class DurableContent {
   }
 
   /** The newest durable revision; undefined if there is no block. */
-  async newestRevision(): Promise<RevisionId | undefined> {
+  newestRevision(): RevisionId | undefined {
     const { index } = this.blocks;
     if (index.length === 0) return undefined;
-    const block = await this.blocks.load(index.length - 1);
+    const block = this.blocks.blockAt(index.length - 1);
     return block.recordAt(block.count - 1);
   }
 
@@ -153,12 +160,12 @@ export class DurableContent {
   async commit(change: ContentChange, beforeWrite: () => Promise<void> | undefined): Promise<void> {
     assert(!this.isCommitting, "one batch is written at a time");
     this.isCommitting = true;
-    const placed = await this.writeLargeBlocks(change.splices);
+    const locations = await this.writeLargeBlocks(change.splices);
     await beforeWrite();
-    const prepared = this.prepare(change, placed);
+    const prepared = this.prepare(change, locations);
     await this.ordered.batch(prepared.operations);
-    const replaced = this.blocks.apply(change.splices, placed);
-    for (const { bytes } of placed.keys()) reusedMemory.giveBack(bytes);
+    const replaced = this.blocks.apply(change.splices, locations);
+    for (const { bytes } of locations.keys()) reusedMemory.giveBack(bytes);
     for (const key of change.written ?? []) this.blocks.insert(key);
     await this.files.release(replaced);
     for (const [key, checksum] of prepared.stateChecksums) this.state.makeDurable(key, checksum);
@@ -168,15 +175,17 @@ export class DurableContent {
     if (this.bytesSinceMeasured > remeasureBytes()) await this.measure();
   }
 
-  private async writeLargeBlocks(splices: readonly BlockSplice[]): Promise<ReadonlyMap<Block, PlacedBlock>> {
+  private async writeLargeBlocks(
+    splices: readonly BlockSplice[],
+  ): Promise<ReadonlyMap<Block, BlockLocation>> {
     const large = splices.flatMap(({ blocks }) =>
       blocks.filter(({ sizeBytes }) => sizeBytes >= limits.blockInFileBytesMin),
     );
     const locations = await this.files.write(large.map(({ bytes }) => bytes));
-    return new Map(large.map((block, at) => [block, { location: locations[at]!, heads: headsOf(block) }]));
+    return new Map(large.map((block, at) => [block, locations[at]!]));
   }
 
-  private prepare(change: ContentChange, placed: ReadonlyMap<Block, PlacedBlock>): PreparedChange {
+  private prepare(change: ContentChange, locations: ReadonlyMap<Block, BlockLocation>): PreparedChange {
     assert(change.applied.index >= this.newest.applied.index, "the applied index never decreases");
     const operations: StoreOperation[] = [];
     const content = this.newest.content.copy();
@@ -188,7 +197,8 @@ export class DurableContent {
         content.removeBlock(encodeBlockKey(key));
       }
       for (const block of splice.blocks) {
-        const { location, heads: value = block.bytes } = placed.get(block) ?? {};
+        const location = locations.get(block);
+        const value = location === undefined ? block.bytes : headsOf(block);
         operations.push({ key: encodeStoredKey(block, location), value });
         content.addBlock(encodeBlockKey(block));
         bytes += value.length;
