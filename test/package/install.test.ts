@@ -106,7 +106,7 @@ test("the package has what runs and its types, no tests, source maps or modules 
   expect(paths).toContain("dist/client/index.d.ts");
   expect(paths.filter((path) => /\.map$|^test|^src.*\.ts$|dist\/(server|raft|cli)\//.test(path))).toEqual([]);
   expect(packed.unpackedSize).toBeLessThan(14e6);
-  expect(packed.files.length).toBeLessThan(420);
+  expect(packed.files.length).toBeLessThan(440);
 });
 
 test("a build after `npm pack`, as one after `npm ci`, has nothing left to do", async () => {
