@@ -70,6 +70,8 @@ export class DataAdmission {
   /** So many of `dataKinds` are refused, for this reason. */
   private refusedKinds = 0;
   private reason = "";
+  /** `DataSizes.recordBytes` when the first kind was refused. */
+  private shortRecordBytes = Number.POSITIVE_INFINITY;
   /** The code of a member, which does not grow. */
   private readonly startBytes = getHeapStatistics().used_heap_size;
   private readonly limitBytes = processMemory.heapLimitBytes;
@@ -143,7 +145,10 @@ export class DataAdmission {
   private kindsWithoutRoom(aliveBytes: number): number {
     const limitBytes = (rank: number): number =>
       this.limitBytes * (rank < this.refusedKinds ? resumeShare : 1);
-    return 1 + dataKinds.findLastIndex((_, rank) => this.neededBytes(aliveBytes, rank) > limitBytes(rank));
+    const last = dataKinds.findLastIndex((_, rank) => this.neededBytes(aliveBytes, rank) > limitBytes(rank));
+    // A table that doubles can pass two limits at once. The other connections still get some room after the leaking one.
+    const hasRoom = this.data.recordBytes() - this.shortRecordBytes < smallestRecordsPart * this.limitBytes;
+    return dataKinds[last] === "records" && hasRoom ? last : last + 1;
   }
 
   /** `rank`: the position of a kind in `dataKinds`. */
@@ -173,6 +178,8 @@ export class DataAdmission {
     const before = this.refusedKinds;
     const refused = this.kindsWithoutRoom(aliveBytes);
     this.refusedKinds = refused;
+    if (refused === 0) this.shortRecordBytes = Number.POSITIVE_INFINITY;
+    else if (before === 0) this.shortRecordBytes = this.data.recordBytes();
     const areKeysRefused = refused === dataKinds.length;
     const freeBytes = this.limitBytes - this.neededBytes(aliveBytes, refused);
     const stepPart = this.hasManyRecords ? smallestRecordsPart : smallestPart;
