@@ -157,7 +157,7 @@ export class DataAdmission {
     // The reserve is meant for what clients hold. Counted twice, the watches of one client would stop the writes of all.
     const dataBytes = Math.max(0, aliveBytes - clientHeapBytes());
     // Calls in progress can take many times their bytes. That ends with them, and their admission bounds it.
-    const isBusy = this.owner === "member" && areClientsBusy();
+    const isBusy = this.owner === "member" && clientMemory.passingBytes > limits.largeAccountBytes;
     const growingBytes =
       this.owner === "member"
         ? Math.min(dataBytes - this.startBytes, isBusy ? newKeyBytes * this.growth : dataBytes)
@@ -208,12 +208,6 @@ function clientHeapBytes(): number {
     2 * bytes[MemoryUse.Streams]! +
     bytes[MemoryUse.Connections]!
   );
-}
-
-function areClientsBusy(): boolean {
-  const bytes = clientMemory.bytesByUse;
-  const passingBytes = bytes[MemoryUse.Requests]! + bytes[MemoryUse.Answers]! + bytes[MemoryUse.Reads]!;
-  return passingBytes > limits.largeAccountBytes;
 }
 
 /** While clients hold the memory, their connections are closed instead. Keys can be the cause only if the heap may outgrow the container. */

@@ -12,7 +12,7 @@ import { readMessage } from "./read-message.js";
 /**
  * Yields each request as an encoded message as soon as it is complete. If the caller stops early, the rest of the body stays
  * unread. `textBytesMax` limits the text of one request. Throws RpcStatus: InvalidArgument if there is anything else, or
- * text that is not UTF-8; ResourceExhausted if a request is too long. `hold` is told how much text is held;
+ * text that is not UTF-8; ResourceExhausted if a request is too long. `hold` is called with the bytes of buffered text;
  * reading continues when its promise has resolved.
  */
 export async function* readRequests(
