@@ -88,20 +88,25 @@ function argsOf(endpoints: readonly string[], load: Load): readonly string[] {
 }
 
 /**
- * Calls `started` when all connections and streams are open and the measurement starts. Throws if a request failed,
- * because the figures would then be wrong.
+ * Calls `started` when all connections and streams are open and the measurement starts; `stop` ends a run of single requests early. Throws
+ * if a request failed, because the figures would then be wrong.
  */
 export async function runLoad(
   binary: string,
   endpoints: readonly string[],
   load: Load,
-  started: () => void = () => {},
+  started: (stop: () => void) => void = () => {},
 ): Promise<LoadSummary> {
   const args = argsOf(endpoints, load);
   const run = new TestProcess(binary, args);
   const timer = setTimeout(() => run.signal("SIGKILL"), 2 * load.durationMs + graceMs);
   // If the generator fails before that, its exit code shows it below.
-  run.stdout.waitFor("the start", (line) => line === "started").then(started, () => {});
+  run.stdout
+    .waitFor("the start", (line) => line === "started")
+    .then(
+      () => started(() => run.signal("SIGTERM")),
+      () => {},
+    );
   const { code } = await run.exited;
   clearTimeout(timer);
   if (code !== 0) throw new Error(`the load generator failed (${args.join(" ")}):\n${run.stderr.text}`);

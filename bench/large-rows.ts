@@ -31,3 +31,29 @@ export const largeRows: readonly LargeRow[] = [1, 4, 16, 40].flatMap((gigabytes)
     })),
   ),
 );
+
+/** What happens to the store of a very large Kubernetes cluster, whose pods have 10 KB, while pods change and three API servers watch them. */
+export interface PhaseRow extends RowBase {
+  readonly kind: "phase";
+  readonly pods: number;
+  readonly phase: keyof typeof phases;
+}
+
+const phases = {
+  steady: "steady load",
+  list: "list in pages of 10,000",
+  compact: "compaction",
+  save: "snapshot save",
+} as const;
+
+export const phaseRows: readonly PhaseRow[] = [30_000, 150_000, 1_500_000].flatMap((pods) =>
+  (Object.keys(phases) as (keyof typeof phases)[]).map((phase) => ({
+    ...({ kind: "phase", pods, phase } as const),
+    id: `pods-${pods / 1_000}k-${phase}`,
+    title: `${phases[phase]}, ${pods.toLocaleString("en")} pods of 10 KB`,
+    targets: [
+      { metric: phase === "steady" ? "serverCpu" : "duration", bound: 1 },
+      { metric: "p99", bound: 1 },
+    ],
+  })),
+);

@@ -63,7 +63,7 @@ async function runTable(bench: Bench, servers: Partial<Record<Side, ServerBinary
     (row) =>
       options.only.test(row.id) &&
       // A large store takes minutes to write.
-      (row.kind !== "large" || options.only.source !== /(?:)/.source) &&
+      ((row.kind !== "large" && row.kind !== "phase") || options.only.source !== /(?:)/.source) &&
       !(options.quick && row.kind !== "heavy" && "keys" in row && row.keys > 200_000),
   );
   if (chosen.length === 0) throw new Error(`no row matches ${options.only.source}`);

@@ -107,14 +107,21 @@ export interface LoadFigures {
   readonly written: number | undefined;
 }
 
-export async function measureLoad(bench: Bench, cluster: BenchCluster, load: Load): Promise<LoadFigures> {
+/** `started`: as for `runLoad`. */
+export async function measureLoad(
+  bench: Bench,
+  cluster: BenchCluster,
+  load: Load,
+  started?: (stop: () => void) => void,
+): Promise<LoadFigures> {
   let before = { cpu: cluster.cpuSeconds, written: cluster.writtenBytes };
   const summary: LoadSummary = await runLoad(
     bench.generator,
     cluster.endpoints,
     { ...load, tls: cluster.tls },
-    () => {
+    (stop) => {
       before = { cpu: cluster.cpuSeconds, written: cluster.writtenBytes };
+      started?.(stop);
     },
   );
   await delay(settleMs);

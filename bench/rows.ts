@@ -1,7 +1,7 @@
 /** The rows of the table, with their targets. */
 
 import { type HeavyRow, heavyRows } from "./heavy-rows.js";
-import { type LargeRow, largeRows } from "./large-rows.js";
+import { type LargeRow, largeRows, type PhaseRow, phaseRows } from "./large-rows.js";
 import { type ProductionRow, productionLoadRows, productionRows } from "./production-rows.js";
 import type { LoadRow, RowBase } from "./row.js";
 import type { Target } from "./statistics.js";
@@ -44,7 +44,8 @@ export type Row =
   | HoldRow
   | ProductionRow
   | HeavyRow
-  | LargeRow;
+  | LargeRow
+  | PhaseRow;
 
 export const valueBytes = 256;
 /** Keys that the load rows write and read. */
@@ -262,4 +263,5 @@ export const rows: readonly Row[] = [
   ...productionRows,
   ...heavyRows,
   ...largeRows,
+  ...phaseRows,
 ];

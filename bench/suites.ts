@@ -18,6 +18,7 @@ import {
   warm,
 } from "./measure.js";
 import { measureOperationRow } from "./operation-suites.js";
+import { measurePhaseRows } from "./phase-suite.js";
 import type { ProductionRow } from "./production-rows.js";
 import { measureProductionRow } from "./production-suites.js";
 import { newResult, type RowResult } from "./results.js";
@@ -73,6 +74,14 @@ export async function measureRows(
     large.set(store, [...(large.get(store) ?? []), row]);
   }
   for (const group of large.values()) await measureLargeRows(bench, launches, group, finished);
+  const phases = rows.filter((row) => row.kind === "phase");
+  for (const size of new Set(phases.map(({ pods }) => pods)))
+    await measurePhaseRows(
+      bench,
+      launches,
+      phases.filter(({ pods }) => pods === size),
+      finished,
+    );
   for (const row of rows) {
     if (row.kind === "heavy") finished(await measureHeavyRow(bench, launches, row));
     if (row.kind === "hold") finished(await measureHoldRow(bench, launches, row));

@@ -12,6 +12,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/signal"
 	"strings"
 	"syscall"
 	"time"
@@ -127,6 +128,12 @@ func run(o options) error {
 		return err
 	}
 	plan.job = job
+	terminated := make(chan os.Signal, 1)
+	signal.Notify(terminated, syscall.SIGTERM)
+	go func() {
+		<-terminated
+		plan.stopped.Store(true)
+	}()
 	stopBackground := startBackgroundPuts(o)
 	defer stopBackground()
 	switch o.client {

@@ -72,6 +72,8 @@ type plan struct {
 	cpuAfter  float64
 	// measuring is for streams: messages that arrive while it is false are not counted.
 	measuring atomic.Bool
+	// stopped ends the run before its deadline.
+	stopped atomic.Bool
 }
 
 func newPlan(o options) *plan {
@@ -125,7 +127,7 @@ func (p *plan) turn(client int, number int64, now time.Time) time.Time {
 
 // more reports whether another request may be sent at `now`, and counts it.
 func (p *plan) more(now time.Time) bool {
-	if now.Sub(p.started) >= p.deadline {
+	if now.Sub(p.started) >= p.deadline || p.stopped.Load() {
 		return false
 	}
 	return !p.counted || p.left.Add(-1) >= 0

@@ -35,7 +35,7 @@ type streamJob interface {
 // newStreamJob returns nil for workloads of single requests.
 func newStreamJob(o options, p *plan) streamJob {
 	switch o.workload {
-	case "watch", "watch-all", "watch-latency", "watch-bursts", "hold-watches", "hold-resource":
+	case "watch", "watch-all", "watch-latency", "watch-bursts", "hold-watches", "hold-resource", "hold-store":
 		return newWatchJob(o, p)
 	case "keep-alive":
 		return &keepAliveJob{o: o, plan: p}

@@ -33,6 +33,7 @@ const (
 //	watch-bursts  like watch-latency, but all clients put at the same time
 //	hold-watches  each watch has another key; there are no puts, and the program waits for SIGTERM
 //	hold-resource like hold-watches, but all watch the whole range of keys that compare-and-put writes
+//	hold-store    like hold-watches, but all watch the keys that put writes, and want the pair before each write
 type watchJob struct {
 	o       options
 	plan    *plan
@@ -114,6 +115,9 @@ func (s *watchedStream) createAll() error {
 		create := appendText(nil, 1, key)
 		if s.job.o.workload == "hold-resource" {
 			create = appendText(appendText(nil, 1, casPrefix), 2, casPrefix[:len(casPrefix)-1]+"0")
+		}
+		if s.job.o.workload == "hold-store" {
+			create = appendVarint(appendText(appendText(nil, 1, prefix), 2, prefix[:len(prefix)-1]+"0"), 6, 1)
 		}
 		if err := s.stream.send(appendBytes(nil, 1, create)); err != nil {
 			return err

@@ -1,4 +1,5 @@
 /** Speed of the multi-version store alone, without log, disk and network. */
+
 import type { Revision } from "../../src/base/brand.js";
 import { bytesToLatin1, emptyBytes, latin1ToBytes } from "../../src/base/bytes.js";
 import { encodeKeyValue, encodeRangeResponse } from "../../src/core/mvcc/codec.js";
@@ -6,20 +7,16 @@ import type { RevisionLog, RevisionRecord } from "../../src/core/mvcc/contract.j
 import { KeyIndex } from "../../src/core/mvcc/key-index.js";
 import type { PutRequest } from "../../src/core/mvcc/requests.js";
 import { range, sliceOf } from "../../test/core/mvcc/fakes.js";
+import { LogInMemory } from "../../test/core/mvcc/log-in-memory.js";
 import { StoreAtOnce } from "../../test/core/mvcc/store-at-once.js";
 import { type Figure, microsEach, type Timing, time, usedBytes } from "../timing.js";
 
 /** Revisions in memory. No transaction here writes more than one key, so there are no sub-revisions. */
-class BenchLog implements RevisionLog {
-  readonly loadedBytes = 0;
+class BenchLog extends LogInMemory implements RevisionLog {
   readonly pairs: Uint8Array[] = [];
 
   read(main: Revision): Uint8Array {
     return this.pairs[main]!;
-  }
-
-  sizeOf(main: Revision): number {
-    return this.read(main).length;
   }
 
   allocate(sizeBytes: number): Uint8Array {

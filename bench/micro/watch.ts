@@ -1,4 +1,5 @@
 /** Speed of the watch hub alone: from a put to the encoded events, without sockets and clients. */
+
 import { latin1ToBytes, partsBytes } from "../../src/base/bytes.js";
 import { finish } from "../../src/base/steps.js";
 import type { RevisionHistory, RevisionLog, RevisionRecord } from "../../src/core/mvcc/contract.js";
@@ -7,19 +8,15 @@ import type { EncodedEvents } from "../../src/core/mvcc/watch/event-batch.js";
 import type { Watch, WatchCreate } from "../../src/core/mvcc/watch/watch.js";
 import { WatchHub } from "../../src/core/mvcc/watch/watch-hub.js";
 import type { WatchOutlet, WatchStream } from "../../src/core/mvcc/watch/watch-stream.js";
+import { LogInMemory } from "../../test/core/mvcc/log-in-memory.js";
 import { StoreAtOnce } from "../../test/core/mvcc/store-at-once.js";
 import { type Figure, type Timing, time, usedBytes } from "../timing.js";
 
-class BenchLog implements RevisionLog, RevisionHistory {
-  readonly loadedBytes = 0;
+class BenchLog extends LogInMemory implements RevisionLog, RevisionHistory {
   private readonly records: RevisionRecord[] = [];
 
   read(main: number): Uint8Array {
     return this.records[main - 2]!.keyValue;
-  }
-
-  sizeOf(main: number): number {
-    return this.read(main).length;
   }
 
   allocate(sizeBytes: number): Uint8Array {

@@ -221,8 +221,19 @@ export const limits = {
   streamFirstChunkKeys: 10,
   /** A sliced job also yields after this many bytes. */
   sliceBytesMax: 2 * mib,
-  /** A sliced job also yields after it loaded this many bytes from disk: about 10 ms to read and check. */
-  sliceLoadedBytesMax: 4 * mib,
+  /** Bytes that one fetch of a long range reads while the memory for read-ahead is used up. */
+  fetchShortBytesMax: 64 * kib,
+  /** Memory for what long ranges have read ahead, as a part of the block cache's size. It comes on top of the cache. */
+  readAheadCachePart: 1 / 8,
+  /** Two values with at most this much between them are read in one call, which costs as much as copying 50 KB. */
+  readGapBytesMax: 16 * kib,
+  /**
+   * Reads of values that are under way at a time; bin/etcd adds as many threads. Each turn of the event loop collects at most so many,
+   * and with 24, a get takes a sixth more CPU time.
+   */
+  readsAtOnceMax: 64,
+  /** After so many of its pairs were read one by one and are still cached, a block is read as a whole. */
+  cachedPairsOfBlockMax: 4,
 
   /**
    * A compaction that sleeps looks after so many ms whether its store was closed, whatever --compaction-sleep-interval says:
@@ -283,6 +294,8 @@ export const limits = {
   watchesServedFirstMax: 128,
   /** Watches that lag by at most this many revisions, about one slice, are served before the others. */
   watchNearRevisions: 1_000,
+  /** A new watch of at most so many keys asks the key index whether it has missed events: 20 µs. Others read the history. */
+  watchUnchangedKeysMax: 4_096,
   /** Shortest interval of timed progress notifications, in ms; etcd's minWatchProgressInterval. */
   watchProgressMsMin: 100,
   /** A compaction waits this long for answers that are being sent from the revisions that it frees. Then they fail. */

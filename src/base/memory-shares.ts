@@ -49,8 +49,14 @@ export function divideMemory(containerBytes: number) {
     storeBatchBytesMax: share(1 / 128, 8),
     /** LevelDB's memtable and log. Up to two memtables are in memory. A larger size means fewer table files that overlap. */
     storeWriteBufferBytes: share(1 / 64, 4),
-    /** Blocks read from disk: at most a million pairs of 256 bytes. A block unread for 24 s is dropped. */
-    blockCacheBytesMax: share(1 / 8, 512),
+    /** Blocks read from disk: at most a million pairs of 256 bytes. A block unread for 24 s is dropped. Read-ahead adds an eighth. */
+    blockCacheBytesMax: share(7 / 64, 512),
+    /** What one fetch reads from disk (storage/leveldb/value-fetch.ts). A long range has two of them under way. */
+    fetchBytesMax: share(1 / 256, 2),
+    /** Blocks that a compaction copies in one batch. Each batch syncs the disk twice, and the log's next sync may wait for it. */
+    compactionCopyBytesMax: share(1 / 128, 8),
+    /** Blocks that are moved out of sparse files with each heartbeat of 100 ms: up to 20 MB/s, which frees at least as much. */
+    reclaimStepBytes: share(1 / 256, 2),
     /** Revisions that the key index sorts in one run at start, while the block cache is still empty. */
     restoreRunBytes: share(1 / 16, 256),
     /** The values of all reboot groups, which are read together: a thousand groups with a full history in 256 MiB. */

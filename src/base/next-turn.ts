@@ -1,5 +1,5 @@
 import { limits } from "./limits.js";
-import type { Steps } from "./steps.js";
+import type { Steps, Wait } from "./steps.js";
 
 /**
  * Resolves in the next turn of the event loop. Long work awaits this between its slices, so that other events are
@@ -8,6 +8,10 @@ import type { Steps } from "./steps.js";
  */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
+}
+
+export function waitOver(wait: Wait): Promise<void> {
+  return new Promise((resolve) => wait.whenOver(resolve));
 }
 
 /** Runs work in steps, one in each turn of the event loop. */

@@ -6,7 +6,7 @@ import { AssertionError } from "../base/assert.js";
 import { copyBytes, emptyBytes, partsBytes } from "../base/bytes.js";
 import { LongMessage } from "../base/long-message.js";
 import type { MemoryAccount } from "../base/memory-budget.js";
-import { nextShare } from "../base/next-turn.js";
+import { nextShare, waitOver } from "../base/next-turn.js";
 import type { CallMeter } from "./call-meter.js";
 import { compressMessage } from "./compression.js";
 import type { Connection } from "./connection.js";
@@ -194,6 +194,7 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
         if (bytes > 0) head = emptyBytes;
         sender.resumeNext();
         if (!keepsUp) await this.room();
+        if (response.waitsFor !== undefined) await waitOver(response.waitsFor);
         await nextShare();
         if (this.over) return;
       }

@@ -5,7 +5,7 @@
 
 import type { ClusterId, Index, LeaseId, MemberId, Revision, Term } from "../base/brand.js";
 import type { Later } from "../base/later.js";
-import type { Steps } from "../base/steps.js";
+import type { Steps, Wait } from "../base/steps.js";
 import type { AlarmRecord } from "../core/apply/alarms.js";
 import type { KeyAccess } from "../core/apply/key-access.js";
 import type { RequestField } from "../core/apply/raft-request.js";
@@ -127,8 +127,10 @@ export interface KeyNames {
 export interface Keys {
   /** Bytes that live data may still grow by (--quota-backend-bytes); negative above the quota, Infinity without one. */
   readonly spaceLeftBytes: number;
-  /** Errors: Compacted, FutureRev. For ranges of unknown size use `openRange`. */
+  /** May block on the disk. Errors: Compacted, FutureRev. For ranges of unknown size use `openRange`. */
   range(request: RangeRequest, caller: Caller): RangeResult;
+  /** The same for one key or a count. If that needs the disk, it returns what to wait for before `range`. */
+  rangeOrWait(request: RangeRequest, caller: Caller): RangeResult | Wait;
   /** The same in slices at one revision. */
   openRange(request: RangeRequest, caller: Caller): RangeCursor;
   /** Bytes of a key (latin1) and its newest value, for estimates of memory; 0 if it does not exist. */

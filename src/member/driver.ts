@@ -53,6 +53,7 @@ export class Driver {
   private state: "running" | "paused" | "stopped" = "running";
   private readonly ticks: Ticks;
   private ticksToTurn = turnTicks;
+  private awaited: Effects["waitsFor"];
 
   constructor(
     { heartbeatMs }: Settings<"heartbeatMs">,
@@ -146,6 +147,8 @@ export class Driver {
     this.isInTurn = false;
     if (effects.leaderChanged) this.ticks.wake();
     if (effects.more) this.schedule();
+    if (effects.waitsFor !== this.awaited) effects.waitsFor?.whenOver(() => this.schedule());
+    this.awaited = effects.waitsFor;
   }
 
   /** The core gets no tick and no turn until `over` resolves. Events wait in it. */

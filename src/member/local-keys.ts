@@ -1,7 +1,7 @@
 /** Reads of the keys that this member holds. They are past states unless the leader was confirmed before. */
 
 import { assert } from "../base/assert.js";
-import type { Steps } from "../base/steps.js";
+import type { Steps, Wait } from "../base/steps.js";
 import { checkCurrent } from "../core/auth/access.js";
 import type { Caller } from "../core/auth/caller.js";
 import { isTxnReadOnly } from "../core/mvcc/checks.js";
@@ -34,6 +34,10 @@ export class LocalKeys implements Keys {
 
   range(request: RangeRequest, caller: Caller): RangeResult {
     return this.readableBy(caller).range(request);
+  }
+
+  rangeOrWait(request: RangeRequest, caller: Caller): RangeResult | Wait {
+    return this.readableBy(caller).rangeOrWait(request);
   }
 
   openRange(request: RangeRequest, caller: Caller): RangeCursor {

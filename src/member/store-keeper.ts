@@ -313,7 +313,7 @@ function stopOnDamage(snapshot: StoreSnapshot, fail: (error: unknown) => void): 
       return snapshot.sizeBytes;
     },
     chunks: (held) => guarded(snapshot.chunks(held)),
-    revisions: () => guarded(snapshot.revisions()),
+    revisions: (options) => guarded(snapshot.revisions(options)),
     heads: () => guarded(snapshot.heads()),
     state: () => guarded(snapshot.state()),
     close: () => snapshot.close(),

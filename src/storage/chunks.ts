@@ -1,15 +1,16 @@
 /** Long streams of bytes in chunks. */
 import { createHash } from "node:crypto";
-import { allocateBytes, concatBytes, emptyBytes } from "../base/bytes.js";
+import { concatBytes, emptyBytes } from "../base/bytes.js";
+import { reusedMemory } from "../base/reused-memory.js";
 
-/** Cuts bytes into chunks of one size. The receiver may keep a chunk, so each has its own memory. */
+/** Cuts bytes into chunks of one size. The receiver may keep a chunk, so each has its own memory, which it may give back to the pool. */
 export class Chunks {
   private readonly full: Uint8Array[] = [];
   private chunk: Uint8Array;
   private used = 0;
 
   constructor(private readonly chunkBytes: number) {
-    this.chunk = allocateBytes(chunkBytes);
+    this.chunk = this.newChunk();
   }
 
   add(bytes: Uint8Array): void {
@@ -20,7 +21,7 @@ export class Chunks {
       from += count;
       if (this.used < this.chunkBytes) continue;
       this.full.push(this.chunk);
-      this.chunk = allocateBytes(this.chunkBytes);
+      this.chunk = this.newChunk();
       this.used = 0;
     }
   }
@@ -31,6 +32,10 @@ export class Chunks {
 
   takeAll(): readonly Uint8Array[] {
     return this.used > 0 ? [...this.takeFull(), this.chunk.subarray(0, this.used)] : this.takeFull();
+  }
+
+  private newChunk(): Uint8Array {
+    return reusedMemory.take(this.chunkBytes).subarray(0, this.chunkBytes);
   }
 }
 

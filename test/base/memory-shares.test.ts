@@ -17,7 +17,10 @@ const copies: Record<keyof ReturnType<typeof divideMemory>, number> = {
   pendingRevisionBytesMax: 1,
   storeBatchBytesMax: 0,
   storeWriteBufferBytes: 2,
-  blockCacheBytesMax: 1,
+  blockCacheBytesMax: 1 + limits.readAheadCachePart,
+  fetchBytesMax: 0,
+  compactionCopyBytesMax: 0,
+  reclaimStepBytes: 0,
   restoreRunBytes: 0,
   // They stay in the heap, and count as data there.
   rebootGroupBytesMax: 0,
@@ -47,6 +50,10 @@ test.each([16, 128, ...sizesMib])("in %i MiB, each share holds those that lie wi
   );
   expect(shares.catchUpBytesMax).toBeLessThanOrEqual(shares.lateFollowerBytesMax);
   expect(shares.restoreRunBytes).toBeLessThanOrEqual(shares.blockCacheBytesMax);
+  expect(2 * shares.fetchBytesMax).toBeLessThanOrEqual(shares.blockCacheBytesMax * limits.readAheadCachePart);
+  // A compaction and a flush take turns.
+  expect(shares.compactionCopyBytesMax).toBeLessThanOrEqual(shares.storeBatchBytesMax);
+  expect(shares.reclaimStepBytes).toBeLessThanOrEqual(shares.compactionCopyBytesMax);
   expect(4 * shares.proposedBytesMax).toBeLessThanOrEqual(shares.uncommittedBytesMax);
   expect(shares.storeBatchBytesMax).toBeLessThan(shares.pendingRevisionBytesMax);
   // Otherwise apply would wait for a flush that is not due, and Raft could send nothing.
@@ -54,6 +61,6 @@ test.each([16, 128, ...sizesMib])("in %i MiB, each share holds those that lie wi
   expect(shares.inflightBytesMax).toBeGreaterThanOrEqual(limits.appendMessageBytesMax);
 });
 
-test("from 4.2 GiB on, more memory changes no share", () => {
-  expect(divideMemory(4_300 * mib)).toEqual(divideMemory(Number.POSITIVE_INFINITY));
+test("from 4.7 GiB on, more memory changes no share", () => {
+  expect(divideMemory(4_800 * mib)).toEqual(divideMemory(Number.POSITIVE_INFINITY));
 });

@@ -228,6 +228,8 @@ describe("rows", () => {
         else if (row.kind === "hold") expect(metric).toBe("perItem");
         else if (row.kind === "token") expect(metric).toBe("withToken");
         else if (row.kind === "large") expect(metric).toBe("duration");
+        else if (row.kind === "phase")
+          expect(["p99", row.phase === "steady" ? "serverCpu" : "duration"]).toContain(metric);
         else if (row.kind === "operation") expect([row.operation, metric]).toEqual(["defrag", "longest"]);
         else if (row.kind === "leaderless") expect(metric).toBe("leaderless");
         else if (row.kind === "rest") expect(metric).toBe("atRest");

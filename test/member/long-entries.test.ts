@@ -98,6 +98,24 @@ test("if the leader fails in the middle, the next one deletes the keys", () => {
   expect(cluster.members.map(countAt)).toEqual([0, 0, 0]);
 });
 
+// Its log may be on another disk. Then only its lag shows that it must give up leadership.
+test("a leader whose disk does not deliver the values of a delete lets the others apply it, and later writes", () => {
+  const cluster = filled();
+  const { leader } = cluster;
+  const fetch = { isOver: false, isFull: false, bytes: 1, add: () => {}, whenOver: () => {} };
+  leader.mvcc.watches = { wantAny: true, wantsPrevious: () => true };
+  Object.assign(leader.mvcc.log, { isInMemory: () => false, fetch: () => fetch });
+  const deleted = cluster.submit(leader, RequestField.DeleteRange, everything);
+  const follower = cluster.members.find((member) => member !== leader)!;
+  const later = cluster.submit(follower, RequestField.DeleteRange, everything);
+  cluster.pass(keys * tickMs);
+  expect(later()).toMatchObject({ deleteRange: { deleted: 0 } });
+  expect(countAt(leader)).toBe(keys);
+  fetch.isOver = true;
+  cluster.pass(keys * tickMs);
+  expect(deleted()).toMatchObject({ deleteRange: { deleted: keys } });
+});
+
 // A role of thousands of permissions takes milliseconds to sort and store, and a client may send many changes at once.
 test("changes of users and roles are applied one in each turn", () => {
   const cluster = filled();

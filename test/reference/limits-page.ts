@@ -1,6 +1,7 @@
 /** docs/reference/limits.md, from the constants of the code. */
 import { failures, type PlainErrorCode } from "../../src/base/etcd/errors.js";
 import { limits, pressureParts } from "../../src/base/limits.js";
+import { divideMemory, type memoryShares } from "../../src/base/memory-shares.js";
 import { clientLimits } from "../../src/client/limits.js";
 import { auditLimits } from "../../src/extensions/audit/limits.js";
 import { dnsLimits } from "../../src/extensions/dns/limits.js";
@@ -36,6 +37,10 @@ function size(bytes: number): string {
   const power = Math.min(3, Math.floor(Math.log2(bytes + 1) / 10));
   return `${count(Math.round((100 * bytes) / 1024 ** power) / 100)} ${["bytes", "KiB", "MiB", "GiB"][power]}`;
 }
+
+const smallest = (share: keyof typeof memoryShares): string => size(divideMemory(256 * 2 ** 20)[share]);
+const largest = (share: keyof typeof memoryShares): string =>
+  size(divideMemory(Number.POSITIVE_INFINITY)[share]);
 
 type Row = readonly [limit: string, value: string, beyond: string];
 
@@ -240,10 +245,11 @@ Unavailable until it has passed.
 | keys, leases, users and roles | see Data above. A connection that keeps adding leases, users or roles is refused first, then other connections that add them, and keys last. DNS records count with their values |
 | the deletion of a role | if its holders take more than a quarter of the heap, the role is first revoked from them one by one. After a failure, delete it again |
 | the values of all reboot groups | 10 MiB in a container of 256 MiB, up to 256 MiB; beyond it, their metrics and the warnings about overdue machines are missing |
-| the log in memory | 20 MiB there, up to 256 MiB; beyond it, a lagging follower gets a snapshot |
-| entries that are not applied | 15 MiB there, up to 256 MiB; proposals wait |
-| revisions that are not flushed | 7.5 MiB there, up to 64 MiB; applying waits |
-| the block cache | 20 MiB there, up to 512 MiB |
+| the log in memory | ${smallest("lateFollowerBytesMax")} in a container of 256 MiB, up to ${largest("lateFollowerBytesMax")}; beyond it, a lagging follower gets a snapshot |
+| entries that are not applied | ${smallest("uncommittedBytesMax")} there, up to ${largest("uncommittedBytesMax")}; proposals wait |
+| revisions that are not flushed | ${smallest("pendingRevisionBytesMax")} there, up to ${largest("pendingRevisionBytesMax")}; applying waits |
+| the block cache | ${smallest("blockCacheBytesMax")} there, up to ${largest("blockCacheBytesMax")} |
+| what long ranges read ahead | another ${percent(member.readAheadCachePart)} of that; beyond it, they read ${size(member.fetchShortBytesMax)} at a time |
 
 **Not bounded** by the member:
 

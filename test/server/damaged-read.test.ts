@@ -27,7 +27,7 @@ beforeAll(async () => {
     openRange: () => {
       throw damage;
     },
-    range: () => {
+    rangeOrWait: () => {
       throw damage;
     },
   };

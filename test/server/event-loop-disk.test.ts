@@ -6,17 +6,14 @@ import { appendFileSync, readdirSync, readFileSync, statSync, utimesSync } from 
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { connect } from "../../src/client/client.js";
+import { compare, get, put } from "../../src/client/index.js";
 import { TestProcess } from "../support/child-process.js";
 import { clientUrl, memberArgs, planCluster, RunningMember, startMember } from "../support/cluster.js";
 import { leaveOut } from "../support/leave-out.js";
 import { patienceMs } from "../support/patience.js";
 import { findProgram, requireOurBinary } from "../support/server-binary.js";
 
-const title =
-  "after its start, a member with other voters uses no disk on the event loop, except to read stored values";
-/** The one exception: reads of LevelDB's tables and of the files of large blocks. */
-const readsStoredValue =
-  /^(openat|pread64|mmap|close|\w*stat\w*)\(.*\/store\/[\w-]+\/(\d+\.ldb|blocks\/\d+\.blocks)[">]/;
+const title = "after its start, a member with other voters uses no disk on the event loop";
 /** A path as an argument, or that of a descriptor. /proc, /sys and /dev are no disks. */
 const namesFile = /["<]\/(?!proc\/|sys\/|dev\/)/;
 
@@ -67,6 +64,7 @@ async function check(tracer: string): Promise<void> {
     await client.kv.put(`key${count % 3}`, Buffer.alloc(1_000_000, count));
     revision = (await client.kv.put("small", `${count}`)).header!.revision;
   }
+  await useStoredValues(client);
   await client.kv.compact(revision, { physical: true });
   await client.maintenance.defragment();
   await client.auth.userAdd("alice", { password: "secret" });
@@ -78,5 +76,46 @@ async function check(tracer: string): Promise<void> {
   const calls = readFileSync(at("trace"), "latin1").slice(startBytes).split("\n").slice(1, -1);
   expect(calls.length).toBeGreaterThan(100);
   const onDisk = calls.filter((call) => namesFile.test(call.replace(/AT_FDCWD<[^>]*>/, "")));
-  expect(onDisk.filter((call) => !readsStoredValue.test(call))).toEqual([]);
+  expect(onDisk).toEqual([]);
+}
+
+/** Each request needs values that are on disk, and that nobody has read before. */
+async function useStoredValues(client: ReturnType<typeof connect>): Promise<void> {
+  const value = Buffer.alloc(40_000, "v");
+  const names = ["get", "range", "stream", "sorted", "prev", "compare", "txn", "delete", "history", "live"];
+  const keys = names.flatMap((name) => [0, 1, 2].map((count) => `${name}/${count}`));
+  const lease = (await client.leases.grant(600)).ID;
+  await Promise.all(keys.map((key) => client.kv.put(key, value, key === "live/2" ? { lease } : {})));
+  await client.electionService.campaign("election", lease, value);
+  const { header } = await client.kv.put("history/0", value);
+  // It flushes the store.
+  await client.maintenance.hashKv(0);
+  const live = client.watch("live/", { prefix: true, prevKv: true });
+  await live.ready();
+  const pairs = [
+    ...(await client.kv.get("get/0")).kvs,
+    ...(await client.kv.get("range/", { prefix: true })).kvs,
+    ...(await client.kv.get("sorted/", { prefix: true, sortBy: "value" })).kvs,
+    (await client.electionService.leader("election")).kv,
+    (await client.kv.put("prev/0", "", { prevKv: true })).prevKv,
+    ...(await client.kv.delete("delete/", { prefix: true, prevKv: true })).prevKvs,
+  ];
+  for await (const { kvs } of client.kv.rangeStream("stream/", { prefix: true })) pairs.push(...kvs);
+  const holds = (key: string) => client.kv.txn().if(compare(key, "value", "=", value));
+  const writing = holds("compare/0").then(get("txn/0"), put("txn/1", "", { prevKv: true }));
+  expect((await writing.commit()).succeeded).toBe(true);
+  expect((await holds("compare/1").then(get("txn/2")).commit()).succeeded).toBe(true);
+  await client.kv.put("live/0", "");
+  await client.kv.delete("live/1");
+  await client.leases.revoke(lease);
+  const past = client.watch("history/0", { prevKv: true, startRevision: header!.revision });
+  for (const [watcher, count] of [
+    [live, 3],
+    [past, 1],
+  ] as const) {
+    const total = pairs.length + count;
+    for await (const { events } of watcher)
+      if (pairs.push(...events.map(({ prevKv }) => prevKv)) === total) break;
+  }
+  expect(pairs.map((pair) => pair?.value.length)).toEqual(Array.from({ length: 19 }, () => value.length));
 }

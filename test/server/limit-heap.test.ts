@@ -1,4 +1,4 @@
-/** If this fails, a member in a container takes more keys than its memory holds, and the system ends it. */
+/** If this fails, a member in a container takes more keys than its memory holds, or more threads than it may, and the system ends it. */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
@@ -6,15 +6,18 @@ import { repositoryRoot } from "../support/server-binary.js";
 
 const mib = 1024 * 1024;
 
-/** The options for Node.js that bin/limit-heap sets. */
-function nodeOptions(before: string, prepare: string): string {
-  const script = `${prepare}\n. "$1" && echo "$NODE_OPTIONS"`;
-  return execFileSync("unshare", ["-rm", "sh", "-c", script, "sh", join(repositoryRoot, "bin/limit-heap")], {
+/** The value of a variable after a file of bin/ has set it. */
+function variableAfter(file: string, name: string, before: string | undefined, prepare: string): string {
+  const script = `${prepare}\n. "$1" && echo "$${name}"`;
+  return execFileSync("unshare", ["-rm", "sh", "-c", script, "sh", join(repositoryRoot, "bin", file)], {
     encoding: "utf8",
-    env: { ...process.env, NODE_OPTIONS: before },
+    env: { ...process.env, [name]: before },
     stdio: ["ignore", "pipe", "ignore"],
   }).trim();
 }
+
+const nodeOptions = (before: string, prepare: string): string =>
+  variableAfter("limit-heap", "NODE_OPTIONS", before, prepare);
 
 /** Replaces the control groups by one with this limit, which the test sees as the root. */
 const limitTo = (bytes: string, high = "max"): string =>
@@ -37,4 +40,15 @@ test.skipIf(!canMount())("the limit of the heap is a part of the memory of a con
   // Node.js takes the last of two values.
   const own = "--max-old-space-size=128";
   expect(nodeOptions(own, limitTo(String(500 * mib)))).toBe(`--max-old-space-size=300 ${own}`);
+});
+
+test.skipIf(!canMount())("the thread pool takes a part of the tasks of a control group", () => {
+  const threads = (tasks: string, own?: string): string =>
+    variableAfter("limit-threads", "UV_THREADPOOL_SIZE", own, `${limitTo("max")}\necho ${tasks} >pids.max`);
+  expect([threads("max"), threads("4096"), threads("64"), threads("64", "30")]).toEqual([
+    "88",
+    "88",
+    "16",
+    "30",
+  ]);
 });

@@ -28,9 +28,11 @@ export class SimulatedBlocks implements BlockDisk {
     return found === undefined ? emptyBytes : found.pages.slice(offset, offset + length);
   }
 
-  async read(file: number, offset: number, length: number): Promise<Uint8Array> {
+  async read(file: number, offset: number, target: Uint8Array): Promise<Uint8Array> {
     await this.sleep(50);
-    return this.readSync(file, offset, length);
+    const bytes = this.readSync(file, offset, target.length);
+    target.set(bytes);
+    return target.subarray(0, bytes.length);
   }
 
   async remove(file: number): Promise<void> {

@@ -114,6 +114,11 @@ class OpenStore implements OrderedStore {
     return this.store.read(key);
   }
 
+  async get(key: Uint8Array): Promise<Uint8Array | undefined> {
+    await this.sleep(50);
+    return this.store.read(key);
+  }
+
   batch(operations: readonly StoreOperation[]): Promise<void> {
     return this.store.write(operations, this.sleep);
   }

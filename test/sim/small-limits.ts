@@ -1,6 +1,7 @@
 /** Small limits for the simulator. A simulated cluster would never reach the real ones. */
 import { limits } from "../../src/base/limits.js";
 import { memoryShares } from "../../src/base/memory-shares.js";
+import { changeLimits, type SomeLimits } from "../support/changed-limits.js";
 import type { Dice } from "./dice.js";
 
 const small = {
@@ -12,6 +13,12 @@ const small = {
   blockInFileBytesMin: 600,
   blockFileBytes: 4 * 1024,
   blockFileBytesMin: 1024,
+  // Many values are then fetched, for entries, reads and watches.
+  blockCacheBytesMax: 8 * 1024,
+  headPairBytesMin: 200,
+  fetchBytesMax: 2 * 1024,
+  compactionCopyBytesMax: 4 * 1024,
+  reclaimStepBytes: 1024,
   restoreRunRevisions: 20,
   watchSliceBytes: 2_000,
   watchNearRevisions: 30,
@@ -19,12 +26,9 @@ const small = {
   leaseStartsPerTickMax: 3,
   leaseRevokesPerTurnMax: 2,
   leaseRevokesInFlightMax: 3,
-} satisfies Partial<Record<keyof typeof limits, number>>;
-
-const smallShares = {
   inflightBytesMax: 64 * 1024,
   unsyncedBytesMax: 256 * 1024,
-} satisfies Partial<typeof memoryShares>;
+} satisfies SomeLimits;
 
 /** Most transactions of the simulated clients write one to three keys. */
 const stepKeysMax = 4;
@@ -34,15 +38,12 @@ const stepKeysMax = 4;
  * result to restore the real limits.
  */
 export function makeLimitsSmall(dice: Dice): () => void {
-  const usual = { ...limits };
-  const usualShares = { ...memoryShares };
-  Object.assign(limits, small);
-  Object.assign(memoryShares, smallShares);
+  const usual = { ...limits, ...memoryShares };
+  changeLimits(small);
   const steps = { configurable: true, enumerable: true };
   Object.defineProperty(limits, "applyStepKeys", { ...steps, get: () => 1 + dice.below(stepKeysMax) });
   return () => {
     Object.defineProperty(limits, "applyStepKeys", { ...steps, value: usual.applyStepKeys, writable: true });
-    Object.assign(limits, usual);
-    Object.assign(memoryShares, usualShares);
+    changeLimits(usual);
   };
 }

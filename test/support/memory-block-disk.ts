@@ -27,8 +27,10 @@ export class MemoryBlockDisk implements BlockDisk {
     return copyBytes((this.files.get(file) ?? emptyBytes).subarray(offset, offset + length));
   }
 
-  async read(file: number, offset: number, length: number): Promise<Uint8Array> {
-    return this.readSync(file, offset, length);
+  async read(file: number, offset: number, target: Uint8Array): Promise<Uint8Array> {
+    const bytes = (this.files.get(file) ?? emptyBytes).subarray(offset, offset + target.length);
+    target.set(bytes);
+    return target.subarray(0, bytes.length);
   }
 
   async remove(file: number): Promise<void> {

@@ -70,6 +70,11 @@ export class MemoryOrderedStore implements OrderedStore {
     return value === undefined ? undefined : copyBytes(value);
   }
 
+  async get(key: Uint8Array): Promise<Uint8Array | undefined> {
+    const value = this.content.get(bytesToLatin1(key));
+    return value && copyBytes(value);
+  }
+
   async batch(operations: readonly StoreOperation[]): Promise<void> {
     await this.beforeBatch();
     const copies = operations.map(({ key, value }) => ({

@@ -2,7 +2,7 @@
  * Applies one committed entry to the state in memory, and returns its answer. Synchronous and deterministic: members that
  * apply the same entries hold the same state, and give the same answers and errors.
  *
- * An entry that takes long is applied in steps. Its effects show after the last one, all together. Meanwhile other requests
+ * An entry that takes long, or needs values from the disk, is applied in steps. Its effects show after the last one, all together. Meanwhile other requests
  * read the state before it, and no other entry is applied.
  *
  * Absent here: time, randomness, I/O, and the callers that wait for answers.
@@ -14,7 +14,7 @@ import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { ProtoError } from "../../base/protowire.js";
 import { sortTexts } from "../../base/step-sort.js";
-import { finish, type Steps } from "../../base/steps.js";
+import { finish, type Steps, type Wait, waitIn } from "../../base/steps.js";
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../gen/etcdserver.js";
 import {
   ClusterMemberAttrSetRequest,
@@ -35,7 +35,13 @@ import {
   decodePutRequest,
   decodeTxnRequest,
 } from "../mvcc/codec.js";
-import { type DeleteRangeRequest, type TxnRequest, withoutPrevKv } from "../mvcc/requests.js";
+import {
+  type DeleteRangeRequest,
+  type PutRequest,
+  type TxnRequest,
+  withoutPrevKv,
+} from "../mvcc/requests.js";
+import type { PutResult } from "../mvcc/results.js";
 import type { MvccStore } from "../mvcc/store.js";
 import type { Replication } from "../replication/contract.js";
 import type { AlarmKind, AlarmRecord, Alarms } from "./alarms.js";
@@ -89,6 +95,8 @@ type Outcome = ApplyResult | Steps<ApplyResult>;
 export class LongEntry {
   /** True if only the step is left that makes the effects visible. */
   isComplete = false;
+  /** What the next step needs. Without it, that step blocks on the disk. */
+  waitsFor: Wait | undefined;
   private refusal: StoreError | undefined;
 
   constructor(
@@ -100,10 +108,14 @@ export class LongEntry {
   prepare(): void {
     if (this.isComplete) return;
     const step = outcomeOf(() => this.steps.next());
-    if (step instanceof StoreError) this.refusal = step;
-    else assert(step.done !== true, "a transaction says when it is complete");
-    this.isComplete =
-      this.refusal !== undefined || (step as IteratorYieldResult<unknown>).value === "complete";
+    if (step instanceof StoreError) {
+      this.refusal = step;
+      this.isComplete = true;
+      return;
+    }
+    assert(step.done !== true, "a transaction says when it is complete");
+    this.isComplete = step.value === "complete";
+    this.waitsFor = waitIn(step.value);
   }
 
   /** Runs the next step. Returns the answer after the last one. */
@@ -178,7 +190,7 @@ export class Applier {
         this.refuseWhileAlarmed(true);
         this.deps.access.checkPut(identity, request);
         this.deps.usage.checkPut(identity, request);
-        return { kind: "put", put: this.deps.store.put(request) };
+        return this.put(request);
       }
       case RequestField.DeleteRange: {
         const request = decodeDeleteRangeRequest(body);
@@ -261,6 +273,11 @@ export class Applier {
     }
   }
 
+  private put(request: PutRequest): Outcome {
+    const steps = this.deps.store.putAfterFetch(request);
+    return steps === undefined ? { kind: "put", put: this.deps.store.put(request) } : putResult(steps);
+  }
+
   private *deleteRange(request: DeleteRangeRequest): Steps<ApplyResult> {
     return { kind: "deleteRange", deleteRange: yield* this.deps.store.deleteRangeInSteps(request) };
   }
@@ -318,6 +335,10 @@ export class Applier {
     }
     return alarms.deactivate(record) ? [record] : [];
   }
+}
+
+function* putResult(steps: Steps<PutResult>): Steps<ApplyResult> {
+  return { kind: "put", put: yield* steps };
 }
 
 function alarmKind(type: AlarmType): AlarmKind | undefined {

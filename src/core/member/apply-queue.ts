@@ -5,7 +5,7 @@
  * do not wait for it. Where a member is late, or after a change of leader, its steps run after the commit.
  *
  * One turn does a few milliseconds of this work. A long entry takes several turns, one step in each. Until it is complete,
- * `appliedIndex` names the entry before it, and later entries wait.
+ * `appliedIndex` names the entry before it, and later entries wait. So it is with an entry that waits for values from the disk.
  *
  * Invariant: nothing is applied or prepared while a snapshot is being installed. That begins when Raft accepts the snapshot and takes its
  * configuration, which is before `drop`.
@@ -15,6 +15,7 @@ import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { memoryShares } from "../../base/memory-shares.js";
+import type { Wait } from "../../base/steps.js";
 import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { StorageApplyMessage } from "../raft/message.js";
@@ -22,6 +23,7 @@ import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
 import { applyConfChangeEntry } from "./conf-changes.js";
 import type { Effects } from "./events.js";
+import { FetchAhead } from "./fetch-ahead.js";
 import type { ReplicatedState } from "./replicated-state.js";
 
 export interface ApplyQueueDeps {
@@ -49,6 +51,9 @@ export class ApplyQueue {
   /** Of `OperationCounts.keysTouched`. */
   private keysTouchedMax = 0;
   private isPaused = false;
+  private readonly ahead: FetchAhead;
+  /** What the next entry waited for at the last tick, and for how many ticks it had. */
+  private waited: { readonly wait: Wait | undefined; ticks: number } = { wait: undefined, ticks: 0 };
 
   /** Index of the last entry that reads can see. */
   appliedIndex: Index;
@@ -59,6 +64,7 @@ export class ApplyQueue {
     applied: AppliedPosition,
     private readonly deps: ApplyQueueDeps,
   ) {
+    this.ahead = new FetchAhead(deps);
     this.appliedIndex = applied.index;
     this.appliedTerm = applied.term;
   }
@@ -72,13 +78,32 @@ export class ApplyQueue {
     return (this.hasRoom && !this.isPaused) || this.canPrepare;
   }
 
+  /** The values that the next entry waits for. It needs a turn when they are there. */
+  private get waitsFor(): Wait | undefined {
+    const wait = this.long?.waitsFor;
+    return wait?.isOver === false ? wait : undefined;
+  }
+
   /** True if the leader holds the next entry back, and this member has not prepared it. */
   get canPrepare(): boolean {
     const { committed, decided } = this.deps.raft.state.log;
     const next = this.appliedIndex + 1;
-    return (
-      this.isEmpty && committed < next && decided >= next && !this.isPrepared(next) && !this.isInstalling
-    );
+    return this.isEmpty && committed < next && decided >= next && !this.isPrepared(next) && this.mayStep;
+  }
+
+  /**
+   * True while one fetch has taken an election timeout. A leader then holds no entry back: all writes would wait for its disk, and no member
+   * would be ahead to show that it lags.
+   */
+  get isStalled(): boolean {
+    const { wait, ticks } = this.waited;
+    return ticks >= this.deps.raft.state.config.electionTicks && wait === this.waitsFor;
+  }
+
+  tick(): void {
+    const wait = this.waitsFor;
+    if (wait !== this.waited.wait) this.waited = { wait, ticks: 0 };
+    if (wait !== undefined) this.waited.ticks++;
   }
 
   isPrepared(index: Index): boolean {
@@ -89,7 +114,7 @@ export class ApplyQueue {
    * Runs a step of the next entry, which the leader holds back. All members do that at the same time, and none shows anything of
    * it before it is committed. Returns true if it is ready now.
    */
-  prepare(): boolean {
+  prepare(effects: Effects): boolean {
     if (!this.canPrepare) return false;
     const { type, data, index } = this.deps.raft.state.log.entry(this.appliedIndex + 1);
     if (this.long === undefined && type === EntryType.Normal) {
@@ -97,6 +122,7 @@ export class ApplyQueue {
       this.long = this.deps.state().applier.prepare(data, index, this.deps.awaited);
     }
     this.long?.prepare();
+    effects.waitsFor = this.waitsFor;
     if (this.long?.isComplete === false) return false;
     this.preparedIndex = index;
     return true;
@@ -135,7 +161,13 @@ export class ApplyQueue {
       if (this.isPaused) break;
       if (this.applyPage(this.pages[0]!, effects)) this.endPage(effects);
     }
+    if (!this.isInstalling) this.ahead.advance(this.appliedIndex);
+    effects.waitsFor = this.waitsFor;
     return this.entriesLeft > 0;
+  }
+
+  private get mayStep(): boolean {
+    return !this.isInstalling && this.waitsFor === undefined;
   }
 
   private get isInPage(): boolean {
@@ -154,7 +186,7 @@ export class ApplyQueue {
   private get hasRoom(): boolean {
     const isUnsealed =
       this.long !== undefined || (this.done > 0 && this.deps.state().sealedIndex < this.appliedIndex);
-    return !this.isEmpty && !this.isInstalling && (isUnsealed || !this.isStoreFull);
+    return !this.isEmpty && this.mayStep && (isUnsealed || !this.isStoreFull);
   }
 
   private get keysTouched(): number {
@@ -205,6 +237,7 @@ export class ApplyQueue {
     const applied = this.stepOf(entry);
     if (applied instanceof LongEntry) {
       this.long = applied;
+      if (applied.waitsFor !== undefined) this.ahead.missed(entry.index);
       this.entriesLeft = 0;
       return false;
     }

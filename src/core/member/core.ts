@@ -162,7 +162,8 @@ export class MemberCore {
 
   /** False while a long entry must be prepared before it is committed (`RaftConfig.mayCommit`). */
   mayCommit({ type, data, index }: Entry): boolean {
-    if (type !== EntryType.Normal || this.committed.isPrepared(index)) return true;
+    if (type !== EntryType.Normal || this.committed.isPrepared(index) || this.committed.isStalled)
+      return true;
     if (index === this.heldIndex) return false;
     const { mvcc: store, leases } = this.replicated;
     if (!takesLong(data, { store, leases })) return true;
@@ -206,6 +207,8 @@ export class MemberCore {
       case "tick":
         this.reads.tick();
         raft.tick();
+        this.committed.tick();
+        if (this.committed.isStalled) raft.commitHeld();
         this.leases.tick(event.nowMs);
         return;
       case "propose":
@@ -299,7 +302,7 @@ export class MemberCore {
       if (!raft.hasReady()) break;
       this.absorbReady();
     }
-    if (this.committed.prepare()) raft.commitHeld();
+    if (this.committed.prepare(this.effects)) raft.commitHeld();
     this.releaseReads();
     this.effects.renewals = this.leases.takeAnswers();
     this.effects.more = this.leases.wantsTurn || raft.hasReady() || this.committed.wantsTurn;

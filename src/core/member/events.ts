@@ -4,6 +4,7 @@
  */
 
 import type { Index, MemberId, RequestId, Term } from "../../base/brand.js";
+import type { Wait } from "../../base/steps.js";
 import type { AppliedRequest } from "../apply/applier.js";
 import type { Renewal } from "../lease/renewal.js";
 import type { RenewalAnswer } from "../lease/waiting-keep-alives.js";
@@ -110,6 +111,8 @@ export interface Effects {
   replacement: Replacement | undefined;
   /** Work is left for another turn, after other events. */
   more: boolean;
+  /** The next entry waits for these values. Another turn must follow when they are there. */
+  waitsFor: Wait | undefined;
 }
 
 export function noEffects(): Effects {
@@ -132,6 +135,7 @@ export function noEffects(): Effects {
     compactionDue: false,
     replacement: undefined,
     more: false,
+    waitsFor: undefined,
   };
 }
 

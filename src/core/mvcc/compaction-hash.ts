@@ -2,7 +2,8 @@
  * The hash of a revision that is being compacted, by the rules of etcd's compactions. All members compact at the same
  * revisions, so they can compare these hashes later.
  *
- * It is made from the records that the compaction reads anyway, and so it costs no pass over the store. It covers the records
+ * It is made from the records that the compaction reads anyway, and from the sums of the blocks that it skips. So it costs no pass
+ * over the store. It covers the records
  * above the revision that was compacted before, and those below that this compaction keeps. If it keeps none at all, those that
  * the one before has left count too.
  *
@@ -29,6 +30,22 @@ interface KeptHash extends HashResult {
   readonly isComparable: boolean;
 }
 
+/** What consecutive records that all stay contribute to the hash. */
+export interface LiveRun {
+  readonly count: number;
+  readonly hasPut: boolean;
+  /** Of the bytes that `RevisionHash` covers for them. */
+  readonly checksum: number;
+  readonly sizeBytes: number;
+}
+
+export function liveRunOf(records: readonly RevisionRecord[]): LiveRun {
+  const hash = new RevisionHash(0);
+  for (const record of records) hash.add(record);
+  const hasPut = records.some(({ tombstone }) => !tombstone);
+  return { count: records.length, hasPut, checksum: hash.value, sizeBytes: hash.sizeBytes };
+}
+
 export class CompactionHash {
   private readonly hash = new RevisionHash();
   /** Covers everything that is stored; undefined once a record stays. */
@@ -52,6 +69,13 @@ export class CompactionHash {
     if (isAlive && !tombstone) this.isComparable = true;
     if (isAlive || main > compactedBefore) this.hash.add(record);
     if (!(tombstone && main === compactedBefore)) this.all?.add(record);
+  }
+
+  /** The same as `take` for each record of the run. */
+  takeRun(run: LiveRun): void {
+    this.all = undefined;
+    this.isComparable ||= run.hasPut;
+    this.hash.addRun(run);
   }
 
   /** Undefined if the hash covers what the compaction before has left, and that one was not finished. */
@@ -92,9 +116,11 @@ export class CompactionHashes {
  * a pair is joined to it, so a long value need not be read again.
  */
 export class RevisionHash {
-  private hash = crc32c(utf8Bytes("key"));
-  private readonly revisionKey = revisionKeyMemory();
+  /** Bytes that the records have added. */
+  sizeBytes = 0;
   private lastMain = 0;
+
+  constructor(private hash = crc32c(utf8Bytes("key"))) {}
 
   get value(): number {
     return this.hash;
@@ -104,15 +130,22 @@ export class RevisionHash {
   add({ main, sub, tombstone, keyValue, isHead }: RevisionRecord): void {
     assert(main >= this.lastMain, "records are hashed in ascending order");
     this.lastMain = main;
-    const { revisionKey } = this;
     writeRevisionKey(revisionKey, main, sub);
-    const afterKey = crc32c(revisionKey, this.hash, 0, tombstone ? tombstoneKeyBytes : revisionKeyBytes);
-    if (isHead === true) {
-      const { checksum, sizeBytes } = sumInHead(keyValue);
-      this.hash = joinCrc32c(afterKey, checksum, sizeBytes);
-    } else this.hash = crc32c(keyValue, afterKey);
+    const keyBytes = tombstone ? tombstoneKeyBytes : revisionKeyBytes;
+    const afterKey = crc32c(revisionKey, this.hash, 0, keyBytes);
+    const sum = isHead === true ? sumInHead(keyValue) : undefined;
+    this.hash =
+      sum === undefined ? crc32c(keyValue, afterKey) : joinCrc32c(afterKey, sum.checksum, sum.sizeBytes);
+    this.sizeBytes += keyBytes + (sum?.sizeBytes ?? keyValue.length);
+  }
+
+  addRun({ checksum, sizeBytes }: LiveRun): void {
+    this.hash = joinCrc32c(this.hash, checksum, sizeBytes);
+    this.sizeBytes += sizeBytes;
   }
 }
+
+const revisionKey = revisionKeyMemory();
 
 export interface HashResult {
   readonly hash: number;

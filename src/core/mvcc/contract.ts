@@ -1,5 +1,6 @@
 /** Interfaces to other layers that the multi-version store needs. Tests replace them with versions in memory. */
 import type { LeaseId, Revision } from "../../base/brand.js";
+import type { Wait } from "../../base/steps.js";
 
 /**
  * A revision: `main` counts transactions, `sub` counts the writes in one transaction, from 0.
@@ -16,18 +17,23 @@ export interface RevisionId {
  */
 export interface RevisionLog {
   /**
-   * Returns the stored bytes of a revision synchronously, from a cached block or from disk. The bytes are
+   * Returns the stored bytes of a revision synchronously, and blocks on the disk if they are not in memory. The bytes are
    * shared: never write to them. Reading a revision that does not exist is our bug (AssertionError); a block
    * that fails its checksum is a DamageError.
    */
   read(main: Revision, sub: number): Uint8Array;
-  /** The length of what `read` returns. A large value is not read for it. */
-  sizeOf(main: Revision, sub: number): number;
-  /**
-   * Bytes that reads have loaded from disk so far. Work in slices counts them in its budget, because loading
-   * takes time.
-   */
-  readonly loadedBytes: number;
+  /** As `read`, but undefined if that would need the disk. */
+  peek(main: Revision, sub: number): Uint8Array | undefined;
+  /** True if `read` would not need the disk. */
+  isInMemory(main: Revision, sub: number): boolean;
+  /** The length of what `read` returns; undefined if that would need the disk. Long values need not be in memory for it. */
+  sizeOf(main: Revision, sub: number): number | undefined;
+  /** Fetched values stay in memory until about so many bytes of others were read. */
+  readonly cacheBytesMax: number;
+  /** Returns an empty fetch. */
+  fetch(): Fetch;
+  /** A compaction has removed the revision from the key index. The log looks for dead revisions only where it was told of one. */
+  noteDead(main: Revision, sub: number): void;
   /**
    * Returns memory for the value of the next revision, so that it need not be copied. The log uses it again when the revision is
    * durable: never refer to it after `append`.
@@ -36,15 +42,35 @@ export interface RevisionLog {
   /**
    * Appends the next revision. `read` finds it at once. It becomes durable later; until then the Raft log has
    * it. The value is copied, unless it lies in the memory that `allocate` has just returned.
+   *
+   * `origin`: the revision whose value a put keeps. A request of a few bytes can write any amount of these, so a log that is full keeps the
+   * origin instead of the bytes.
    */
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void;
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: RevisionId): void;
+  /** The same for the tombstone of a key (latin1). It is encoded later, so that the writes after a large delete need not wait for that. */
+  appendTombstone(main: Revision, sub: number, key: string): void;
 }
 
 /**
- * Where the bytes of a revision come from, if not from its request: the key (latin1) of a tombstone, or the revision whose value a put
- * keeps. A request of a few bytes can write any amount of these, so a log that is full keeps the origin instead of the bytes.
+ * Brings values into memory without blocking. Add revisions, wait, and then `read` finds them in the cache. A fetch never fails: `read`
+ * goes to the disk for whatever is missing then, and reports the error. So no result depends on a fetch.
  */
-export type ValueOrigin = string | RevisionId;
+export interface Fetch extends Wait {
+  /** Bytes to be read. With 0, everything is in memory and the fetch is over. */
+  readonly bytes: number;
+  /** True if no more should be added. */
+  readonly isFull: boolean;
+  /** Call it before the wait begins. */
+  add(main: Revision, sub: number): void;
+  /**
+   * For a scan, before the wait begins: the fetch keeps values that would evict others from the cache. Try `peek` first, then `borrow`,
+   * and `release` it in the end.
+   */
+  bypassCache(): void;
+  /** Ask in the order of `add`. The bytes are valid until `release` or the end of the turn. Undefined if it does not have them. */
+  borrow(main: Revision, sub: number): Uint8Array | undefined;
+  release(): void;
+}
 
 /** One stored revision, as a walk over the store returns it. */
 export interface RevisionRecord {
@@ -82,6 +108,8 @@ export interface RevisionHistory {
    * write to them. A block that fails its checksum is a DamageError. `fromSub` skips the writes of `fromMain` before it.
    */
   walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub?: number): void;
+  /** Fetches what a walk from `fromMain` needs for about `bytes` of whole revisions. Undefined if that is in memory. */
+  fetchHistory(fromMain: Revision, bytes: number, fromSub?: number): Wait | undefined;
 }
 
 /**

@@ -6,7 +6,7 @@ import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import type { KeyInterval } from "../../base/key-interval.js";
 import type { RevisionRecord } from "./contract.js";
-import { type KeyRevision, KeyUse } from "./key-leaf.js";
+import { type Dropped, type KeyRevision, KeyUse } from "./key-leaf.js";
 import { ClosedTree, KeyTree } from "./key-tree.js";
 import { storedKey } from "./key-value.js";
 
@@ -55,6 +55,11 @@ export class KeyIndex {
   newestUpTo(key: string, atMain: Revision): KeyRevision | undefined {
     if (!this.tree.seek(key)) return undefined;
     return this.tree.leaf.revisionAt(this.tree.slot, atMain);
+  }
+
+  /** True if `key` exists now. Fast for keys that are asked for in ascending order. */
+  has(key: string): boolean {
+    return this.tree.seekNear(key) && this.tree.leaf.isLive(this.tree.slot);
   }
 
   /** True if `key` was not written after the revision. Fast for keys that are asked for in ascending order. */
@@ -233,6 +238,24 @@ export class KeyIndex {
     }
   }
 
+  /**
+   * True if no key of the interval was written or deleted at `fromMain` or later, which must not be below the compacted revision. False
+   * if one was, and if it has more than about `examinedMax` keys.
+   */
+  isUnchangedFrom({ start, end }: KeyInterval, fromMain: Revision, examinedMax: number): boolean {
+    this.tree.seek(start);
+    let { leaf, slot } = this.tree;
+    for (let examined = 0; examined < examinedMax; examined += Math.max(leaf.size, 1)) {
+      const isLast = end !== undefined && leaf.size > 0 && leaf.keys[leaf.size - 1]! >= end;
+      const stop = isLast ? leaf.lowerBound(end) : leaf.size;
+      for (; slot < stop; slot++) if (leaf.newest(slot).main >= fromMain) return false;
+      if (isLast || leaf.next === undefined) return true;
+      leaf = leaf.next;
+      slot = 0;
+    }
+    return false;
+  }
+
   /** Returns the existing key that has `rank` existing keys before it. `rank` must be below `live`. */
   keyAtRank(rank: number): string {
     assert(rank >= 0 && rank < this.live, "a rank is below the number of keys");
@@ -244,10 +267,19 @@ export class KeyIndex {
    * Drops everything that no read at `compacted` or later can see. Starts at the key `from` and looks at
    * about `examinedMax` keys. Returns the key to continue at; undefined if all is done.
    */
-  prune(from: string, compacted: Revision, examinedMax: number): string | undefined {
+  prune(
+    from: string,
+    compacted: Revision,
+    examinedMax: number,
+    dropped: Dropped = () => {},
+  ): string | undefined {
     let next: string | undefined = from;
     for (let examined = 0; next !== undefined && examined < examinedMax; ) {
-      const step: { next: string | undefined; examined: number } = this.tree.pruneLeaf(next, compacted);
+      const step: { next: string | undefined; examined: number } = this.tree.pruneLeaf(
+        next,
+        compacted,
+        dropped,
+      );
       next = step.next;
       // Removing an emptied leaf takes time too, even if no key was looked at.
       examined += Math.max(step.examined, 1);

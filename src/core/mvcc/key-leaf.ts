@@ -76,6 +76,9 @@ export interface KeyRevision {
   readonly version: number;
 }
 
+/** Gets each revision that a compaction removes from the index. */
+export type Dropped = (main: Revision, sub: number) => void;
+
 export class KeyLeaf {
   /** In ascending order in the slots 0 to size − 1. The other slots are unused. */
   readonly keys: string[] = new Array<string>(leafKeysMax);
@@ -281,17 +284,23 @@ export class KeyLeaf {
   }
 
   /** Drops the revisions that no read at `compacted` or later can see, and the keys that have none left. */
-  prune(compacted: Revision): void {
+  prune(compacted: Revision, dropped: Dropped): void {
     const { keys, cells } = this;
     let kept = 0;
     let keptOlder: (number[] | undefined)[] | undefined;
     for (let slot = 0; slot < this.size; slot++) {
       const at = slot * cellSize;
       const main = cells[at]!;
-      if (!this.isLive(slot) && main < compacted) continue;
-      // A read below the tombstone may see a folded revision, so it goes only now.
+      // A read below the tombstone may see a folded revision, so that stays in its cell until the tombstone is compacted.
+      const older = main <= compacted ? this.olderOf(slot) : this.older?.[slot];
+      const list = main <= compacted ? undefined : prunedOlder(older, compacted);
+      for (let gone = 0; gone < (older?.length ?? 0) - (list?.length ?? 0); gone += cellSize)
+        dropped(older![gone]!, older![gone + 1]!);
+      if (!this.isLive(slot) && main < compacted) {
+        dropped(main, cells[at + 1]!);
+        continue;
+      }
       if (!this.isLive(slot) && main === compacted) cells.fill(0, at + 2, at + cellSize);
-      const list = main <= compacted ? undefined : prunedOlder(this.older?.[slot], compacted);
       if (kept < slot) {
         keys[kept] = keys[slot]!;
         cells.copyWithin(kept * cellSize, at, at + cellSize);

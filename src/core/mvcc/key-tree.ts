@@ -13,7 +13,7 @@ import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { KeyBranch, type Node } from "./key-branch.js";
-import { KeyLeaf, leafKeysMax } from "./key-leaf.js";
+import { type Dropped, KeyLeaf, leafKeysMax } from "./key-leaf.js";
 
 const childrenMax = 64;
 
@@ -152,11 +152,12 @@ export class KeyTree {
   pruneLeaf(
     from: string,
     compacted: Revision,
+    dropped: Dropped,
   ): { readonly next: string | undefined; readonly examined: number } {
     this.seek(from);
     const { leaf } = this;
     const examined = leaf.size;
-    leaf.prune(compacted);
+    leaf.prune(compacted, dropped);
     const next = leaf.next?.keys[0];
     if (leaf.size === 0) this.removeLeaf();
     else if (leaf.size < examined) this.joinRight();

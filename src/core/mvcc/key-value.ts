@@ -70,6 +70,11 @@ export function encodeTombstone(key: Uint8Array): Uint8Array {
   return new ProtoWriter(allocatePooledBytes(bytesFieldSize(key.length))).bytesField(1, key).finish();
 }
 
+/** The length of `encodeTombstone` for a key (latin1). */
+export function tombstoneBytes({ length }: string): number {
+  return length === 0 ? 0 : bytesFieldSize(length);
+}
+
 /** Returns the pair of a delete event: the key, and the revision of the delete. */
 export function encodeDeleted(key: Uint8Array, modRevision: Revision): Uint8Array {
   return encodeKeyValue({ key, createRevision: 0, modRevision, version: 0, value: emptyBytes, lease: 0n });

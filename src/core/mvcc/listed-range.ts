@@ -9,9 +9,10 @@ import { storeError } from "../../base/etcd/errors.js";
 import { intervalOf, type KeyInterval } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import { StepSort } from "../../base/step-sort.js";
-import type { Steps } from "../../base/steps.js";
+import type { Steps, Wait } from "../../base/steps.js";
 import { hasRevisionFilters, isDefaultOrdering } from "./checks.js";
 import type { RevisionLog } from "./contract.js";
+import { fetchValues } from "./fetch-values.js";
 import type { HeldRevisions } from "./held-revisions.js";
 import type { KeyIndex, KeyVisitor } from "./key-index.js";
 import type { KeyRevision } from "./key-leaf.js";
@@ -35,6 +36,8 @@ export interface Listing {
   /** Returns the items in the order of the answer. If it has a limit, one more item than that shows that there are more. */
   readonly steps: Steps<readonly ListedItem[]>;
   readonly size: ListSize;
+  /** What its last step has yielded. */
+  waitsFor?: Wait | undefined;
 }
 
 /** Heap of an item: two objects, and its place in a run and in the merged run. */
@@ -128,7 +131,13 @@ function* list(
   let keys = 0;
   for (let from: string | undefined = interval.start; from !== undefined; ) {
     const run: Item[] = [];
-    const loadedBytesMax = log.loadedBytes + limits.sliceLoadedBytesMax;
+    const rest: KeyInterval = { ...interval, start: from };
+    const position = { atMain, subEnd, keysMax: Math.min(limits.sliceKeysMax, keysMax - keys) };
+    const fetchedEnd: string | undefined = needsValues
+      ? yield* fetchValues({ index, log }, rest, position, (_key, revision) =>
+          passesFilters(request, revision),
+        )
+      : undefined;
     let bytesLeft = limits.sliceBytesMax;
     const take: KeyVisitor = (key, revision) => {
       if (passesFilters(request, revision)) {
@@ -140,9 +149,11 @@ function* list(
         size.add(item);
         bytesLeft -= value.length;
       }
-      return ++keys < keysMax && bytesLeft > 0 && log.loadedBytes < loadedBytesMax;
+      return ++keys < keysMax && bytesLeft > 0;
     };
-    from = index.visit({ ...interval, start: from }, atMain, limits.sliceKeysMax, take, subEnd);
+    from =
+      index.visit({ ...rest, end: fetchedEnd ?? rest.end }, atMain, limits.sliceKeysMax, take, subEnd) ??
+      fetchedEnd;
     yield* sort.add(run);
     if (keys >= keysMax) break;
     if (from !== undefined) yield;

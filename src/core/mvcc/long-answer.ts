@@ -11,6 +11,7 @@ import { limits } from "../../base/limits.js";
 import { LongMessage } from "../../base/long-message.js";
 import { bytesFieldSize } from "../../base/protowire.js";
 import { reusedMemory } from "../../base/reused-memory.js";
+import type { Wait } from "../../base/steps.js";
 import type { PairSink } from "./range-cursor.js";
 import { RangeEncoder } from "./range-encoder.js";
 import { type AnswerPart, UnreadPairs } from "./unread-pairs.js";
@@ -44,6 +45,11 @@ export class LongAnswer extends LongMessage {
     this.bytes = 0;
     for (const part of parts) this.bytes += part instanceof UnreadPairs ? part.bytes : part.length;
     if (this.bytes > limits.answerBytesMax) throw tooLong(this.bytes);
+  }
+
+  override get waitsFor(): Wait | undefined {
+    const part = this.parts[this.position];
+    return part instanceof UnreadPairs ? part.cursor.waitsFor : undefined;
   }
 
   next(): readonly Uint8Array[] {

@@ -4,16 +4,19 @@
  *
  * There are two ways to read. In key order and without filters, the cursor walks the index slice by slice,
  * and the count and the limit say where it ends. If the range is sorted or filtered, the cursor first lists
- * the keys (listed-range.ts). Then it reads only the values that it returns.
+ * the keys (listed-range.ts). Then it reads only the values that it returns. A slice ends at a value that is not in
+ * memory (read-ahead.ts).
  */
 import { assert } from "../../base/assert.js";
-import type { LeaseId, Revision } from "../../base/brand.js";
-import { bytesToLatin1, emptyBytes, latin1ToBytes } from "../../base/bytes.js";
+import type { Revision } from "../../base/brand.js";
+import { bytesToLatin1, copyBytes, emptyBytes, latin1ToBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { intervalOf, isSingleKey, type KeyInterval } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import { finish, type Steps } from "../../base/steps.js";
+import { finish, type Steps, type Wait, waitIn } from "../../base/steps.js";
 import { hasRevisionFilters } from "./checks.js";
+import type { Fetch, RevisionId } from "./contract.js";
+import { fetchOne } from "./fetch-values.js";
 import type { Hold } from "./held-revisions.js";
 import type { KeyVisitor } from "./key-index.js";
 import type { KeyRevision } from "./key-leaf.js";
@@ -26,6 +29,7 @@ import {
   type ReadPosition,
 } from "./listed-range.js";
 import type { RangeResult } from "./range-result.js";
+import { type RangePosition, ReadAhead } from "./read-ahead.js";
 import { type RangeRequest, SortOrder, SortTarget } from "./requests.js";
 
 /** The revision at which a range reads, and the one that its answer names. */
@@ -37,6 +41,8 @@ export interface RangeRevisions extends ReadPosition {
 /** Gets the pairs of a range one after the other. Their bytes share memory with the store: never write to them. */
 export interface PairSink {
   take(pair: Uint8Array): void;
+  /** In place of `take`, for bytes that are valid only during the call. Without it, `take` gets a copy. */
+  takeBorrowed?(pair: Uint8Array): void;
   /** Only in a sink that needs nothing but the lengths of the pairs. It is called in place of `take`. */
   takeSize?(bytes: number): void;
 }
@@ -50,15 +56,16 @@ export class RangeCursor {
   readonly revision: Revision;
   /** Of a sorted or filtered range, from its first slice on. */
   private listing: Listing | undefined;
-  /** These items, of which `position` are done. Undefined if the index is walked. */
+  /** Its items. Undefined if the index is walked. */
   private listed: readonly ListedItem[] | undefined;
-  private position = 0;
   /** The part of the range that is still to be walked. */
   private rest: KeyInterval;
   /** Number of keys still to be returned. */
   private remaining: number;
   /** Set while compactions wait for this cursor. */
   private held: Hold | undefined;
+  /** Shared with the cursors from `again`, of which one is read at a time. */
+  private ahead: ReadAhead | undefined;
 
   constructor(
     private readonly source: RangeSource,
@@ -80,6 +87,11 @@ export class RangeCursor {
     return this.listing?.size.bytes ?? 0;
   }
 
+  /** What to wait for before the next slice, which otherwise blocks on the disk. */
+  get waitsFor(): Wait | undefined {
+    return this.listing?.waitsFor ?? this.ahead?.waitsFor;
+  }
+
   /** True if the keys are listed before the first pair is returned. */
   get isListed(): boolean {
     return !this.request.countOnly && !isInIndexOrder(this.request);
@@ -95,12 +107,16 @@ export class RangeCursor {
 
   release(): void {
     if (this.held !== undefined) this.source.held.release(this.held);
+    this.ahead?.release();
   }
 
   /** Returns a cursor that reads the same pairs again, from the first one on, under the same hold. */
   again(): RangeCursor {
     const cursor = new RangeCursor(this.source, this.request, this.revisions, this.count);
     cursor.held = this.held;
+    this.ahead?.release();
+    this.ahead = new ReadAhead(this.source.log);
+    cursor.ahead = this.ahead;
     cursor.listing = this.listing;
     if (this.listed !== undefined) cursor.useList(this.listed);
     return cursor;
@@ -126,49 +142,102 @@ export class RangeCursor {
     if (this.source.compactedRevision > this.oldestMain && !this.isHeld) throw storeError("Compacted");
     if (this.listed === undefined && this.isListed && !this.listFurther()) return false;
     if (this.remaining === 0) return true;
-    const { log, index } = this.source;
-    const loadedBytesMax = log.loadedBytes + limits.sliceLoadedBytesMax;
     let bytesLeft = bytesMax;
+    let missing: string | undefined;
     const give: KeyVisitor = (key, revision) => {
-      bytesLeft -= this.give(sink, key, revision);
-      return --this.remaining > 0 && bytesLeft > 0 && log.loadedBytes < loadedBytesMax;
-    };
-    if (this.listed === undefined) {
-      const next = index.visit(this.rest, this.revisions.atMain, keysMax, give, this.revisions.subEnd);
-      assert(
-        next !== undefined || this.remaining === 0,
-        "a range has as many keys as were counted at its revision",
-      );
-      if (next !== undefined) this.rest = { start: next, end: this.rest.end };
-    } else {
-      const end = this.position + keysMax;
-      for (let goesOn = true; goesOn && this.position < end; ) {
-        const { key, revision } = this.listed[this.position++]!;
-        goesOn = give(key, revision);
+      const bytes = this.give(sink, key, revision);
+      if (bytes === undefined) {
+        missing = key;
+        return false;
       }
-    }
+      bytesLeft -= bytes;
+      return --this.remaining > 0 && bytesLeft > 0;
+    };
+    const next = this.visit({ key: this.rest.start, remaining: this.remaining }, keysMax, give);
+    assert(
+      next !== undefined || this.remaining === 0,
+      "a range has as many keys as were counted at its revision",
+    );
+    if (next !== undefined) this.rest = { start: missing ?? next, end: this.rest.end };
+    if (this.remaining === 0) this.ahead?.release();
     return this.remaining === 0;
   }
 
-  /** Returns the bytes of the pair. */
-  private give(sink: PairSink, key: string, revision: KeyRevision): number {
-    const { source } = this;
-    const { main, sub } = revision;
-    if (this.request.keysOnly || sink.takeSize === undefined) {
-      const pair = this.request.keysOnly ? withoutValue(source, key, revision) : source.log.read(main, sub);
-      if (sink.takeSize === undefined) sink.take(pair);
-      else sink.takeSize(pair.length);
-      return pair.length;
+  /** Visits the pairs from a position on, as `KeyIndex.visit`. In a list, keys are not needed to continue. */
+  private visit(from: RangePosition, keysMax: number, visitor: KeyVisitor): string | undefined {
+    const { listed, revisions } = this;
+    if (listed === undefined) {
+      const rest = { start: from.key, end: this.rest.end };
+      return this.source.index.visit(rest, revisions.atMain, keysMax, visitor, revisions.subEnd);
     }
-    const bytes = source.log.sizeOf(main, sub);
-    sink.takeSize(bytes);
-    return bytes;
+    const first = (this.more ? this.request.limit : listed.length) - from.remaining;
+    for (let at = first; at < first + keysMax; at++)
+      if (!visitor(listed[at]!.key, listed[at]!.revision)) break;
+    return "";
+  }
+
+  /** Returns the bytes of the pair; undefined if it must be fetched first. */
+  private give(sink: PairSink, key: string, revision: KeyRevision): number | undefined {
+    if (this.request.keysOnly) return this.giveKey(sink, key, revision);
+    const { log } = this.source;
+    const { main, sub } = revision;
+    if (sink.takeSize !== undefined) {
+      const bytes = log.sizeOf(main, sub) ?? this.borrow(sink, key, revision)?.length;
+      if (bytes !== undefined) sink.takeSize(bytes);
+      return bytes;
+    }
+    const cached = log.peek(main, sub);
+    if (cached !== undefined) {
+      sink.take(cached);
+      return cached.length;
+    }
+    const borrowed = this.borrow(sink, key, revision);
+    if (borrowed === undefined) return undefined;
+    if (sink.takeBorrowed === undefined) sink.take(copyBytes(borrowed));
+    else sink.takeBorrowed(borrowed);
+    return borrowed.length;
+  }
+
+  /** The same for keys_only. */
+  private giveKey(sink: PairSink, key: string, revision: KeyRevision): number | undefined {
+    const { source } = this;
+    let stored: Uint8Array | undefined;
+    if (needsStoredLease(source, key, revision)) {
+      stored = source.log.peek(revision.main, revision.sub) ?? this.borrow(sink, key, revision);
+      if (stored === undefined) return undefined;
+    }
+    const pair = withoutValue(source, key, revision, stored);
+    if (sink.takeSize === undefined) sink.take(pair);
+    else sink.takeSize(pair.length);
+    return pair.length;
+  }
+
+  private borrow(sink: PairSink, key: string, revision: RevisionId): Uint8Array | undefined {
+    this.ahead ??= new ReadAhead(this.source.log);
+    const at = { key, remaining: this.remaining };
+    return this.ahead.borrow(revision, at, (fetch, from) => this.fillWindow(sink, fetch, from));
+  }
+
+  /** Adds the values that `give` will need. */
+  private fillWindow(sink: PairSink, fetch: Fetch, from: RangePosition): RangePosition {
+    const { source } = this;
+    let { remaining } = from;
+    const next = this.visit(from, limits.sliceKeysMax, (key, revision) => {
+      const { main, sub } = revision;
+      const isNeeded = this.request.keysOnly
+        ? needsStoredLease(source, key, revision)
+        : sink.takeSize === undefined || source.log.sizeOf(main, sub) === undefined;
+      if (isNeeded) fetch.add(main, sub);
+      return --remaining > 0 && !fetch.isFull;
+    });
+    return { key: next ?? "", remaining };
   }
 
   /** Runs one step of the listing. Returns true after the last one. */
   private listFurther(): boolean {
     this.listing ??= listRange(this.source, this.request, this.revisions, this.count);
     const step = this.listing.steps.next();
+    this.listing.waitsFor = step.done === true ? undefined : waitIn(step.value);
     if (step.done !== true) return false;
     this.useList(step.value);
     return true;
@@ -192,14 +261,16 @@ export class RangeCursor {
   }
 }
 
-/** Reads a whole range at once. For ranges that are known to be small. */
+/** Reads a whole range at once, and may block on the disk. For ranges that are known to be small. */
 export function readRange(
   source: RangeSource,
   request: RangeRequest,
   revisions: RangeRevisions,
 ): RangeResult {
-  if (isOfOneKey(request)) return readOne(source, request, revisions);
-  return finish(readInSteps(source, request, revisions));
+  const atOnce = readAtOnce(source, request, revisions);
+  return atOnce === undefined || "isOver" in atOnce
+    ? finish(readInSteps(source, request, revisions))
+    : atOnce;
 }
 
 /** Reads a whole range. No compaction may pass its revision meanwhile. */
@@ -208,26 +279,31 @@ export function* readInSteps(
   request: RangeRequest,
   revisions: RangeRevisions,
 ): Steps<RangeResult> {
-  if (isOfOneKey(request)) return readOne(source, request, revisions);
+  const atOnce = readAtOnce(source, request, revisions);
+  if (atOnce !== undefined && !("isOver" in atOnce)) return atOnce;
   const cursor = new RangeCursor(source, request, revisions);
   const kvs: Uint8Array[] = [];
   const sink: PairSink = { take: (pair) => void kvs.push(pair) };
-  while (!cursor.nextInto(sink)) yield;
+  while (!cursor.nextInto(sink)) yield cursor.waitsFor;
   return { kvs, more: cursor.more, count: cursor.count, revision: cursor.revision };
 }
 
-function isOfOneKey(request: RangeRequest): boolean {
-  return isSingleKey(request) && !hasRevisionFilters(request);
-}
-
-/** Reads a single key. It needs no limit and no sorting. */
-function readOne(source: RangeSource, request: RangeRequest, revisions: RangeRevisions): RangeResult {
+/** Reads a single key, which needs no limit and no sorting, or returns the fetch of its value. Undefined for other ranges. */
+export function readAtOnce(
+  source: RangeSource,
+  request: RangeRequest,
+  revisions: RangeRevisions,
+): RangeResult | Wait | undefined {
+  if (!isSingleKey(request) || hasRevisionFilters(request)) return undefined;
   const key = bytesToLatin1(request.key);
   const found = source.index.get(key, revisions.atMain);
   const revision = revisions.current;
   if (found === undefined) return { kvs: [], more: false, count: 0, revision };
   if (request.countOnly) return { kvs: [], more: false, count: 1, revision };
-  const kvs = [request.keysOnly ? withoutValue(source, key, found) : source.log.read(found.main, found.sub)];
+  const needsStored = !request.keysOnly || needsStoredLease(source, key, found);
+  const stored = needsStored ? source.log.peek(found.main, found.sub) : undefined;
+  if (needsStored && stored === undefined) return fetchOne(source.log, found);
+  const kvs = [request.keysOnly ? withoutValue(source, key, found, stored) : stored!];
   return { kvs, more: false, count: 1, revision };
 }
 
@@ -238,20 +314,24 @@ function isInIndexOrder(request: RangeRequest): boolean {
   return sortTarget === SortTarget.Key && sortOrder !== SortOrder.Descend;
 }
 
-/** Returns a pair for keys_only: the stored one with an empty value. */
-function withoutValue(source: RangeSource, key: string, revision: KeyRevision): Uint8Array {
+/** Returns a pair for keys_only: the stored one with an empty value. `stored` is given if `needsStoredLease`. */
+function withoutValue(
+  { leased }: RangeSource,
+  key: string,
+  revision: KeyRevision,
+  stored: Uint8Array | undefined,
+): Uint8Array {
   return encodeKeyValue({
     key: latin1ToBytes(key),
     createRevision: revision.create,
     modRevision: revision.main,
     version: revision.version,
     value: emptyBytes,
-    lease: leaseOf(source, key, revision),
+    lease: stored === undefined ? leased.leaseOf(key) : storedLease(stored),
   });
 }
 
-/** Returns the lease of a revision. Only an overwritten revision is read from the log, which may take a disk read. */
-function leaseOf({ index, log, leased }: RangeSource, key: string, { main, sub }: KeyRevision): LeaseId {
-  if (!leased.wasUsed) return 0n;
-  return index.isNewest(key, main, sub) ? leased.leaseOf(key) : storedLease(log.read(main, sub));
+/** True if only the stored pair knows the lease of a revision, because it was overwritten. */
+function needsStoredLease({ index, leased }: RangeSource, key: string, { main, sub }: KeyRevision): boolean {
+  return leased.wasUsed && !index.isNewest(key, main, sub);
 }

@@ -1,6 +1,6 @@
 /**
  * Encodes a range answer while its pairs are read. Each pair is copied once, from where it is stored into the
- * memory that is sent. Large pairs are not copied: they are separate parts of the answer.
+ * memory that is sent. Large pairs in the cache are not copied: they are separate parts of the answer.
  */
 
 import { allocatePooledBytes, emptyBytes } from "../../base/bytes.js";
@@ -46,6 +46,20 @@ export class RangeEncoder implements PairSink {
     } else {
       this.endPart();
       this.parts.push(pair);
+    }
+  }
+
+  takeBorrowed(pair: Uint8Array): void {
+    const { length } = pair;
+    this.reserve(pairHeadBytesMax);
+    this.pairHead(length);
+    this.bytes += length;
+    for (let done = 0; done < length; ) {
+      this.reserve(1);
+      const count = Math.min(length - done, this.buffer.length - this.used);
+      this.buffer.set(count === length ? pair : pair.subarray(done, done + count), this.used);
+      this.used += count;
+      done += count;
     }
   }
 

@@ -16,9 +16,10 @@ import { emptyBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { allKeys } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import type { Steps } from "../../base/steps.js";
+import { type Steps, type Wait, waitIn } from "../../base/steps.js";
 import { CompactionHashes } from "./compaction-hash.js";
 import type { LeaseBook, RevisionLog, RevisionRecord, RevisionSlice } from "./contract.js";
+import { fetchOne, missingForPut, noPreviousWatches } from "./fetch-values.js";
 import { checkReadable, type Gap, Gaps } from "./gaps.js";
 import { HashKv } from "./hash-kv.js";
 import { HeldRevisions, type Hold } from "./held-revisions.js";
@@ -26,7 +27,7 @@ import { KeyIndex } from "./key-index.js";
 import { KeyValueHead } from "./key-value.js";
 import { LeasedKeys } from "./leased-keys.js";
 import { OperationCounts } from "./operation-counts.js";
-import { RangeCursor, type RangeRevisions, readRange } from "./range-cursor.js";
+import { RangeCursor, type RangeRevisions, readAtOnce, readRange } from "./range-cursor.js";
 import type { RangeResult } from "./range-result.js";
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "./requests.js";
 import { Restore } from "./restore.js";
@@ -34,6 +35,7 @@ import type { DeleteRangeResult, PutResult, TxnResult } from "./results.js";
 import { Transaction } from "./transaction.js";
 import { checkPlan, checkPutTarget, planTxn, type TxnPlan } from "./txn-plan.js";
 import { areLong, hasLateRanges, lateTxn, rangesOf, TxnReading } from "./txn-reading.js";
+import { ValueGuess } from "./value-guess.js";
 
 interface MvccStoreDeps {
   readonly log: RevisionLog;
@@ -60,6 +62,8 @@ export class MvccStore {
   readonly compactionHashes = new CompactionHashes({ countMax: limits.compactionHashesMax });
   /** The revisions up to here are those of the store that this one has replaced. */
   agreesUpTo: Revision = Number.POSITIVE_INFINITY;
+  /** The watch hub sets it when it begins to serve this store. */
+  watches = noPreviousWatches;
   private leftOut = new Gaps();
   private currentRevision: Revision = 1;
   private compacted: Revision = -1;
@@ -118,6 +122,18 @@ export class MvccStore {
     return result;
   }
 
+  /** The same in steps, if the put must wait for the pair that it replaces. Otherwise undefined, and nothing has happened. */
+  putAfterFetch(request: PutRequest): Steps<PutResult> | undefined {
+    const missing = missingForPut(this, request);
+    if (missing === undefined) return undefined;
+    checkPutTarget(this, request);
+    const fetch = fetchOne(this.log, missing);
+    return this.inSteps(function* (transaction) {
+      yield fetch;
+      return transaction.put(request);
+    });
+  }
+
   deleteRangeInSteps(request: DeleteRangeRequest): Steps<DeleteRangeResult> {
     return this.inSteps((transaction) => transaction.deleteRange(request));
   }
@@ -144,19 +160,27 @@ export class MvccStore {
    * the result. Errors: as of `txnInSteps`.
    */
   *readTxn(request: TxnRequest): Steps<TxnResult | TxnReading> {
-    const { index, log, leased, counts, held, revision, compactedRevision, gaps } = this;
-    const view = { index, log, leased, counts, held, revision, compactedRevision, gaps };
-    const hold = held.hold(revision);
+    const { index, log, leased, counts, held, revision, compactedRevision, gaps, watches } = this;
+    const view = { index, log, leased, counts, held, revision, compactedRevision, gaps, watches };
+    let hold = held.hold(revision);
     try {
-      const plan = yield* this.whileHeld(hold, planTxn(view, request, false));
+      const plan = yield* this.whileHeld(hold, request, planTxn(view, request, false));
       checkPlan(this, plan);
       if (revision !== this.currentRevision || areLong(this, rangesOf(plan), revision)) {
         counts.ranges += plan.ops.length;
         if (plan.ops.length > 1) counts.transactions++;
         return new TxnReading(lateTxn(this, plan, revision));
       }
+      // A compaction may come while a range at a past revision waits for its values.
+      held.release(hold);
+      hold = held.hold(
+        rangesOf(plan).reduce(
+          (oldest, range) => Math.min(oldest, range.revision > 0 ? range.revision : oldest),
+          revision,
+        ),
+      );
       const transaction = new Transaction(view);
-      const result = yield* this.whileHeld(hold, transaction.run(plan));
+      const result = yield* this.whileHeld(hold, request, transaction.run(plan));
       if (transaction.operations > 1) counts.transactions++;
       return hasLateRanges(result) ? new TxnReading(result) : result;
     } finally {
@@ -165,11 +189,17 @@ export class MvccStore {
   }
 
   /** Errors: Compacted, if a compaction has waited too long for the next step. */
-  private *whileHeld<Result>(hold: Hold, steps: Steps<Result>): Steps<Result> {
-    for (;;) {
+  private *whileHeld<Result>(hold: Hold, request: TxnRequest, steps: Steps<Result>): Steps<Result> {
+    for (let guess: ValueGuess | undefined; ; ) {
       const step = steps.next();
       if (step.done === true) return step.value;
-      yield;
+      // Otherwise each operation would wait for its own read.
+      if (guess === undefined && waitIn(step.value) !== undefined) {
+        guess = new ValueGuess(this);
+        guess.txn(request, true);
+        guess.fetch.whenOver(() => {});
+      }
+      yield step.value;
       if (!this.held.isHeld(hold)) throw storeError("Compacted");
     }
   }
@@ -183,7 +213,16 @@ export class MvccStore {
     return this.currentRevision;
   }
 
-  /** Reads a whole range at once. Errors: Compacted, FutureRev. */
+  /** Reads one key or a count, or returns what to wait for before `range`. Errors: Compacted, FutureRev. */
+  rangeOrWait(request: RangeRequest): RangeResult | Wait {
+    const revisions = this.revisionsOf(request);
+    const result = readAtOnce(this, request, revisions) ?? readRange(this, request, revisions);
+    // The caller reads it again.
+    if ("isOver" in result) this.counts.ranges--;
+    return result;
+  }
+
+  /** Reads a whole range at once, and may block on the disk. Errors: Compacted, FutureRev. */
   range(request: RangeRequest): RangeResult {
     return readRange(this, request, this.revisionsOf(request));
   }
@@ -218,7 +257,9 @@ export class MvccStore {
       this.pruneFrom = "";
     }
     if (this.pruneFrom === undefined) return false;
-    this.pruneFrom = this.index.prune(this.pruneFrom, upTo, limits.sliceKeysMax);
+    this.pruneFrom = this.index.prune(this.pruneFrom, upTo, limits.sliceKeysMax, (main, sub) =>
+      this.log.noteDead(main, sub),
+    );
     return this.pruneFrom !== undefined;
   }
 

@@ -4,15 +4,18 @@
  * before it creates a transaction, because a transaction cannot refuse anything.
  *
  * A long transaction runs in steps. Between them, others read the store at the revision before it. So whoever reads
- * the newest state must name that revision: the index and the revision log already have a part of the next one.
+ * the newest state must name that revision: the index and the revision log already have a part of the next one. A step also ends
+ * before a value that is not in memory: one that the transaction reads, or one that a watch gets when it has ended.
  */
 
 import type { Revision } from "../../base/brand.js";
-import { bytesToLatin1, emptyBytes, latin1ToBytes, partsBytes } from "../../base/bytes.js";
+import { bytesToLatin1, emptyBytes, partsBytes } from "../../base/bytes.js";
 import { intervalOf } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
-import { encodeKeyValue, encodeTombstone, storedLease, storedValue } from "./key-value.js";
+import type { Fetch } from "./contract.js";
+import { fetchOne, missingForPut } from "./fetch-values.js";
+import { encodeKeyValue, storedLease, storedValue } from "./key-value.js";
 import { readInSteps } from "./range-cursor.js";
 import type { RangeResult } from "./range-result.js";
 import {
@@ -40,6 +43,8 @@ export class Transaction {
   /** The current step ends when the store has counted so many `keysTouched`. */
   private stepEnd: number;
   private allowance: ReadAllowance | undefined;
+  /** Bytes that were fetched for the keys that it deletes. */
+  private fetchedBytes = 0;
 
   constructor(private readonly source: TransactionSource) {
     this.baseRevision = source.revision;
@@ -114,11 +119,11 @@ export class Transaction {
       const keys: string[] = [];
       const keysMax = Math.max(1, this.stepEnd - counts.keysTouched);
       const examinedMax = keysMax * deletedPerKey;
-      from = index.visit({ start: from, end }, this.revision, examinedMax, (key, { main, sub }) => {
-        keys.push(key);
-        if (request.prevKv && late === undefined) prevKvs.push(log.read(main, sub));
-        return keys.length < keysMax;
-      });
+      from = index.visit({ start: from, end }, this.revision, examinedMax, (key) => keys.push(key) < keysMax);
+      const isRead = request.prevKv && late === undefined;
+      if (isRead || this.fetchesForWatches) yield* this.fetchDeleted(keys, isRead);
+      for (const { main, sub } of isRead ? keys.map((key) => index.get(key, this.revision)!) : [])
+        prevKvs.push(log.read(main, sub));
       for (const key of keys) this.delete(key);
       deleted += keys.length;
       // A few keys at the end of the range do not end the step: there may be thousands of such operations.
@@ -131,12 +136,15 @@ export class Transaction {
   }
 
   /** Deletes the keys in this order. Skips those that do not exist. */
-  *deleteKeys(keys: Iterable<string>): Steps<void> {
+  *deleteKeys(keys: readonly string[]): Steps<void> {
     const { index, counts } = this.source;
-    for (const key of keys) {
+    for (let at = 0; at < keys.length; at++) {
+      const key = keys[at]!;
+      if (at % limits.sliceKeysMax === 0 && this.fetchesForWatches)
+        yield* this.fetchDeleted(keys.slice(at, at + limits.sliceKeysMax), false);
       this.operations++;
       counts.deletes++;
-      if (index.get(key, this.revision) !== undefined) this.delete(key);
+      if (index.has(key)) this.delete(key);
       if (this.isStepOver(1)) yield;
     }
   }
@@ -150,9 +158,15 @@ export class Transaction {
         case "range":
           responses.push({ kind: "range", result: yield* this.range(op.request) });
           break;
-        case "put":
-          responses.push({ kind: "put", result: this.putAmongOthers(op.request) });
+        case "put": {
+          const late = this.latePrevious(op.request);
+          const request = late === undefined ? op.request : withoutPrevKv(op.request);
+          const missing = missingForPut(this.source, request);
+          if (missing !== undefined) yield fetchOne(this.source.log, missing);
+          const result = this.put(request);
+          responses.push({ kind: "put", result: late === undefined ? result : { ...result, late } });
           break;
+        }
         case "deleteRange":
           responses.push({ kind: "deleteRange", result: yield* this.deleteRange(op.request) });
           break;
@@ -172,20 +186,45 @@ export class Transaction {
   *runWrites(plan: TxnPlan): Steps<TxnResult> {
     let nested = 0;
     for (const op of plan.ops) {
-      if (op.kind === "put") this.put(withoutPrevKv(op.request));
-      else if (op.kind === "deleteRange") yield* this.deleteRange(withoutPrevKv(op.request));
+      if (op.kind === "put") {
+        const request = withoutPrevKv(op.request);
+        const missing = missingForPut(this.source, request);
+        if (missing !== undefined) yield fetchOne(this.source.log, missing);
+        this.put(request);
+      } else if (op.kind === "deleteRange") yield* this.deleteRange(withoutPrevKv(op.request));
       else if (op.kind === "txn") yield* this.runWrites(plan.nested[nested++]!);
       if (this.isStepOver(1)) yield;
     }
     return { succeeded: plan.succeeded, responses: [], revision: this.revision };
   }
 
-  private putAmongOthers(request: PutRequest): PutResult {
-    const { key, prevKv } = request;
-    const before = prevKv ? this.lateIfLong({ ...wholeRange, key, rangeEnd: emptyBytes }) : undefined;
-    return before === undefined
-      ? this.put(request)
-      : { ...this.put(withoutPrevKv(request)), late: before.late };
+  /** The pair that a put among others returns, if it is read later. */
+  private latePrevious({ key, prevKv }: PutRequest): LateRange["late"] | undefined {
+    return prevKv ? this.lateIfLong({ ...wholeRange, key, rangeEnd: emptyBytes })?.late : undefined;
+  }
+
+  /** More would not stay in the cache until the watches get it. */
+  private get fetchesForWatches(): boolean {
+    return this.source.watches.wantAny && this.fetchedBytes < this.source.log.cacheBytesMax / 2;
+  }
+
+  /** Fetches the pairs of keys that are about to be deleted. `isRead` false: only those that a watch gets. */
+  private *fetchDeleted(keys: readonly string[], isRead: boolean): Steps<void> {
+    const { index, log, watches } = this.source;
+    let fetch: Fetch | undefined;
+    for (const key of keys) {
+      const found = isRead || watches.wantsPrevious(key) ? index.get(key, this.revision) : undefined;
+      if (found === undefined || log.isInMemory(found.main, found.sub)) continue;
+      fetch ??= log.fetch();
+      fetch.add(found.main, found.sub);
+      if (!fetch.isFull) continue;
+      this.fetchedBytes += fetch.bytes;
+      yield fetch;
+      fetch = undefined;
+      if (!isRead && !this.fetchesForWatches) return;
+    }
+    this.fetchedBytes += fetch?.bytes ?? 0;
+    if (fetch !== undefined) yield fetch;
   }
 
   /** Notes that the current step has looked at so many keys. True if it has done enough. */
@@ -202,7 +241,7 @@ export class Transaction {
     const main = this.baseRevision + 1;
     const sub = this.writes++;
     index.tombstone(key, main, sub);
-    log.append(main, sub, true, encodeTombstone(latin1ToBytes(key)), key);
+    log.appendTombstone(main, sub, key);
     leased.move(key, 0n);
   }
 }

@@ -6,10 +6,11 @@
 import type { LeaseId } from "../../base/brand.js";
 import { bytesToLatin1, compareBytes, emptyBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
-import { intervalOf } from "../../base/key-interval.js";
+import { intervalOf, isSingleKey } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import type { RevisionLog } from "./contract.js";
+import { fetchValues, type PreviousWatches, readsPairs, type WriteSource } from "./fetch-values.js";
 import { hasOperandInGap } from "./gap-compares.js";
 import { checkReadable, type ReadableRevisions } from "./gaps.js";
 import type { KeyRevision } from "./key-leaf.js";
@@ -88,12 +89,32 @@ function* holds(view: TransactionSource, compare: Compare): Steps<boolean> {
     return result;
   };
   for (let from: string | undefined = start; from !== undefined && result; ) {
-    from = view.index.visit({ start: from, end }, view.revision, limits.applyStepKeys, visitor);
+    const fetchedEnd: string | undefined = readsPairs(compare)
+      ? yield* fetchValues(
+          view,
+          { start: from, end },
+          { atMain: view.revision, keysMax: limits.applyStepKeys },
+        )
+      : undefined;
+    from =
+      view.index.visit(
+        { start: from, end: fetchedEnd ?? end },
+        view.revision,
+        limits.applyStepKeys,
+        visitor,
+      ) ?? fetchedEnd;
     if (from !== undefined && result) yield;
   }
   if (compared) return result;
   // A missing key has zeros in all number fields. It has no value, not even an empty one.
   return compare.target !== CompareTarget.Value && matches(compare.result, compareMissingKey(compare));
+}
+
+/** True if a compare of one key fails for its newest revision, and no value is needed to see that. */
+export function failsByIndex({ index, log }: WriteSource, compare: Compare): boolean {
+  if (readsPairs(compare) || !isSingleKey(compare)) return false;
+  const found = index.get(bytesToLatin1(compare.key), Number.POSITIVE_INFINITY);
+  return !matches(compare.result, found ? compareField(log, compare, found) : compareMissingKey(compare));
 }
 
 /** Compares a field of the key with the operand: negative if it is less, zero if equal, positive if greater. */
@@ -163,4 +184,5 @@ function matches(result: number, order: number): boolean {
 /** `revision`: that of the store before the transaction. */
 export interface TransactionSource extends RangeSource, ReadableRevisions {
   readonly counts: OperationCounts;
+  readonly watches: PreviousWatches;
 }

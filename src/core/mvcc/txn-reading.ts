@@ -11,6 +11,7 @@ import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, copyBytes } from "../../base/bytes.js";
 import { intervalOf, isSingleKey, type KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
+import type { Wait } from "../../base/steps.js";
 import { pairFields } from "./encode.js";
 import type { KeyIndex } from "./key-index.js";
 import type { RangeSource } from "./listed-range.js";
@@ -64,6 +65,11 @@ export class TxnReading {
 
   get revision(): Revision {
     return this.txn.revision;
+  }
+
+  /** What to wait for before the next `measure`. */
+  get waitsFor(): Wait | undefined {
+    return this.unmeasured.at(-1)?.waitsFor;
   }
 
   /** Measures the next pairs. Returns true after the last ones. */

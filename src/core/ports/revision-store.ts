@@ -3,6 +3,7 @@
  * index), and writes both in the same atomic batches. The index over them is in memory (mvcc).
  */
 import type { Index, Revision, Term } from "../../base/brand.js";
+import type { LiveRun } from "../mvcc/compaction-hash.js";
 import type { RevisionHistory, RevisionLog, RevisionRecord, RevisionSlice } from "../mvcc/contract.js";
 
 /** The last log entry whose effects the store contains. */
@@ -17,8 +18,11 @@ export type RevisionAlive = (record: RevisionRecord) => boolean;
 /** Everything that was durable at one moment, for any number of passes. Later changes do not show. */
 export interface StoreView {
   readonly applied: AppliedPosition;
-  /** All revisions in order, in slices of about one block. Errors: DamageError. */
-  revisions(): AsyncIterable<RevisionSlice>;
+  /**
+   * All revisions in order, in slices of about one block. `borrows`: a slice is needed only until the next one is asked for, so its
+   * memory is used again. Errors: DamageError.
+   */
+  revisions(options?: { readonly borrows: boolean }): AsyncIterable<RevisionSlice>;
   /** The same with the heads of long pairs in place of the pairs, which takes much less time. Errors: DamageError. */
   heads(): AsyncIterable<RevisionSlice>;
   /** All state records in the order of their keys, in slices. Errors: DamageError. */
@@ -94,9 +98,12 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   /**
    * Rewrites the blocks that start at or below `upTo`: removes records for which `alive` is false, merges small
    * neighbouring blocks and deletes empty ones. Works in slices and yields between them. A crash between slices loses
-   * no data.
+   * no data. Files then take at most twice the space in use, and `check` gives back more.
+   *
+   * With `skipped`, it does not read a block again that was all alive at an earlier such call, unless `noteDead` has named one of its
+   * revisions since. It calls `skipped` for the block, in place of `alive` for each revision.
    */
-  compact(upTo: Revision, alive: RevisionAlive): Promise<void>;
+  compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void>;
 
   /**
    * Gives the space of removed and replaced records back to the file system. The content stays the same, even if this fails.
@@ -105,8 +112,8 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   defragment(): Promise<void>;
 
   /**
-   * Reads and verifies the next part of the values, because a start reads only what is around them. To be called with each heartbeat,
-   * once the last call has ended. Errors: DamageError; Stopped.
+   * Reads and verifies the next part of the values, because a start reads only what is around them. Also gives back some of the
+   * space that a compaction has freed. To be called with each heartbeat, once the last call has ended. Errors: DamageError; Stopped.
    */
   check(): Promise<void>;
   /** Frees cached revisions that were not read since the last call. */

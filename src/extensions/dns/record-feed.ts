@@ -9,7 +9,7 @@ import { StoreError } from "../../base/etcd/errors.js";
 import { type KeySpan, prefixSpan } from "../../base/key-interval.js";
 import type { Logger } from "../../base/logger.js";
 import { unlimitedAccount } from "../../base/memory-budget.js";
-import { nextShare } from "../../base/next-turn.js";
+import { nextShare, waitOver } from "../../base/next-turn.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { decodeKeyValue, type KeyValue } from "../../core/mvcc/key-value.js";
 import { wholeRange } from "../../core/mvcc/requests.js";
@@ -72,6 +72,7 @@ export class RecordFeed {
       const changes: RecordChange[] = [];
       done = cursor.nextInto({ take: (pair) => void changes.push(putChange(decodeKeyValue(pair))) });
       await send({ kind: "changes", changes });
+      if (cursor.waitsFor !== undefined) await waitOver(cursor.waitsFor);
       if (!done) await nextShare();
     }
     if (!this.stopped) await send({ kind: "loaded" });

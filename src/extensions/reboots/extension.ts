@@ -6,7 +6,7 @@ import type { Endpoint } from "../../net/api/http/health.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { fleetLockEndpoints, requestMetrics } from "./endpoints.js";
 import { FleetLock } from "./fleet-lock.js";
-import { readOwn, readPairs } from "./member-store.js";
+import { fetchPairs, readOwn, readPairs } from "./member-store.js";
 import { readGroups } from "./rules/group.js";
 import { airlockPrefix } from "./rules/semaphore.js";
 import { currentWaiters, overdueHolders } from "./rules/slots.js";
@@ -57,7 +57,14 @@ const gauges = [
   "quorate_reboot_longest_wait_seconds",
 ] as const;
 
-function refreshMetrics({ registry, member, clock }: MemberExtensionContext): void {
+/** A scrape does not wait for the disk. If values are missing, the next one shows them. */
+function refreshMetrics(context: MemberExtensionContext): void {
+  const fetching = fetchPairs(context.member, airlockPrefix);
+  if (fetching === undefined) showGroups(context);
+  else fetching.then(() => showGroups(context)).catch(context.fail);
+}
+
+function showGroups({ registry, member, clock }: MemberExtensionContext): void {
   const shown = registry.with(metrics);
   const nowMs = clock.nowMs();
   for (const name of gauges) shown.forget(name);

@@ -8,7 +8,7 @@ import { anonymous, type Caller } from "../../core/auth/caller.js";
 import type { Member } from "../../member/contract.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
-import { memberRebootStore, readPairs } from "./member-store.js";
+import { fetchPairs, memberRebootStore, readOwn, readPairs } from "./member-store.js";
 import { changeStore, type RebootStore } from "./reboot-store.js";
 import { type Group, heldSinceMs, keysOf, type Pair, readGroup } from "./rules/group.js";
 import type { ClientIdentity } from "./rules/identity.js";
@@ -45,6 +45,7 @@ export class FleetLock {
    */
   async take({ id, group: name }: ClientIdentity, isAsked: StillAsked): Promise<Refusal | undefined> {
     const { clock, logger } = this.deps;
+    await this.fetchSurroundings(id);
     const { refusal, expired, change } = await changeStore(this.store, airlockFolder(name), (pairs) => {
       checkAsked(isAsked);
       const group = this.group(name, pairs);
@@ -73,6 +74,14 @@ export class FleetLock {
     const group = readGroup(name, pairs, this.options.groups.get(name));
     if (group === undefined) throw new UnknownGroupError(`unknown group ${JSON.stringify(name)}`);
     return group;
+  }
+
+  private async fetchSurroundings(machine: string): Promise<void> {
+    const { member } = this.deps;
+    await fetchPairs(member, quorumPrefix);
+    const machines = readOwn((caller) => readPairs(member, quorumPrefix, caller));
+    if (isMemberMachine(machine, votersOf(member), machines))
+      await fetchPairs(member, airlockPrefix, keysOf.semaphores);
   }
 
   /** Other groups matter only to the machine of a member. */

@@ -4,10 +4,11 @@ import { emptyBytes, latin1ToBytes, utf8Bytes, utf8Text } from "../../base/bytes
 import { StoreError } from "../../base/etcd/errors.js";
 import { intervalOf, prefixSpan } from "../../base/key-interval.js";
 import { memoryShares } from "../../base/memory-shares.js";
+import { waitOver } from "../../base/next-turn.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import { decodeKeyValue } from "../../core/mvcc/codec.js";
-import { wholeRange } from "../../core/mvcc/requests.js";
+import { type RangeRequest, wholeRange } from "../../core/mvcc/requests.js";
 import {
   type Compare,
   Compare_CompareResult,
@@ -29,6 +30,7 @@ export function memberRebootStore(member: Member, callerNow: () => Caller): Rebo
   return {
     async read(prefix) {
       await member.requests.linearize(callerNow());
+      await fetchPairs(member, prefix);
       return readPairs(member, prefix, callerNow());
     },
     async commit(change) {
@@ -41,7 +43,7 @@ export function memberRebootStore(member: Member, callerNow: () => Caller): Rebo
 }
 
 /** Lets `read` act as the member itself. Returns nothing while its store is being replaced, or has too much below the prefix. */
-export function readOwn(read: (caller: Caller) => readonly Pair[]): readonly Pair[] {
+export function readOwn<Item>(read: (caller: Caller) => readonly Item[]): readonly Item[] {
   try {
     return read(ownServer);
   } catch (error) {
@@ -61,6 +63,27 @@ export function readPairs(
   wanted: RegExp = keysOf.everything,
 ): readonly Pair[] {
   member.access.keys.checkRange(caller.identity, prefixSpan(utf8Bytes(prefix)));
+  return wantedKeys(member, prefix, caller, wanted).flatMap((key) =>
+    member.keys.range(getOf(key), caller).kvs.map((stored) => pairOf(decodeKeyValue(stored))),
+  );
+}
+
+/** Brings what `readPairs` needs into memory, so that it does not block on the disk. Undefined if nothing is missing. */
+export function fetchPairs(
+  member: Member,
+  prefix: string,
+  wanted: RegExp = keysOf.everything,
+): Promise<unknown> | undefined {
+  const waits = readOwn((caller) =>
+    wantedKeys(member, prefix, caller, wanted).flatMap((key) => {
+      const read = member.keys.rangeOrWait(getOf(key), caller);
+      return "isOver" in read ? [waitOver(read)] : [];
+    }),
+  );
+  return waits.length === 0 ? undefined : Promise.all(waits);
+}
+
+function wantedKeys(member: Member, prefix: string, caller: Caller, wanted: RegExp): readonly string[] {
   const { index, revision } = member.keys.names(caller);
   const keys: string[] = [];
   let bytesLeft = memoryShares.rebootGroupBytesMax;
@@ -74,11 +97,11 @@ export function readPairs(
       keys.push(key);
     });
   }
-  return keys.flatMap((key) =>
-    member.keys
-      .range({ ...wholeRange, key: latin1ToBytes(key), rangeEnd: emptyBytes }, caller)
-      .kvs.map((stored) => pairOf(decodeKeyValue(stored))),
-  );
+  return keys;
+}
+
+function getOf(key: string): RangeRequest {
+  return { ...wholeRange, key: latin1ToBytes(key), rangeEnd: emptyBytes };
 }
 
 function pairOf({ key, value, modRevision }: ReturnType<typeof decodeKeyValue>): Pair {

@@ -13,7 +13,7 @@ import { formatId } from "../../member/ids.js";
 import { repeat } from "../../member/repeat.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 import { fleetLockCaller } from "./fleet-lock.js";
-import { memberRebootStore, readOwn, readPairs } from "./member-store.js";
+import { fetchPairs, memberRebootStore, readOwn, readPairs } from "./member-store.js";
 import { ConflictError, changeStore, type RebootStore } from "./reboot-store.js";
 import { type Group, heldSinceMs, keysOf, type Pair, readGroup, readGroups } from "./rules/group.js";
 import { machineKey } from "./rules/quorum.js";
@@ -58,7 +58,7 @@ export class RebootUpkeep {
   }
 
   private async look(): Promise<void> {
-    const { pairs, groups } = this.read();
+    const { pairs, groups } = await this.read();
     this.reportOverdue(groups);
     try {
       for (const [name, slots] of this.flagGroups) {
@@ -74,10 +74,11 @@ export class RebootUpkeep {
     }
   }
 
-  private read(): Stored {
+  private async read(): Promise<Stored> {
     const { member } = this.deps;
     const { revision } = member.header();
     if (this.stored?.revision === revision && this.stored.pairs.length > 0) return this.stored;
+    await fetchPairs(member, airlockPrefix, keysOf.withoutWaiters);
     const pairs = readOwn((caller) => readPairs(member, airlockPrefix, caller, keysOf.withoutWaiters));
     this.stored = { revision, pairs, groups: readGroups(pairs).groups };
     return this.stored;

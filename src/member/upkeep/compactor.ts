@@ -101,11 +101,15 @@ export class Compactor {
     const { store } = keeper;
     if (this.stopped || state !== this.deps.core.state) return;
     await headroom.lend(() =>
-      store.compact(revision, (record) => {
-        const isAlive = state.mvcc.isAlive(record, revision);
-        hash?.take(record, isAlive);
-        return isAlive;
-      }),
+      store.compact(
+        revision,
+        (record) => {
+          const isAlive = state.mvcc.isAlive(record, revision);
+          hash?.take(record, isAlive);
+          return isAlive;
+        },
+        (run) => hash?.takeRun(run),
+      ),
     );
     if (this.stopped || state !== this.deps.core.state) return;
     const hashed = hash?.result();

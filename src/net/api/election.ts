@@ -160,7 +160,7 @@ function leaderMethod(member: Member): ServiceMethod {
     failsAsClient: true,
     handle: async ({ name }, caller) => {
       await member.requests.linearize(caller);
-      const { kvs, revision } = firstCreated(member, candidates(name));
+      const { kvs, revision } = await firstCreated(member, candidates(name));
       if (kvs[0] === undefined) throw new RpcStatus(StatusCode.Unknown, "election: no leader");
       return { header: generatedHeader(member, revision), kv: KeyValue.decode(kvs[0]) };
     },
@@ -193,7 +193,7 @@ class Observation {
   async run(caller: Caller): Promise<void> {
     await this.member.requests.linearize(caller);
     while (true) {
-      const { kvs, revision } = firstCreated(this.member, candidates(this.name));
+      const { kvs, revision } = await firstCreated(this.member, candidates(this.name));
       if (kvs[0] === undefined) await this.waitForCandidate(revision);
       else await this.follow(KeyValue.decode(kvs[0]), revision);
     }

@@ -5,7 +5,7 @@ import { storeError } from "../../base/etcd/errors.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import { MemoryUse, Tally } from "../../base/memory-budget.js";
-import { nextShare } from "../../base/next-turn.js";
+import { nextShare, waitOver } from "../../base/next-turn.js";
 import { finish } from "../../base/steps.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
 import { LongEvents } from "../../core/mvcc/watch/long-events.js";
@@ -58,6 +58,7 @@ export class KeyEventReader implements WatchOutlet, Disposable {
       if (this.failure !== undefined) throw this.failure;
       const [first] = this.waiting;
       if (first !== undefined && "long" in first) {
+        if (first.long.waitsFor !== undefined) await waitOver(first.long.waitsFor);
         await nextShare();
         const events = decoded(first.long.next());
         const { isDone } = first.long;

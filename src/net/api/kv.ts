@@ -9,6 +9,7 @@ import { StoreError } from "../../base/etcd/errors.js";
 import { type KeySpan, oneKey } from "../../base/key-interval.js";
 import type { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
+import { waitOver } from "../../base/next-turn.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { RequestTimes } from "../../core/apply/request-times.js";
 import type { ResultOf } from "../../core/apply/result.js";
@@ -36,6 +37,7 @@ import {
   encodeRangeResponse,
   encodeTxnResponse,
 } from "../../core/mvcc/codec.js";
+import type { RangeResult } from "../../core/mvcc/range-result.js";
 import type {
   CompactionRequest,
   DeleteRangeRequest,
@@ -115,8 +117,9 @@ function rangeMethod(
     encode: passThrough,
     handle: (received, caller, call, renew) => {
       const { message } = received;
+      const renewed = (): Caller => renew(received, caller, call);
       const answer = (): Encoded | Promise<Answered<Encoded>> =>
-        answerRange(member, message, { caller: renew(received, caller, call), call }, rangeTimes);
+        answerRange(member, message, { caller: renewed(), call, renewed }, rangeTimes);
       const subject = { caller, key: message.key };
       if (message.serializable && isShort(message)) return times.atOnce("Range", answer);
       if (message.serializable) return times.local("Range", answer, subject);
@@ -134,14 +137,25 @@ function isShort({ rangeEnd, countOnly }: RangeRequest): boolean {
 function answerRange(
   member: Member,
   request: RangeRequest,
-  by: RangeBy,
+  by: RangeBy & { readonly renewed: () => Caller },
   times: ReadTimes,
 ): Encoded | Promise<Answered<Encoded>> {
   if (request.countOnly || (isShort(request) && !by.call.account.isCongested)) {
-    const result = times.atOnce("Range", () => member.keys.range(request, by.caller));
-    return encodeRangeResponse(member.header(result.revision), result);
+    return times.atOnce("Range", () => {
+      const result = member.keys.rangeOrWait(request, by.caller);
+      if (!("isOver" in result)) return encodeRange(member, result);
+      return waitOver(result).then(() =>
+        by.call.account.isCongested
+          ? rangeInSlices(member, request, { caller: by.renewed(), call: by.call })
+          : encodeRange(member, member.keys.range(request, by.renewed())),
+      );
+    });
   }
   return times.local("Range", () => rangeInSlices(member, request, by));
+}
+
+function encodeRange(member: Member, result: RangeResult): Encoded {
+  return encodeRangeResponse(member.header(result.revision), result);
 }
 
 function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> {

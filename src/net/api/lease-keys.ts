@@ -13,6 +13,7 @@ import { concatBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { isStoreError } from "../../base/etcd/errors.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { newMessage } from "../../base/new-message.js";
+import { waitOver } from "../../base/next-turn.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { checkIdentified } from "../../core/auth/access.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
@@ -167,13 +168,22 @@ export async function enter(
   return { createRevision: pair.createRevision, isNew: false, value: pair.value, revision };
 }
 
+/** Without its value, which may be on disk. */
 function pairOf(member: Member, key: Uint8Array): KeyValue | undefined {
-  return firstPair(member.keys.range({ ...wholeRange, key, rangeEnd: emptyBytes }, ownServer));
+  return firstPair(
+    member.keys.range({ ...wholeRange, key, rangeEnd: emptyBytes, keysOnly: true }, ownServer),
+  );
 }
 
 /** Returns the existing pair with the lowest create revision, from the local state. */
-export function firstCreated(member: Member, span: KeySpan): RangeResult {
-  return member.keys.range({ ...byCreation, ...span, limit: 1, sortOrder: SortOrder.Ascend }, ownServer);
+export async function firstCreated({ keys }: Member, span: KeySpan): Promise<RangeResult> {
+  const request = { ...byCreation, ...span, limit: 1, sortOrder: SortOrder.Ascend };
+  const listed = keys.range({ ...request, keysOnly: true }, ownServer);
+  const key = firstPair(listed)?.key;
+  const read = key && keys.rangeOrWait({ ...wholeRange, key, rangeEnd: emptyBytes }, ownServer);
+  if (read === undefined || !("isOver" in read)) return read ?? listed;
+  await waitOver(read);
+  return keys.range(request, ownServer);
 }
 
 /**
@@ -206,7 +216,7 @@ export async function waitForTurn(
 function lastCreatedBefore(member: Member, span: KeySpan, createRevision: Revision): RangeResult {
   const maxCreateRevision = createRevision - 1;
   const request = { ...byCreation, ...span, limit: 1, sortOrder: SortOrder.Descend, maxCreateRevision };
-  return member.keys.range(request, ownServer);
+  return member.keys.range({ ...request, keysOnly: true }, ownServer);
 }
 
 function firstPair({ kvs }: RangeResult): KeyValue | undefined {

@@ -1,17 +1,18 @@
 /** Work for a client that takes many steps. Other requests continue between them, and the work ends when the client has gone. */
 import { limits } from "../../base/limits.js";
-import { nextShare } from "../../base/next-turn.js";
-import type { Steps } from "../../base/steps.js";
+import { nextShare, waitOver } from "../../base/next-turn.js";
+import { type Steps, type Wait, waitIn } from "../../base/steps.js";
 import type { CallContext } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
 
 export type Wanted = Pick<CallContext, "cancelled" | "account" | "turn">;
 
 /**
- * Lets other work run, and during congestion waits for the call's turn. `heldBytes`: what the work keeps between its steps. Throws RpcStatus
- * Canceled if the call is over, because nobody needs the rest of the answer.
+ * Lets other work run, at least until `wait` is over, and during congestion waits for the call's turn. `heldBytes`: what the work keeps
+ * between its steps. Throws RpcStatus Canceled if the call is over, because nobody needs the rest of the answer.
  */
-export async function nextTurnOf(call: Wanted, heldBytes = 0): Promise<void> {
+export async function nextTurnOf(call: Wanted, wait: Wait | undefined, heldBytes = 0): Promise<void> {
+  if (wait !== undefined) await waitOver(wait);
   await nextShare();
   call.account.note(limits.answerStepBytes);
   await turnOf(call, call.account.isCongested ? heldBytes + limits.answerStepBytes : 0);
@@ -32,7 +33,7 @@ export async function resultFor<Result>(
 ): Promise<Result> {
   try {
     let step = first;
-    for (; step.done !== true; step = steps.next()) await nextTurnOf(call);
+    for (; step.done !== true; step = steps.next()) await nextTurnOf(call, waitIn(step.value));
     return step.value;
   } catch (error) {
     // Lets go of what they hold.

@@ -84,7 +84,7 @@ async function longRange(
   cursor: RangeCursor,
   encoder: RangeEncoder | undefined,
   begun: BegunRange,
-): Promise<LongAnswer> {
+): Promise<Answered<Encoded>> {
   const { call } = begun;
   const list = new Tally(call.account, MemoryUse.Reads);
   const closed = (): void => {
@@ -93,9 +93,14 @@ async function longRange(
   };
   try {
     list.set(cursor.listBytes);
-    const parts =
-      (encoder && (await keptParts(cursor, encoder, { call, list }))) ??
-      (await unreadParts(cursor.again(), { ...begun, list }));
+    const isCold = cursor.waitsFor !== undefined && !cursor.isListed;
+    const kept = encoder && (await keptParts(cursor, encoder, { call, list }));
+    // It has only waited for the disk.
+    if (isCold && kept && partsBytes(kept) <= limits.answerStepBytes && !call.account.isCongested) {
+      closed();
+      return kept;
+    }
+    const parts = kept ?? (await unreadParts(cursor.again(), { ...begun, list }));
     return new LongAnswer([...parts], closed);
   } catch (error) {
     closed();
@@ -112,14 +117,14 @@ async function keptParts(
   cursor: RangeCursor,
   encoder: RangeEncoder,
   { call, list }: Reading,
-): Promise<readonly AnswerPart[] | undefined> {
+): Promise<Encoded | undefined> {
   for (let done = false; !done; ) {
     if (encoder.bytes > limits.answerKeptBytesMax || call.account.isCongested) {
       encoder.takeParts();
       return undefined;
     }
     list.set(cursor.listBytes + encoder.bytes);
-    await nextTurnOf(call, cursor.listBytes + encoder.bytes);
+    await nextTurnOf(call, cursor.waitsFor, cursor.listBytes + encoder.bytes);
     done = cursor.nextInto(encoder);
   }
   list.set(cursor.listBytes + encoder.bytes);
@@ -132,7 +137,7 @@ async function unreadParts(
 ): Promise<readonly AnswerPart[]> {
   const meter = new PairMeter();
   for (let done = false; !done; ) {
-    await nextTurnOf(call, cursor.listBytes + sliceBytes);
+    await nextTurnOf(call, cursor.waitsFor, cursor.listBytes + sliceBytes);
     done = cursor.nextInto(meter, limits.sliceKeysMax, Number.POSITIVE_INFINITY);
     list.set(cursor.listBytes);
   }
@@ -196,7 +201,7 @@ async function answerLater(
   };
   try {
     for (let done = false; !done; ) {
-      await nextTurnOf(call, reading.listBytes);
+      await nextTurnOf(call, reading.waitsFor, reading.listBytes);
       done = reading.measure();
       list.set(reading.listBytes);
     }
@@ -274,10 +279,11 @@ async function streamRange(
     for (let { done } = first; !done; done = times.local("Range", () => cursor.nextInto(encoder, keysMax))) {
       list.set(cursor.listBytes);
       const parts = encoder.takeParts();
+      const isWaiting = cursor.waitsFor !== undefined;
       // A slice that found only deleted keys has no pairs.
       if (parts.length > 0 && !sink.write(wrap(parts))) await sink.drained();
-      await nextTurnOf(call, cursor.listBytes);
-      keysMax = Math.min(2 * keysMax, limits.sliceKeysMax);
+      await nextTurnOf(call, cursor.waitsFor, cursor.listBytes);
+      if (parts.length > 0 || !isWaiting) keysMax = Math.min(2 * keysMax, limits.sliceKeysMax);
       await sleepAt("beforeRangeStreamChunk");
     }
   } finally {

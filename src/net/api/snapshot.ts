@@ -10,6 +10,7 @@ import { utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
+import { reusedMemory } from "../../base/reused-memory.js";
 import { setTimeout } from "../../base/timers.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import { SnapshotRequest, SnapshotResponse } from "../../gen/etcdserver.js";
@@ -127,6 +128,7 @@ async function send({ name, snapshot }: OpenFile, from: number, sink: ResponseSi
       continue;
     }
     const blob = chunk.subarray(Math.max(0, chunk.length - (end - from)));
+    reusedMemory.lend(chunk, blob);
     // The hash does not count.
     const leftBytes = Math.max(0, snapshot.sizeBytes - end);
     if (!sink.write({ blob, leftBytes, receivedBytes: name === "" ? 0 : end })) await sink.drained();

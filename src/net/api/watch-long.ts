@@ -1,6 +1,7 @@
 /** Sends the events of a revision that is too large for memory (core/mvcc/watch/long-events.ts) to one watch. */
 import { LongMessage } from "../../base/long-message.js";
-import { nextShare } from "../../base/next-turn.js";
+import { nextShare, waitOver } from "../../base/next-turn.js";
+import type { Wait } from "../../base/steps.js";
 import type { ResponseHeader } from "../../core/mvcc/encode.js";
 import { encodeWatchAnswer, encodeWatchEvents } from "../../core/mvcc/watch/codec.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
@@ -33,6 +34,7 @@ export async function sendWhole(
   }
   if (count === 0 || call.cancelled) return 0;
   events.rewind();
+  if (events.waitsFor !== undefined) await waitOver(events.waitsFor);
   sink.write(new LongResponse(head, events, bytes));
   await sink.drained();
   return count;
@@ -62,6 +64,7 @@ export async function sendFragments(
 
 async function* partsOf(events: LongEvents, call: LongDelivery["call"]): AsyncGenerator<EncodedEvents> {
   while (!events.isDone) {
+    if (events.waitsFor !== undefined) await waitOver(events.waitsFor);
     await nextShare();
     if (call.cancelled) return;
     yield events.next();
@@ -75,6 +78,10 @@ class LongResponse extends LongMessage {
     readonly bytes: number,
   ) {
     super();
+  }
+
+  override get waitsFor(): Wait | undefined {
+    return this.events.waitsFor;
   }
 
   next(): readonly Uint8Array[] {

@@ -58,14 +58,14 @@ async function* pagesOf(view: StoreView, layout: Layout, versionIfNone: string):
   const chunks = new Chunks(limits.backupChunkBytes);
   for (const page of metaPages(layout)) chunks.add(page);
   const database = new DatabaseWriter((pages) => chunks.add(pages));
-  const filling = fill(database, view, view.revisions(), versionIfNone);
+  const filling = fill(database, view, view.revisions({ borrows: true }), versionIfNone);
   let step = await filling.next();
   for (; step.done !== true; step = await filling.next()) yield* chunks.takeFull();
   assert(step.value.rootPage === layout.rootPage, "both passes over a view find the same content");
   yield* chunks.takeAll();
 }
 
-/** Fills all buckets, and yields after each slice of the view. Heads are enough for a database that is not written. */
+/** Fills all buckets, and yields after some slices of the view. Heads are enough for a database that is not written. */
 async function* fill(
   database: DatabaseWriter,
   view: StoreView,
@@ -134,6 +134,8 @@ async function* fillKeys(
   const keys = database.bucket("key");
   const tombstoneKey = revisionKeyMemory();
   const key = tombstoneKey.subarray(0, revisionKeyBytes);
+  let bytes = 0;
+  let count = 0;
   for await (const slice of revisions) {
     let start = slice.valueStart(0);
     for (let position = 0; position < slice.count; position++) {
@@ -144,6 +146,10 @@ async function* fillKeys(
       keys.addPart(slice.isTombstone(position) ? tombstoneKey : key, slice.bytes, start, end);
       start = next;
     }
+    bytes += slice.bytes.length;
+    count += slice.count;
+    if (bytes < limits.answerStepBytes && count < limits.sliceKeysMax) continue;
+    [bytes, count] = [0, 0];
     yield;
     await nextTurn();
   }

@@ -7,16 +7,17 @@
 
 import { equalBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { DiskHeadroom } from "../../core/ports/disk-headroom.js";
-import type { Block } from "./block-codec.js";
+import { Block } from "./block-codec.js";
 import { headsOf } from "./block-heads.js";
+import type { IndexedBlock } from "./block-index.js";
 import { blockName } from "./block-table.js";
 import { damagedStore } from "./damage.js";
 import type { DurableContent } from "./durable-content.js";
 import { encodeStoredKey, type StoredBlockKey } from "./keys.js";
-import type { StoreOperation } from "./ordered-store.js";
 import type { WriteTurns } from "./write-turns.js";
 
 export class BlockCheck {
@@ -35,7 +36,7 @@ export class BlockCheck {
   async step(): Promise<void> {
     if (this.deps.clock.monotonicMs() < this.restUntilMs) return;
     const { index } = this.store.content.blocks;
-    const missing: (readonly [StoredBlockKey, Uint8Array])[] = [];
+    const missing: (readonly [IndexedBlock, Uint8Array])[] = [];
     let missingBytes = 0;
     let bytes = 0;
     while (bytes < limits.blockCheckBytes) {
@@ -50,7 +51,10 @@ export class BlockCheck {
       // A start has read the others.
       if (key.location === undefined) continue;
       bytes += key.sizeBytes;
-      const heads = this.missingHeads(await this.read(key), key);
+      // With new memory for each block, V8 would mark the whole heap every few seconds.
+      const memory = reusedMemory.take(key.sizeBytes);
+      const heads = await this.missingHeads(await this.read(key, memory), key);
+      reusedMemory.giveBack(memory);
       if (heads === undefined) continue;
       missing.push([key, heads]);
       missingBytes += heads.length;
@@ -69,36 +73,35 @@ export class BlockCheck {
     return found?.main === main && found.sub === sub ? floor : floor + 1;
   }
 
-  private async read(key: StoredBlockKey): Promise<Block> {
+  private async read(key: StoredBlockKey, memory: Uint8Array): Promise<Block> {
     const { blocks, files } = this.store.content;
     const release = files.hold();
     try {
-      return await blocks.loadFile(key);
+      return await blocks.loadFromDisk(key, memory);
     } finally {
       await release();
     }
   }
 
   /** Undefined if LevelDB has them. */
-  private missingHeads(block: Block, key: StoredBlockKey): Uint8Array | undefined {
+  private async missingHeads(block: Block, key: StoredBlockKey): Promise<Uint8Array | undefined> {
     const heads = headsOf(block);
     const { ordered } = this.store.content;
-    const stored = ordered.getSync(encodeStoredKey(key, key.location));
+    if (heads.length === 0) return undefined;
+    const stored = await ordered.get(encodeStoredKey(key, key.location));
     // The block may be gone since it was read.
-    if (heads.length === 0 || stored === undefined) return undefined;
+    if (stored === undefined) return undefined;
     if (stored.length === 0) return heads;
     if (equalBytes(stored, heads)) return undefined;
     throw damagedStore(ordered.location, `${blockName(key)} differs from its head`);
   }
 
-  private async addHeads(missing: readonly (readonly [StoredBlockKey, Uint8Array])[]): Promise<void> {
-    const { ordered } = this.store.content;
-    const operations: StoreOperation[] = [];
-    for (const [key, heads] of missing) {
-      const storedKey = encodeStoredKey(key, key.location);
-      // Never write the key of a block that is gone.
-      if (ordered.getSync(storedKey) !== undefined) operations.push({ key: storedKey, value: heads });
-    }
-    if (operations.length > 0) await ordered.batch(operations);
+  private async addHeads(missing: readonly (readonly [IndexedBlock, Uint8Array])[]): Promise<void> {
+    const { ordered, blocks } = this.store.content;
+    // Never write the key of a block that is gone.
+    const present = missing.filter(([key]) => blocks.index.has(key));
+    if (present.length === 0) return;
+    await ordered.batch(present.map(([key, value]) => ({ key: encodeStoredKey(key, key.location), value })));
+    for (const [key, heads] of present) blocks.noteHeads(key, new Block(heads, true));
   }
 }

@@ -1,5 +1,5 @@
 /** The files of large blocks in a directory: `<database>/blocks/<number>.blocks`. They are created with the first block. */
-import { close, constants, fdatasync, ftruncate, open, openSync, read, readSync, statSync } from "node:fs";
+import { close, constants, fdatasync, ftruncate, open, openSync, readSync, statSync } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -11,11 +11,11 @@ import { makeSubdirectory, syncDirectory } from "../directory.js";
 import { writeParts } from "../write-parts.js";
 import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
 import type { BlockAppend, BlockDisk, BlockFileSize } from "./block-disk.js";
+import { FileReads } from "./file-reads.js";
 
 const namePattern = /^([1-9][0-9]{0,9})\.blocks$/;
 const openFile = promisify(open);
 const closeFile = promisify(close);
-const readPart = promisify(read);
 const syncData = promisify(fdatasync);
 const setSize = promisify(ftruncate);
 
@@ -23,6 +23,8 @@ interface OpenFile {
   readonly descriptor: number;
   /** Reads and writes that are under way. A descriptor that is closed meanwhile could be that of another file. */
   uses: number;
+  /** Called when the last of them has ended. */
+  unused?: () => void;
 }
 
 /** A system allows a process at least 1,024. A store of 32 GB without lone blocks has as many files as this. */
@@ -33,9 +35,11 @@ const syncsAtOnce = 4;
 export class BlockDirectory implements BlockDisk {
   /** Files that were written or read, the oldest first. */
   private readonly open = new Map<number, OpenFile>();
-  private readonly reads = new Set<Promise<Uint8Array>>();
+  /** Opens that are under way. */
+  private readonly opening = new Map<number, Promise<OpenFile>>();
   /** Files to be synced in `close`. */
   private readonly unsynced = new Set<number>();
+  private readonly reads = new FileReads();
   private closed = false;
 
   constructor(
@@ -83,61 +87,57 @@ export class BlockDirectory implements BlockDisk {
   }
 
   /** StoreError Stopped after `close`. */
-  async read(file: number, offset: number, length: number): Promise<Uint8Array> {
+  async read(file: number, offset: number, target: Uint8Array): Promise<Uint8Array> {
     this.checkOpen();
-    const reading = this.readWhole(file, offset, length);
-    this.reads.add(reading);
+    const found = this.useOpen(file) ?? (await this.use(file).catch(undefinedIfMissing));
+    if (found === undefined) return emptyBytes;
+    let done = 0;
     try {
-      return await reading;
+      for (let count = -1; done < target.length && count !== 0; done += count)
+        count = await this.reads.read(
+          found.descriptor,
+          offset + done,
+          done === 0 ? target : target.subarray(done),
+        );
     } finally {
-      this.reads.delete(reading);
+      endUse(found);
     }
+    return done === target.length ? target : target.subarray(0, done);
   }
 
   /** After `close`, the next start removes the file, and this process may have opened the store again. */
   async remove(file: number): Promise<void> {
     if (this.closed) return;
     this.unsynced.delete(file);
-    await Promise.all([this.closeFile(file), rm(this.path(file), { force: true })]);
+    await rm(this.path(file), { force: true });
+    // Afterwards, because a read may open it until then.
+    await Promise.allSettled([this.opening.get(file)]);
+    await this.closeFile(file);
   }
 
   async close(): Promise<void> {
     this.closed = true;
-    await Promise.allSettled(this.reads);
+    await Promise.allSettled(this.opening.values());
     try {
       const files = this.unsynced.values();
       await Promise.all(Array.from({ length: syncsAtOnce }, () => this.syncFiles(files)));
       if (this.unsynced.size > 0) await syncDirectory(this.directory);
     } finally {
       for (const file of this.open.keys()) await this.closeFile(file);
+      await this.reads.close();
     }
   }
 
   private async syncFiles(files: Iterable<number>): Promise<void> {
     for (const file of files) {
       const found = await this.use(file);
-      await syncData(found.descriptor).finally(() => found.uses--);
+      await syncData(found.descriptor).finally(() => endUse(found));
     }
   }
 
   /** A file of a replaced store is gone, which would look like damage. */
   private checkOpen(): void {
     if (this.closed) throw storeError("Stopped");
-  }
-
-  private async readWhole(file: number, offset: number, length: number): Promise<Uint8Array> {
-    const found = await this.use(file).catch(undefinedIfMissing);
-    if (found === undefined) return emptyBytes;
-    const bytes = allocateBytes(length);
-    let done = 0;
-    try {
-      for (let count = -1; done < length && count !== 0; done += count) {
-        count = (await readPart(found.descriptor, bytes, done, length - done, offset + done)).bytesRead;
-      }
-    } finally {
-      found.uses--;
-    }
-    return bytes.subarray(0, done);
   }
 
   private async writeAll(writes: readonly BlockAppend[]): Promise<void> {
@@ -156,7 +156,7 @@ export class BlockDirectory implements BlockDisk {
       for (const { found, offset } of opened) await setSize(found.descriptor, offset).catch(() => {});
       throw error;
     } finally {
-      for (const { found } of opened) found.uses--;
+      for (const { found } of opened) endUse(found);
     }
   }
 
@@ -166,10 +166,27 @@ export class BlockDirectory implements BlockDisk {
 
   /** Opens the file unless it is open, and counts a use, which the caller ends. */
   private async use(file: number, flags = 0): Promise<OpenFile> {
-    const found =
-      this.open.get(file) ??
-      this.keep(file, await openFile(this.path(file), constants.O_RDWR | flags, 0o600));
-    found.uses++;
+    // With several reads of a file, one opens it. The others may find it closed again.
+    while (!this.open.has(file) && this.opening.has(file)) {
+      await Promise.allSettled([this.opening.get(file)]);
+      this.checkOpen();
+    }
+    const found = this.useOpen(file);
+    if (found !== undefined) return found;
+    const opening = openFile(this.path(file), constants.O_RDWR | flags, 0o600)
+      .then((descriptor) => {
+        const opened = this.keep(file, descriptor);
+        opened.uses++;
+        return opened;
+      })
+      .finally(() => this.opening.delete(file));
+    this.opening.set(file, opening);
+    return opening;
+  }
+
+  private useOpen(file: number): OpenFile | undefined {
+    const found = this.open.get(file);
+    if (found !== undefined) found.uses++;
     return found;
   }
 
@@ -204,8 +221,17 @@ export class BlockDirectory implements BlockDisk {
   private async closeFile(file: number): Promise<void> {
     const opened = this.open.get(file);
     this.open.delete(file);
-    if (opened !== undefined) await closeFile(opened.descriptor);
+    if (opened === undefined) return;
+    if (opened.uses > 0)
+      await new Promise<void>((resolve) => {
+        opened.unused = resolve;
+      });
+    await closeFile(opened.descriptor);
   }
+}
+
+function endUse(file: OpenFile): void {
+  if (--file.uses === 0) file.unused?.();
 }
 
 function undefinedIfMissing(error: unknown): undefined {

@@ -24,8 +24,8 @@ export interface BlockDisk {
   append(writes: readonly BlockAppend[]): Promise<void>;
   /** Fewer bytes if the file ends earlier, none if it is missing. The caller may keep them. */
   readSync(file: number, offset: number, length: number): Uint8Array;
-  /** As `readSync`, while other work continues. */
-  read(file: number, offset: number, length: number): Promise<Uint8Array>;
+  /** Fills `target` while other work continues. Returns the part of it that the file had. */
+  read(file: number, offset: number, target: Uint8Array): Promise<Uint8Array>;
   remove(file: number): Promise<void>;
   close(): Promise<void>;
 }

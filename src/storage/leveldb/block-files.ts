@@ -11,9 +11,12 @@
  * - A file of smaller blocks that is mostly garbage gives its space back when its blocks are moved (store-rewriter.ts).
  */
 import { assert } from "../../base/assert.js";
+import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { BlockAppend, BlockDisk } from "./block-disk.js";
+import { type FilePart, fileRuns, partIn, targetOf } from "./file-runs.js";
 import type { BlockLocation, StoredBlockKey } from "./keys.js";
+import { ReadQueue } from "./read-queue.js";
 
 /** The newest file is emptied early only if its garbage is more than this part of a whole file: 1 MiB. */
 const newestGarbagePart = 64;
@@ -31,6 +34,7 @@ interface SparseFile {
 }
 
 export class BlockFiles {
+  readonly reads = new ReadQueue();
   private readonly uses = new Map<number, FileUse>();
   sizeBytes = 0;
   /** Bytes of the blocks that keys in LevelDB name. */
@@ -131,8 +135,29 @@ export class BlockFiles {
     return this.disk.readSync(file, offset, sizeBytes);
   }
 
-  read({ file, offset }: BlockLocation, sizeBytes: number): Promise<Uint8Array> {
-    return this.disk.read(file, offset, sizeBytes);
+  read({ file, offset }: BlockLocation, target: Uint8Array): Promise<Uint8Array> {
+    return this.disk.read(file, offset, target);
+  }
+
+  /** Reads parts in disk order into one buffer from `allocate`. A part that its file lacks is too short. */
+  async readParts<Part extends FilePart>(
+    parts: readonly Part[],
+    allocate: (sizeBytes: number) => Uint8Array,
+  ): Promise<{ readonly buffer: Uint8Array; readonly values: ReadonlyMap<Part, Uint8Array> }> {
+    const { runs, bytes } = fileRuns(parts);
+    const buffer = bytes === 0 ? emptyBytes : allocate(bytes);
+    const values = new Map<Part, Uint8Array>();
+    const failures: unknown[] = [];
+    await this.reads.run(runs, { isUrgent: false }, (run) =>
+      this.read(run.location, targetOf(run, buffer)).then(
+        (read) => {
+          for (const part of run.parts) values.set(part, partIn(read, run, part));
+        },
+        (error: unknown) => void failures.push(error),
+      ),
+    );
+    if (failures.length > 0) throw failures[0];
+    return { buffer, values };
   }
 
   /** Call after the batch that deleted the keys of these blocks. Those in LevelDB have no effect here. */

@@ -1,12 +1,20 @@
 /** The durable blocks in order. Blocks are appended at the end; a flush or a compaction replaces a run of them. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type { Block } from "./block-codec.js";
-import type { StoredBlockKey } from "./keys.js";
+import type { BlockKey, BlockLocation, StoredBlockKey } from "./keys.js";
+import type { PairDirectory } from "./pair-directory.js";
 
 /** What LevelDB's key says of a block, and the block itself while it is cached (block-cache.ts). */
 export interface IndexedBlock extends StoredBlockKey {
   cached: Block | undefined;
+  /** Those of its pairs that are cached without the block, by position. */
+  cachedPairs: Map<number, Uint8Array> | undefined;
+  /** Known from the first time that the heads of the block are written or read. */
+  directory: PairDirectory | undefined;
+  /** Set while all its revisions are known to be alive, so that a compaction skips it. */
+  liveRun: LiveRun | undefined;
   /** True if it was read since the cache has last looked. */
   wasRead: boolean;
 }
@@ -46,11 +54,19 @@ export class BlockIndex {
     return position;
   }
 
-  /** Replaces the blocks from `from` (included) to `to` (excluded) by those of `keys`. Returns the replaced ones. */
-  replace(from: number, to: number, keys: readonly StoredBlockKey[]): readonly IndexedBlock[] {
-    const added = keys.map(({ main, sub, sizeBytes, checksum, location }): IndexedBlock => {
-      return { main, sub, sizeBytes, checksum, location, cached: undefined, wasRead: false };
-    });
+  /** The block that would hold a revision. */
+  holderOf(main: Revision, sub: number): IndexedBlock | undefined {
+    const position = this.floor(main, sub);
+    return position < 0 ? undefined : this.blocks[position];
+  }
+
+  /** False once the block was replaced. */
+  has(block: IndexedBlock): boolean {
+    return this.holderOf(block.main, block.sub) === block;
+  }
+
+  /** Replaces the blocks from `from` (included) to `to` (excluded). */
+  replace(from: number, to: number, added: readonly IndexedBlock[]): void {
     const removed = this.blocks.splice(from, to - from, ...added);
     this.mains.splice(from, to - from, ...added.map(({ main }) => main));
     for (const { sizeBytes } of added) this.bytes += sizeBytes;
@@ -59,6 +75,24 @@ export class BlockIndex {
       const [before, block] = [this.blocks[at - 1]!, this.blocks[at]!];
       assert((block.main - before.main || block.sub - before.sub) > 0, "blocks are in ascending order");
     }
-    return removed;
   }
+}
+
+export function indexedBlock(
+  { main, sub, sizeBytes, checksum }: BlockKey,
+  location: BlockLocation | undefined,
+  directory?: PairDirectory,
+): IndexedBlock {
+  return {
+    main,
+    sub,
+    sizeBytes,
+    checksum,
+    location,
+    directory,
+    cached: undefined,
+    cachedPairs: undefined,
+    liveRun: undefined,
+    wasRead: false,
+  };
 }

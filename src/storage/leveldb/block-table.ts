@@ -1,15 +1,20 @@
 /** The durable blocks for reads: an index, a cache, and behind them LevelDB and the files of large blocks. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { allocateBytes } from "../../base/bytes.js";
+import { crc32c } from "../../base/crc32c.js";
 import { limits } from "../../base/limits.js";
+import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
 import { BlockCache } from "./block-cache.js";
-import { type Block, blockHeaderBytes, decodeAt, decodeBlock, directoryEntryBytes } from "./block-codec.js";
+import { Block, decodeAt, decodeBlock } from "./block-codec.js";
 import type { BlockFiles } from "./block-files.js";
-import { BlockIndex, type IndexedBlock } from "./block-index.js";
+import { BlockIndex, type IndexedBlock, indexedBlock } from "./block-index.js";
 import { damagedStore } from "./damage.js";
+import type { FilePart } from "./file-runs.js";
 import { type BlockKey, type BlockLocation, encodeBlockKey, type StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
+import { findPair, type PairExtent, pairDirectoryOf } from "./pair-directory.js";
 
 /** Replaces the blocks from `from` (included) to `to` (excluded), positions in the index, by `blocks`. */
 export interface BlockSplice {
@@ -18,10 +23,16 @@ export interface BlockSplice {
   readonly blocks: readonly Block[];
 }
 
+/** A new block that lies in a file. */
+export interface PlacedBlock {
+  readonly location: BlockLocation;
+  /** Empty if it has none. */
+  readonly heads: Uint8Array;
+}
+
 export class BlockTable {
   readonly index = new BlockIndex();
-  private readonly cache: BlockCache;
-  private bytesLoaded = 0;
+  readonly cache: BlockCache;
 
   constructor(
     options: { readonly cacheBytesMax: number },
@@ -31,39 +42,39 @@ export class BlockTable {
     this.cache = new BlockCache(options.cacheBytesMax);
   }
 
-  /** Total bytes of the blocks that reads fetched from disk since the store was opened. */
-  get loadedBytes(): number {
-    return this.bytesLoaded;
+  /** The value of a revision, if it is cached. */
+  peek(main: Revision, sub: number): Uint8Array | undefined {
+    const indexed = this.index.holderOf(main, sub);
+    return indexed && cachedValue(indexed, main, sub);
   }
 
-  get cachedBytes(): number {
-    return this.cache.sizeBytes;
-  }
-
-  /** The value of a revision; undefined if no block holds it. */
+  /** The value of a revision; undefined if no block holds it. Blocks on the disk if it is not cached. */
   read(main: Revision, sub: number): Uint8Array | undefined {
-    const position = this.index.floor(main, sub);
-    if (position < 0) return undefined;
-    const block = this.blockAt(position);
-    const record = block.find(main, sub);
-    return record < 0 ? undefined : block.valueAt(record);
+    const indexed = this.index.holderOf(main, sub);
+    if (indexed === undefined) return undefined;
+    const cached = cachedValue(indexed, main, sub);
+    if (cached !== undefined) return cached;
+    const extent = pairToRead(indexed, main, sub);
+    if (extent === undefined) return valueIn(this.blockOf(indexed), main, sub);
+    const pair = this.files.readSync(locationOf(indexed, extent), extent.sizeBytes);
+    if (!isIntact(pair, extent))
+      throw damagedStore(this.ordered.location, `${blockName(indexed)} fails its checksum`);
+    this.keepPair(indexed, extent, pair);
+    return pair;
   }
 
-  /** The length of a large value, which need not be read for that; undefined for any other revision. */
-  sizeOfLarge(main: Revision, sub: number): number | undefined {
-    const position = this.index.floor(main, sub);
-    if (position < 0) return undefined;
-    const { main: first, sizeBytes } = this.index.at(position);
-    if (first !== main) return undefined;
-    // A block above this size has only one value.
-    return sizeBytes > limits.blockBytesMax ? sizeBytes - blockHeaderBytes - directoryEntryBytes : undefined;
+  /** The length of a value, if that is known without the disk. */
+  sizeOf(main: Revision, sub: number): number | undefined {
+    const indexed = this.index.holderOf(main, sub);
+    if (indexed === undefined) return undefined;
+    return extentOf(indexed, main, sub)?.sizeBytes ?? cachedValue(indexed, main, sub)?.length;
   }
 
   /** Visits the revisions from `fromMain` on, until `visit` returns false. Returns false if it did. */
   walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): boolean {
     const { index } = this;
     for (let position = Math.max(index.floor(fromMain, fromSub), 0); position < index.length; position++) {
-      const block = this.blockAt(position);
+      const block = this.blockOf(index.at(position));
       for (let at = block.firstFrom(fromMain); at < block.count; at++) {
         if (!visit(block.recordAt(at))) return false;
       }
@@ -71,42 +82,83 @@ export class BlockTable {
     return true;
   }
 
-  /**
-   * The block at a position of the index. It comes from the cache, or from disk, and is then verified and cached.
-   */
-  blockAt(position: number): Block {
-    const indexed = this.index.at(position);
-    if (indexed.cached !== undefined) {
-      indexed.wasRead = true;
-      return indexed.cached;
-    }
-    const bytes = this.fetch(indexed);
-    if (bytes === undefined) throw damagedStore(this.ordered.location, `${blockName(indexed)} is missing`);
-    this.bytesLoaded += bytes.length;
+  /** From the cache, or from disk, which blocks. It is then verified and cached. */
+  private blockOf(indexed: IndexedBlock): Block {
+    indexed.wasRead = true;
+    if (indexed.cached !== undefined) return indexed.cached;
+    const { location, sizeBytes } = indexed;
+    const bytes =
+      location === undefined
+        ? this.ordered.getSync(encodeBlockKey(indexed))
+        : this.files.readSync(location, sizeBytes);
     const block = this.verified(bytes, indexed);
     this.cache.add(indexed, block);
     return block;
   }
 
-  /** As `blockAt`, but does not block the event loop to read a file, and leaves the cache alone. */
+  /** The block at a position of the index. Does not block, and leaves the cache alone. */
   async load(position: number): Promise<Block> {
     const indexed = this.index.at(position);
-    const isInFile = indexed.location !== undefined && indexed.cached === undefined;
-    return isInFile ? this.loadFile(indexed) : this.blockAt(position);
+    return indexed.cached ?? this.loadFromDisk(indexed);
   }
 
-  /** Reads a block in a file, even if it is cached. */
-  async loadFile(key: StoredBlockKey): Promise<Block> {
-    return this.verified(await this.files.read(key.location!, key.sizeBytes), key);
+  /**
+   * The same for many blocks, which are read together into pooled memory. Returns a function that verifies the block at one of the positions
+   * and returns it. Give back `buffer` when they are no longer needed.
+   */
+  async loadAll(
+    positions: readonly number[],
+  ): Promise<{ readonly buffer: Uint8Array; readonly blockAt: (position: number) => Promise<Block> }> {
+    const parts = new Map<number, FilePart>();
+    for (const position of positions) {
+      const { location, sizeBytes } = this.index.at(position);
+      if (location !== undefined) parts.set(position, { location, sizeBytes });
+    }
+    const { buffer, values } = await this.files.readParts([...parts.values()], (bytes) =>
+      reusedMemory.take(bytes),
+    );
+    const blockAt = async (position: number): Promise<Block> => {
+      const part = parts.get(position);
+      return part === undefined
+        ? this.load(position)
+        : this.verified(values.get(part), this.index.at(position));
+    };
+    return { buffer, blockAt };
   }
 
-  private fetch(key: StoredBlockKey): Uint8Array | undefined {
-    if (key.location === undefined) return this.ordered.getSync(encodeBlockKey(key));
-    return this.files.readSync(key.location, key.sizeBytes);
+  /** Reads a block even if it is cached. One in a file goes into `memory`, if that is given. */
+  async loadFromDisk(key: StoredBlockKey, memory?: Uint8Array): Promise<Block> {
+    const { location, sizeBytes } = key;
+    const reading =
+      location === undefined
+        ? this.ordered.get(encodeBlockKey(key))
+        : this.files.read(location, memory?.subarray(0, sizeBytes) ?? allocateBytes(sizeBytes));
+    return this.verified(await reading, key);
+  }
+
+  /** Caches a block that was read for somebody, unless it was cached or replaced meanwhile. */
+  keep(indexed: IndexedBlock, block: Block): void {
+    if (indexed.cached === undefined && this.index.has(indexed)) this.cache.add(indexed, block);
+    indexed.wasRead = true;
+  }
+
+  /** The same for a verified pair. */
+  keepPair(indexed: IndexedBlock, { position }: PairExtent, pair: Uint8Array): void {
+    if (indexed.cached === undefined && this.index.has(indexed))
+      this.cache.addPair(indexed, position, new Uint8Array(pair.buffer, pair.byteOffset, pair.length));
+    indexed.wasRead = true;
+  }
+
+  /** From now on, the pairs of this block can be read one by one. No effect if it was replaced. */
+  noteHeads(key: BlockKey, heads: Block): void {
+    const indexed = this.index.holderOf(key.main, key.sub);
+    if (indexed?.location !== undefined && indexed.main === key.main && indexed.checksum === key.checksum)
+      indexed.directory ??= pairDirectoryOf(heads, indexed.sizeBytes);
   }
 
   /** Decodes the block that `key` describes, or its heads. DamageError if `bytes` is something else. */
-  verified(bytes: Uint8Array, key: BlockKey, isHead = false): Block {
+  verified(bytes: Uint8Array | undefined, key: BlockKey, isHead = false): Block {
+    if (bytes === undefined) throw damagedStore(this.ordered.location, `${blockName(key)} is missing`);
     const block = isHead ? decodeAt(key, bytes, { isHead }) : decodeBlock(bytes, key);
     if (typeof block !== "string") return block;
     const name = isHead ? `the head of ${blockName(key)}` : blockName(key);
@@ -124,26 +176,24 @@ export class BlockTable {
   }
 
   /**
-   * Call it after the batch that makes the splices durable. They are in ascending order and do not overlap. `locations` has the new blocks
+   * Call it after the batch that makes the splices durable. They are in ascending order and do not overlap. `placed` has the new blocks
    * that lie in files. Returns the replaced blocks.
    */
-  apply(
-    splices: readonly BlockSplice[],
-    locations: ReadonlyMap<Block, BlockLocation>,
-  ): readonly IndexedBlock[] {
+  apply(splices: readonly BlockSplice[], placed: ReadonlyMap<Block, PlacedBlock>): readonly IndexedBlock[] {
     const replaced: IndexedBlock[] = [];
     let laterFrom = this.index.length;
     for (const { from, to, blocks } of [...splices].reverse()) {
       assert(from <= to && to <= laterFrom, "splices are in ascending order and do not overlap");
       laterFrom = from;
-      const keys = blocks.map((block) => storedKeyOf(block, locations.get(block)));
-      for (const indexed of this.index.replace(from, to, keys)) {
-        this.cache.remove(indexed);
-        replaced.push(indexed);
+      for (let at = from; at < to; at++) {
+        this.cache.remove(this.index.at(at));
+        replaced.push(this.index.at(at));
       }
+      const added = blocks.map((block) => indexedOf(block, placed.get(block)));
+      this.index.replace(from, to, added);
       // The next flush may merge the small ones. The others are read less often than what clients already asked for.
       blocks.forEach((block, at) => {
-        if (!locations.has(block)) this.cache.add(this.index.at(from + at), block);
+        if (!placed.has(block)) this.cache.add(added[at]!, block);
       });
     }
     return replaced;
@@ -152,20 +202,53 @@ export class BlockTable {
   /** Adds a durable block in a file. */
   insert(key: StoredBlockKey): void {
     const position = this.index.floor(key.main, key.sub) + 1;
-    this.index.replace(position, position, [key]);
-  }
-
-  /** Frees the cached blocks that were not read since the last call. */
-  dropUnread(): void {
-    this.cache.dropUnread();
+    this.index.replace(position, position, [indexedBlock(key, key.location)]);
   }
 }
 
-function storedKeyOf(
-  { main, sub, sizeBytes, checksum }: Block,
-  location: BlockLocation | undefined,
-): StoredBlockKey {
-  return { main, sub, sizeBytes, checksum, location };
+function indexedOf(block: Block, placed: PlacedBlock | undefined): IndexedBlock {
+  if (placed === undefined || placed.heads.length === 0) return indexedBlock(block, placed?.location);
+  return indexedBlock(
+    block,
+    placed.location,
+    pairDirectoryOf(new Block(placed.heads, true), block.sizeBytes),
+  );
+}
+
+export function cachedValue(indexed: IndexedBlock, main: Revision, sub: number): Uint8Array | undefined {
+  const { cached, cachedPairs } = indexed;
+  if (cached === undefined && cachedPairs === undefined) return undefined;
+  indexed.wasRead = true;
+  if (cached !== undefined) return valueIn(cached, main, sub);
+  // Each reader gets a view of its own, because an answer may attach its buffer to it (`ReusedMemory.lend`).
+  return cachedPairs!.get(extentOf(indexed, main, sub)?.position ?? -1)?.subarray();
+}
+
+export function valueIn(block: Block, main: Revision, sub: number): Uint8Array | undefined {
+  const position = block.find(main, sub);
+  return position < 0 ? undefined : block.valueAt(position);
+}
+
+function extentOf(
+  { directory, main: first }: IndexedBlock,
+  main: Revision,
+  sub: number,
+): PairExtent | undefined {
+  return directory === undefined ? undefined : findPair(directory, main - first, sub);
+}
+
+/** Undefined if the whole block is to be read: its pairs are short, or several of them are in use. */
+export function pairToRead(indexed: IndexedBlock, main: Revision, sub: number): PairExtent | undefined {
+  const isBusy = (indexed.cachedPairs?.size ?? 0) >= limits.cachedPairsOfBlockMax;
+  return isBusy ? undefined : extentOf(indexed, main, sub);
+}
+
+export function locationOf({ location }: IndexedBlock, { offset }: PairExtent): BlockLocation {
+  return { file: location!.file, offset: location!.offset + offset };
+}
+
+export function isIntact(pair: Uint8Array, { sizeBytes, checksum }: PairExtent): boolean {
+  return pair.length === sizeBytes && crc32c(pair) === checksum;
 }
 
 export function blockName(key: BlockKey): string {

@@ -1,21 +1,22 @@
 /**
  * One slice of a compaction: reads the heads of some blocks, decides which blocks to rewrite, and returns the change. A block of
- * long values is only read if some of them stay and others go.
+ * long values is only read if some of them stay and others go. All such blocks of a slice are read together, and written in one batch. A
+ * block that was all alive at the last compaction is skipped, unless one of its revisions has died since.
  */
-import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
-import type { RevisionAlive } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
 import type { BlockIndex } from "./block-index.js";
 import { packBlocks } from "./block-packer.js";
 import type { BlockSplice } from "./block-table.js";
+import { type CompactionStep, type Run, SlicePlan } from "./compaction-plan.js";
 import { damagedStore } from "./damage.js";
-import { type DurableContent, headsPart } from "./durable-content.js";
+import type { DurableContent } from "./durable-content.js";
 import { decodeStoredKey, endOfKind, lowestBlockKey, recordKinds, startOfKind } from "./keys.js";
 import type { KeyRange } from "./ordered-store.js";
 import { RevisionColumns } from "./revision-columns.js";
-import { blocksWithoutHeads, storedEntries } from "./stored-entries.js";
+import { blocksWithoutHeads, type NeedsBlock, storedEntries } from "./stored-entries.js";
 
 /**
  * The first revision of the next slice. It is the first of a block, unless a flush has merged that block with the one before.
@@ -30,51 +31,37 @@ export interface CompactionSlice {
   readonly next: CompactionCursor | undefined;
 }
 
-/** About the size of the heads of a block with one pair. */
-const loneHeadBytes = 256;
-
-interface CompactionStep {
-  readonly from: CompactionCursor;
-  readonly upTo: Revision;
-  readonly alive: RevisionAlive;
-  /** See RevisionStoreDeps. */
-  readonly yieldTurn: () => Promise<unknown>;
-}
-
 /** No other batch may run between this call and the write of the splices. */
 export async function compactSlice(content: DurableContent, step: CompactionStep): Promise<CompactionSlice> {
   const { index } = content.blocks;
-  const from = Math.max(index.floor(step.from.main, step.from.sub), 0);
-  const heads = await readHeads(content, from, sliceEnd(index, from, step.upTo));
-  if (heads.length === 0) return { splices: [], dropped: 0, next: undefined };
-  const { splices, dropped, to } = await planCompaction(content, { from, heads }, step);
-  const atEnd = to === index.length || index.at(to).main > step.upTo;
-  return { splices, dropped, next: atEnd ? undefined : index.at(to) };
-}
-
-/** The end of a slice with about limits.blockReadBytesMax of heads. */
-function sliceEnd(index: BlockIndex, from: number, upTo: Revision): number {
-  let to = from;
-  let bytes = 0;
-  while (to < index.length && bytes < limits.blockReadBytesMax) {
-    const { main, sizeBytes, location } = index.at(to);
-    if (main > upTo) break;
-    // Larger blocks have one pair.
-    const isLone = sizeBytes > limits.blockBytesMax;
-    bytes += location === undefined ? sizeBytes : isLone ? loneHeadBytes : sizeBytes * headsPart;
-    to++;
+  const plan = new SlicePlan(index, step);
+  while (!plan.isAtEnd && !plan.isFull) {
+    if (plan.isSkipped(plan.at)) await plan.take(undefined);
+    else {
+      for (const heads of await readHeads(content, plan.at, plan.groupEnd(), (at) => plan.isSkipped(at))) {
+        if (plan.hasEnoughToCopy) break;
+        await plan.take(heads);
+      }
+    }
   }
-  return to;
+  const next = plan.isAtEnd ? undefined : index.at(plan.at);
+  return { splices: await repack(content, plan.changedRuns, step), dropped: plan.dropped, next };
 }
 
-/** Reads fewer blocks if they have no heads. */
-async function readHeads(content: DurableContent, from: number, to: number): Promise<Block[]> {
+/** Undefined stands for a block that is skipped. Reads fewer blocks if they have no heads. */
+async function readHeads(
+  content: DurableContent,
+  from: number,
+  to: number,
+  isSkipped: (position: number) => boolean,
+): Promise<(Block | undefined)[]> {
   const { blocks, ordered, files } = content;
   const { index } = blocks;
-  const read: Block[] = [];
+  const read: (Block | undefined)[] = [];
   let bytes = 0;
-  if (from === to) return read;
-  const pass = { needs: blocksWithoutHeads, view: undefined };
+  const needs: NeedsBlock = (key, heads) =>
+    blocksWithoutHeads(key, heads) && !isSkipped(index.floor(key.main, key.sub));
+  const pass = { needs, view: undefined };
   for await (const entries of storedEntries(ordered, files, keyRange(index, from, to), pass)) {
     for (const [encodedKey, value] of entries) {
       const key = decodeStoredKey(encodedKey);
@@ -82,7 +69,11 @@ async function readHeads(content: DurableContent, from: number, to: number): Pro
       if (key === undefined || key.main !== expected?.main || key.sub !== expected.sub) {
         throw damagedStore(ordered.location, "its blocks are not those that it had when it was opened");
       }
-      read.push(blocks.verified(value, expected, key.location !== undefined));
+      read.push(
+        isSkipped(from + read.length)
+          ? undefined
+          : blocks.verified(value, expected, key.location !== undefined),
+      );
       bytes += value.length;
     }
     if (bytes >= limits.blockReadBytesMax) return read;
@@ -119,62 +110,38 @@ export function reclaimRanges(index: BlockIndex): KeyRange[] {
   return bounds.slice(1).map((to, at) => ({ from: bounds[at]!, to }));
 }
 
-/**
- * Rewrites each run of neighbouring blocks that are small or hold dead records, and packs their live records into
- * full blocks. Keeps every other block, and also a single small block between such blocks. Ends early, at the position `to`, when
- * it has copied about limits.blockReadBytesMax.
- */
-async function planCompaction(
+/** Packs the live records of each run into full blocks. */
+async function repack(
   { blocks }: DurableContent,
-  { from, heads }: { readonly from: number; readonly heads: readonly Block[] },
-  { from: first, upTo, alive, yieldTurn }: CompactionStep,
-): Promise<{ readonly splices: readonly BlockSplice[]; readonly dropped: number; readonly to: number }> {
-  const { index } = blocks;
-  // The slice before has decided on what a flush merged with its last block since.
-  const isDecided = ({ main, sub }: RevisionId) =>
-    main < first.main || (main === first.main && sub < first.sub);
-  const splices: BlockSplice[] = [];
-  let dropped = 0;
-  let looked = 0;
-  let copiedBytes = 0;
-  let run = { from, kept: new RevisionColumns(), hasDead: false };
-  const closeRun = (to: number) => {
-    if (to > run.from && (run.hasDead || to - run.from > 1)) {
-      for (let at = run.from; at < to; at++) {
-        const block = heads[at - from]!;
-        if (!block.isHead) blocks.pin(at, block);
-      }
-      splices.push({ from: run.from, to, blocks: [...packBlocks(run.kept)] });
-    }
+  runs: readonly Run[],
+  { yieldTurn }: CompactionStep,
+): Promise<readonly BlockSplice[]> {
+  const unread = runs.flatMap((run) =>
+    run.blocks.flatMap(({ heads, living }, at) => (heads.isHead && living.length > 0 ? [run.from + at] : [])),
+  );
+  const { buffer, blockAt } = await blocks.loadAll(unread);
+  let bytes = 0;
+  const isTurnOver = ({ sizeBytes }: Block): boolean => {
+    bytes = (bytes >= limits.sliceBytesMax ? 0 : bytes) + sizeBytes;
+    return bytes >= limits.sliceBytesMax;
   };
-  let at = from;
-  for (const block of heads) {
-    if (copiedBytes >= limits.blockReadBytesMax) break;
-    looked += block.count;
-    // A block of short revisions has thousands of them.
-    if (looked >= limits.sliceKeysMax) {
-      looked = 0;
-      await yieldTurn();
+  const splices: BlockSplice[] = [];
+  for (const { from, blocks: replaced } of runs) {
+    const kept = new RevisionColumns(replaced.reduce((count, { living }) => count + living.length, 1));
+    for (const [at, { heads, living }] of replaced.entries()) {
+      if (!heads.isHead) blocks.pin(from + at, heads);
+      if (living.length === 0) continue;
+      const whole = heads.isHead ? await blockAt(from + at) : heads;
+      kept.appendAll(living.map((position) => whole.recordAt(position)));
+      if (isTurnOver(whole)) await yieldTurn();
     }
-    const living: number[] = [];
-    block.records().forEach((record, position) => {
-      if (record.main > upTo || isDecided(record) || alive(record)) living.push(position);
-    });
-    const hasDead = living.length < block.count;
-    if (!hasDead && index.at(at).sizeBytes >= limits.blockInFileBytesMin) {
-      closeRun(at);
-      run = { from: at + 1, kept: new RevisionColumns(), hasDead: false };
-    } else {
-      dropped += block.count - living.length;
-      run.hasDead ||= hasDead;
-      if (living.length > 0) {
-        const whole = block.isHead ? await blocks.load(at) : block;
-        run.kept.appendAll(living.map((position) => whole.recordAt(position)));
-        copiedBytes += whole.sizeBytes;
-      }
+    const packed: Block[] = [];
+    for (const block of packBlocks(kept)) {
+      packed.push(block);
+      if (isTurnOver(block)) await yieldTurn();
     }
-    at++;
+    splices.push({ from, to: from + replaced.length, blocks: packed });
   }
-  closeRun(at);
-  return { splices, dropped, to: at };
+  reusedMemory.giveBack(buffer);
+  return splices;
 }

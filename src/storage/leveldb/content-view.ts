@@ -6,7 +6,7 @@ import type { DurableContent, HeldView } from "./durable-content.js";
 import { allBlocks, allState, decodeStoredKey } from "./keys.js";
 import type { StoreMark } from "./mark.js";
 import { stateRecords } from "./state-table.js";
-import { blocksWithoutHeads, everyBlock, type NeedsBlock } from "./stored-entries.js";
+import { blocksWithoutHeads, everyBlock, type Pass } from "./stored-entries.js";
 
 export class ContentView implements StoreView {
   protected readonly view: HeldView;
@@ -28,23 +28,25 @@ export class ContentView implements StoreView {
     return this.mark.applied;
   }
 
-  revisions(): AsyncIterable<Block> {
-    return this.blocks(everyBlock);
+  revisions({ borrows = false } = {}): AsyncIterable<Block> {
+    return this.blocks({ needs: everyBlock, borrows });
   }
 
   heads(): AsyncIterable<Block> {
-    return this.blocks(blocksWithoutHeads);
+    return this.blocks({ needs: blocksWithoutHeads });
   }
 
-  private async *blocks(needs: NeedsBlock): AsyncGenerator<Block> {
+  private async *blocks(pass: Pass): AsyncGenerator<Block> {
     const { blocks, ordered } = this.content;
     let seen = 0;
-    for await (const slice of this.view.entries(allBlocks, needs)) {
+    for await (const slice of this.view.entries(allBlocks, pass)) {
       for (const [encodedKey, bytes] of slice) {
         const key = decodeStoredKey(encodedKey);
         if (key === undefined) throw damagedStore(ordered.location, "it holds a block under a malformed key");
         seen++;
-        yield blocks.verified(bytes, key, key.location !== undefined);
+        const block = blocks.verified(bytes, key, key.location !== undefined);
+        if (block.isHead) blocks.noteHeads(key, block);
+        yield block;
       }
     }
     // LevelDB may end an iteration early without an error.
@@ -55,7 +57,7 @@ export class ContentView implements StoreView {
   async *state(): AsyncGenerator<(readonly [key: string, value: Uint8Array])[]> {
     const { location } = this.content.ordered;
     let seen = 0;
-    for await (const slice of stateRecords(location, this.view.entries(allState, everyBlock))) {
+    for await (const slice of stateRecords(location, this.view.entries(allState, { needs: everyBlock }))) {
       seen += slice.length;
       yield slice.map(({ key, value }) => [key, value] as const);
     }

@@ -1,12 +1,12 @@
 /**
  * Pending revisions that are encoded again for each reader, so that their bytes take no memory while they wait. One delete of all
- * keys would otherwise hold each key a second time.
+ * keys would otherwise hold each key a second time, and the writes after it would wait for the encoding.
  */
 import { copyBytes, emptyBytes, latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import { decodeKeyValue, encodeKeyValue, encodeTombstone, storedValue } from "../../core/mvcc/key-value.js";
-import type { ValueMemory } from "./revision-columns.js";
+import type { RevisionColumns, ValueMemory } from "./revision-columns.js";
 
 /** Consecutive tombstones. The key index has their keys anyway. */
 export class DeferredTombstones implements ValueMemory {
@@ -32,7 +32,7 @@ export class DeferredPut implements ValueMemory {
   constructor(
     keyValue: Uint8Array,
     /** The revision before this one, even if that is deferred too: a compaction may drop any older one. */
-    private readonly origin: RevisionId,
+    readonly origin: RevisionId,
     private readonly read: (revision: RevisionId) => Uint8Array,
   ) {
     this.withoutValue = copyBytes(encodeKeyValue({ ...decodeKeyValue(keyValue), value: emptyBytes }));
@@ -44,4 +44,15 @@ export class DeferredPut implements ValueMemory {
       value: storedValue(this.read(this.origin)),
     });
   }
+}
+
+/** The revisions that are read when the block that begins at position `from` is encoded. */
+export function originsOfBlock(revisions: RevisionColumns, from: number): readonly RevisionId[] {
+  const origins: RevisionId[] = [];
+  for (let at = from, bytes = 0; at < revisions.length && bytes <= limits.blockBytesMax; at++) {
+    const memory = revisions.memoryAt(at);
+    if (memory instanceof DeferredPut) origins.push(memory.origin);
+    bytes += revisions.valueBytesAt(at);
+  }
+  return origins;
 }

@@ -10,21 +10,14 @@ import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
 import { BlockFiles } from "./block-files.js";
 import { headsOf } from "./block-heads.js";
-import { type BlockSplice, BlockTable } from "./block-table.js";
-import {
-  type BlockLocation,
-  encodeBlockKey,
-  encodeStateKey,
-  encodeStoredKey,
-  markKey,
-  type StoredBlockKey,
-} from "./keys.js";
+import { type BlockSplice, BlockTable, type PlacedBlock } from "./block-table.js";
+import { encodeBlockKey, encodeStateKey, encodeStoredKey, markKey, type StoredBlockKey } from "./keys.js";
 import { loadContent } from "./load-content.js";
 import { encodeMark, type StoreMark } from "./mark.js";
 import type { KeyRange, OrderedStore, OrderedView, StoreEntry, StoreOperation } from "./ordered-store.js";
 import type { StateChanges } from "./pending-units.js";
 import { encodeState, StateTable } from "./state-table.js";
-import { type NeedsBlock, storedEntries } from "./stored-entries.js";
+import { type Pass, storedEntries } from "./stored-entries.js";
 
 /** The content of one atomic batch. */
 export interface ContentChange {
@@ -39,7 +32,7 @@ export interface ContentChange {
 /** The content at one moment. The files of its blocks stay until it is closed. */
 export interface HeldView {
   /** As `storedEntries`. */
-  entries(range: KeyRange, needs: NeedsBlock): AsyncIterable<readonly StoreEntry[]>;
+  entries(range: KeyRange, pass: Pass): AsyncIterable<readonly StoreEntry[]>;
   /** May be called twice. */
   close(): Promise<void>;
 }
@@ -53,7 +46,7 @@ interface PreparedChange {
 }
 
 /** Heads take at most this part of the blocks in files: limits.headPairBytesMin. */
-export const headsPart = 1 / 16;
+const headsPart = 1 / 16;
 /** The size on disk is measured again after this many bytes were written. */
 const remeasureBytes = (): number => 2 * memoryShares.storeWriteBufferBytes;
 
@@ -113,7 +106,7 @@ export class DurableContent {
     const view: OrderedView = ordered.view();
     const release = files.hold();
     return {
-      entries: (range, needs) => storedEntries(ordered, files, range, { needs, view }),
+      entries: (range, pass) => storedEntries(ordered, files, range, { ...pass, view }),
       async close() {
         await view.close();
         await release();
@@ -122,10 +115,10 @@ export class DurableContent {
   }
 
   /** The newest durable revision; undefined if there is no block. */
-  newestRevision(): RevisionId | undefined {
+  async newestRevision(): Promise<RevisionId | undefined> {
     const { index } = this.blocks;
     if (index.length === 0) return undefined;
-    const block = this.blocks.blockAt(index.length - 1);
+    const block = await this.blocks.load(index.length - 1);
     return block.recordAt(block.count - 1);
   }
 
@@ -160,12 +153,12 @@ export class DurableContent {
   async commit(change: ContentChange, beforeWrite: () => Promise<void> | undefined): Promise<void> {
     assert(!this.isCommitting, "one batch is written at a time");
     this.isCommitting = true;
-    const locations = await this.writeLargeBlocks(change.splices);
+    const placed = await this.writeLargeBlocks(change.splices);
     await beforeWrite();
-    const prepared = this.prepare(change, locations);
+    const prepared = this.prepare(change, placed);
     await this.ordered.batch(prepared.operations);
-    const replaced = this.blocks.apply(change.splices, locations);
-    for (const { bytes } of locations.keys()) reusedMemory.giveBack(bytes);
+    const replaced = this.blocks.apply(change.splices, placed);
+    for (const { bytes } of placed.keys()) reusedMemory.giveBack(bytes);
     for (const key of change.written ?? []) this.blocks.insert(key);
     await this.files.release(replaced);
     for (const [key, checksum] of prepared.stateChecksums) this.state.makeDurable(key, checksum);
@@ -175,17 +168,15 @@ export class DurableContent {
     if (this.bytesSinceMeasured > remeasureBytes()) await this.measure();
   }
 
-  private async writeLargeBlocks(
-    splices: readonly BlockSplice[],
-  ): Promise<ReadonlyMap<Block, BlockLocation>> {
+  private async writeLargeBlocks(splices: readonly BlockSplice[]): Promise<ReadonlyMap<Block, PlacedBlock>> {
     const large = splices.flatMap(({ blocks }) =>
       blocks.filter(({ sizeBytes }) => sizeBytes >= limits.blockInFileBytesMin),
     );
     const locations = await this.files.write(large.map(({ bytes }) => bytes));
-    return new Map(large.map((block, at) => [block, locations[at]!]));
+    return new Map(large.map((block, at) => [block, { location: locations[at]!, heads: headsOf(block) }]));
   }
 
-  private prepare(change: ContentChange, locations: ReadonlyMap<Block, BlockLocation>): PreparedChange {
+  private prepare(change: ContentChange, placed: ReadonlyMap<Block, PlacedBlock>): PreparedChange {
     assert(change.applied.index >= this.newest.applied.index, "the applied index never decreases");
     const operations: StoreOperation[] = [];
     const content = this.newest.content.copy();
@@ -197,8 +188,7 @@ export class DurableContent {
         content.removeBlock(encodeBlockKey(key));
       }
       for (const block of splice.blocks) {
-        const location = locations.get(block);
-        const value = location === undefined ? block.bytes : headsOf(block);
+        const { location, heads: value = block.bytes } = placed.get(block) ?? {};
         operations.push({ key: encodeStoredKey(block, location), value });
         content.addBlock(encodeBlockKey(block));
         bytes += value.length;

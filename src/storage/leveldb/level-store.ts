@@ -123,6 +123,14 @@ class LevelStore implements OrderedStore {
     }
   }
 
+  async get(key: Uint8Array): Promise<Uint8Array | undefined> {
+    try {
+      return await this.level.get(key);
+    } catch (error) {
+      throw this.failure(error);
+    }
+  }
+
   async batch(operations: readonly StoreOperation[]): Promise<void> {
     try {
       await this.writeWithReserve(operations);

@@ -2,6 +2,7 @@
 
 import { refusal } from "../refusal.js";
 import { BlockFiles } from "./block-files.js";
+import { type IndexedBlock, indexedBlock } from "./block-index.js";
 import { BlockTable, blockName } from "./block-table.js";
 import { damagedStore } from "./damage.js";
 import {
@@ -40,7 +41,7 @@ export async function loadContent(
   const content = new ContentSummary();
   await loadState(ordered, state, content);
   await loadBlockKeys(ordered, blocks, content);
-  const bytes = ordered.getSync(markKey);
+  const bytes = await ordered.get(markKey);
   if (bytes === undefined) return makeFresh(ordered, content, files);
   const mark = decodeMark(bytes);
   if (typeof mark === "string") throw damagedStore(ordered.location, `its mark ${mark}`);
@@ -96,7 +97,7 @@ async function loadBlockKeys(
 ): Promise<void> {
   let previous: StoredBlockKey | undefined;
   for await (const slice of ordered.keys(allBlocks)) {
-    const keys: StoredBlockKey[] = [];
+    const keys: IndexedBlock[] = [];
     for (const bytes of slice) {
       const key = decodeStoredKey(bytes);
       if (key === undefined) throw damagedStore(ordered.location, "it holds a block under a malformed key");
@@ -107,7 +108,7 @@ async function loadBlockKeys(
         );
       }
       previous = key;
-      keys.push(key);
+      keys.push(indexedBlock(key, key.location));
       content.addBlock(withoutLocation(bytes));
     }
     blocks.index.replace(blocks.index.length, blocks.index.length, keys);

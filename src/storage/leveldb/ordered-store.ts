@@ -31,6 +31,8 @@ export interface OrderedStore {
   readonly blockDisk: BlockDisk;
   /** A copy of the value; undefined if the key is absent. */
   getSync(key: Uint8Array): Uint8Array | undefined;
+  /** The same while other work continues. */
+  get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /**
    * Applies all operations in order, or none. They are on stable storage when it resolves. Keys and values must not change before
    * that.

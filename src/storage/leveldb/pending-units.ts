@@ -9,7 +9,8 @@ import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
-import type { RevisionId, RevisionRecord, ValueOrigin } from "../../core/mvcc/contract.js";
+import type { RevisionId, RevisionRecord } from "../../core/mvcc/contract.js";
+import { tombstoneBytes } from "../../core/mvcc/key-value.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import { blockHeaderBytes, directoryEntryBytes } from "./block-codec.js";
 import { DeferredPut, DeferredTombstones } from "./deferred-values.js";
@@ -26,6 +27,7 @@ export class PendingBatch {
   recordBytes = 0;
   /** Bytes of records and state changes. */
   bytes = 0;
+  hasDeferredPuts = false;
   readonly state = new Map<string, string | undefined>();
 
   /** Moves everything from `next` to the end of this batch. */
@@ -33,10 +35,12 @@ export class PendingBatch {
     this.recordCount += next.recordCount;
     this.recordBytes += next.recordBytes;
     this.bytes += next.bytes;
+    this.hasDeferredPuts ||= next.hasDeferredPuts;
     for (const [key, value] of next.state) this.state.set(key, value);
     next.recordCount = 0;
     next.recordBytes = 0;
     next.bytes = 0;
+    next.hasDeferredPuts = false;
     next.state.clear();
   }
 }
@@ -68,19 +72,35 @@ export class PendingUnits {
     return this.pages.allocate(sizeBytes);
   }
 
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void {
-    const { pages, open } = this;
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: RevisionId): void {
+    const { pages, revisions } = this;
     if (origin !== undefined && this.totalBytes > memoryShares.pendingRevisionBytesMax) {
-      const [memory, start] = this.defer(keyValue, origin);
-      this.revisions.append(main, sub, tombstone, memory, start, start + keyValue.length);
+      pages.interrupt();
+      revisions.append(
+        main,
+        sub,
+        tombstone,
+        new DeferredPut(keyValue, origin, this.readAny),
+        0,
+        keyValue.length,
+      );
+      this.open.hasDeferredPuts = true;
     } else {
       pages.add(keyValue);
-      this.revisions.append(main, sub, tombstone, pages.memory, pages.start, pages.start + keyValue.length);
+      revisions.append(main, sub, tombstone, pages.memory, pages.start, pages.start + keyValue.length);
     }
-    const bytes = directoryEntryBytes + keyValue.length;
-    open.recordCount++;
-    open.recordBytes += bytes;
-    this.addOpenBytes(bytes);
+    this.addRecord(keyValue.length);
+  }
+
+  appendTombstone(main: Revision, sub: number, key: string): void {
+    const { revisions } = this;
+    this.pages.interrupt();
+    const last = revisions.lastMemory;
+    const tombstones = last instanceof DeferredTombstones && !last.isFull ? last : new DeferredTombstones();
+    const start = tombstones.keys.push(key) - 1;
+    const valueBytes = tombstoneBytes(key);
+    revisions.append(main, sub, true, tombstones, start, start + valueBytes);
+    this.addRecord(valueBytes);
   }
 
   /**
@@ -113,6 +133,10 @@ export class PendingUnits {
     return position < 0 ? undefined : this.revisions.valueAt(position);
   }
 
+  has(main: Revision, sub: number): boolean {
+    return this.hasAllFrom(main) && this.revisions.find(main, sub) >= 0;
+  }
+
   /** True if no revision from `fromMain` on is durable. */
   hasAllFrom(fromMain: Revision): boolean {
     return this.revisions.length > 0 && this.revisions.mainAt(0) <= fromMain;
@@ -139,13 +163,11 @@ export class PendingUnits {
     assert(this.totalBytes >= 0, "no more bytes become durable than were pending");
   }
 
-  private defer(keyValue: Uint8Array, origin: ValueOrigin): readonly [memory: ValueMemory, start: number] {
-    const { revisions } = this;
-    this.pages.interrupt();
-    if (typeof origin !== "string") return [new DeferredPut(keyValue, origin, this.readAny), 0];
-    const last = revisions.length === 0 ? undefined : revisions.memoryAt(revisions.length - 1);
-    const tombstones = last instanceof DeferredTombstones && !last.isFull ? last : new DeferredTombstones();
-    return [tombstones, tombstones.keys.push(origin) - 1];
+  private addRecord(valueBytes: number): void {
+    const bytes = directoryEntryBytes + valueBytes;
+    this.open.recordCount++;
+    this.open.recordBytes += bytes;
+    this.addOpenBytes(bytes);
   }
 
   private addOpenBytes(bytes: number): void {

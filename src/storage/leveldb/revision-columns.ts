@@ -37,13 +37,21 @@ interface ValueBuffer {
 }
 
 export class RevisionColumns {
-  private mains = new Float64Array(capacityMin);
+  private mains: Float64Array;
   /** sub | tombstone << 31, as in the directory of a block. */
-  private subs = new Uint32Array(capacityMin);
-  private starts = new Uint32Array(capacityMin);
-  private ends = new Uint32Array(capacityMin);
+  private subs: Uint32Array;
+  private starts: Uint32Array;
+  private ends: Uint32Array;
   private buffers: ValueBuffer[] = [];
   private count = 0;
+
+  /** `capacity`: revisions that fit before the columns grow; at least 1. */
+  constructor(capacity = capacityMin) {
+    this.mains = new Float64Array(capacity);
+    this.subs = new Uint32Array(capacity);
+    this.starts = new Uint32Array(capacity);
+    this.ends = new Uint32Array(capacity);
+  }
 
   get length(): number {
     return this.count;
@@ -59,7 +67,7 @@ export class RevisionColumns {
     end: number,
   ): void {
     assert(sub >= 0 && sub <= subMax && Number.isSafeInteger(main), "main and sub revision are in range");
-    if (this.buffers.at(-1)?.memory !== memory) this.buffers.push({ first: this.count, memory });
+    if (this.lastMemory !== memory) this.buffers.push({ first: this.count, memory });
     if (this.count === this.mains.length) this.resize(2 * this.count);
     const at = this.count++;
     this.mains[at] = main;
@@ -112,6 +120,10 @@ export class RevisionColumns {
     const memory = this.memoryAt(position);
     const start = this.starts[position]!;
     return memory.encode?.(start) ?? copyPooledBytes(memory.bytes.subarray(start, this.ends[position]!));
+  }
+
+  get lastMemory(): ValueMemory | undefined {
+    return this.buffers.at(-1)?.memory;
   }
 
   memoryAt(position: number): ValueMemory {
@@ -216,7 +228,7 @@ function resized<Column extends Float64Array | Uint32Array>(
 }
 
 export function columnsOf(records: readonly RevisionRecord[]): RevisionColumns {
-  const columns = new RevisionColumns();
+  const columns = new RevisionColumns(Math.max(records.length, 1));
   columns.appendAll(records);
   return columns;
 }

@@ -4,7 +4,8 @@
  * writes a mark, a summary of the whole content (mark.ts).
  *
  *   append, setState ─→ PendingUnits ──flush──→ DurableContent: BlockTable, StateTable, mark ─→ OrderedStore
- *   read ─→ PendingUnits, then BlockTable: index → cache → OrderedStore.getSync
+ *   read ─→ PendingUnits, then BlockTable: index → cache → disk
+ *   fetch ─→ ValueFetch: reads in the thread pool, so that `read` need not go to the disk
  *
  * Writers take turns (write-turns.ts): a flush, one slice of a compaction, the opening of a snapshot or of a scan.
  * Reads see a batch all at once, after it is durable. Until then they still find the blocks that it deletes.
@@ -18,7 +19,10 @@ import type { Index, Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { memoryShares } from "../../base/memory-shares.js";
-import type { RevisionId, RevisionRecord, RevisionSlice, ValueOrigin } from "../../core/mvcc/contract.js";
+import { waitOver } from "../../base/next-turn.js";
+import type { Wait } from "../../base/steps.js";
+import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
+import type { Fetch, RevisionId, RevisionRecord, RevisionSlice } from "../../core/mvcc/contract.js";
 import type {
   AppliedPosition,
   BlockTaker,
@@ -34,6 +38,7 @@ import { type Block, blockHeaderBytes } from "./block-codec.js";
 import { packBlocks, trailingBlocksToJoin } from "./block-packer.js";
 import type { BlockSplice } from "./block-table.js";
 import { ContentView } from "./content-view.js";
+import { originsOfBlock } from "./deferred-values.js";
 import { DurableContent } from "./durable-content.js";
 import type { StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
@@ -41,6 +46,7 @@ import { type PendingBatch, PendingUnits } from "./pending-units.js";
 import { RevisionColumns } from "./revision-columns.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
 import { StoreRewriter } from "./store-rewriter.js";
+import { Fetches, ValueFetch } from "./value-fetch.js";
 import { WriteTurns } from "./write-turns.js";
 
 export interface RevisionStoreOptions {
@@ -57,12 +63,14 @@ export class LevelRevisionStore implements RevisionStore {
   private flushing = false;
   private readonly rewriter: StoreRewriter;
   private readonly blockCheck: BlockCheck;
+  private readonly fetches: Fetches;
 
   private constructor(
     private readonly content: DurableContent,
+    newest: RevisionId | undefined,
     private readonly deps: RevisionStoreDeps,
   ) {
-    const newest = content.newestRevision();
+    this.fetches = new Fetches(content.blocks, content.files, (main, sub) => this.pending.has(main, sub));
     this.newestMain = newest?.main ?? 0;
     this.newestSub = newest?.sub ?? 0;
     const { turns } = this;
@@ -78,7 +86,8 @@ export class LevelRevisionStore implements RevisionStore {
     options: RevisionStoreOptions,
     deps: RevisionStoreDeps & { readonly ordered: OrderedStore },
   ): Promise<LevelRevisionStore> {
-    return new LevelRevisionStore(await DurableContent.open(options, deps), deps);
+    const content = await DurableContent.open(options, deps);
+    return new LevelRevisionStore(content, await content.newestRevision(), deps);
   }
 
   get durableApplied(): AppliedPosition {
@@ -90,7 +99,7 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   get cachedBytes(): number {
-    return this.content.blocks.cachedBytes;
+    return this.content.blocks.cache.sizeBytes;
   }
 
   get sizeBytes(): number {
@@ -107,12 +116,28 @@ export class LevelRevisionStore implements RevisionStore {
     return value;
   }
 
-  sizeOf(main: Revision, sub: number): number {
-    return this.content.blocks.sizeOfLarge(main, sub) ?? this.read(main, sub).length;
+  peek(main: Revision, sub: number): Uint8Array | undefined {
+    return this.pending.read(main, sub) ?? this.content.blocks.peek(main, sub);
   }
 
-  get loadedBytes(): number {
-    return this.content.blocks.loadedBytes;
+  isInMemory(main: Revision, sub: number): boolean {
+    return this.pending.has(main, sub) || this.content.blocks.peek(main, sub) !== undefined;
+  }
+
+  sizeOf(main: Revision, sub: number): number | undefined {
+    return this.pending.read(main, sub)?.length ?? this.content.blocks.sizeOf(main, sub);
+  }
+
+  get cacheBytesMax(): number {
+    return this.content.blocks.cache.bytesMax;
+  }
+
+  fetch(): Fetch {
+    return new ValueFetch(this.fetches);
+  }
+
+  fetchHistory(fromMain: Revision, bytes: number, fromSub = 0): Wait | undefined {
+    return this.pending.hasAllFrom(fromMain) ? undefined : this.fetches.ofHistory(fromMain, fromSub, bytes);
   }
 
   walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): void {
@@ -135,12 +160,21 @@ export class LevelRevisionStore implements RevisionStore {
     return this.pending.allocate(sizeBytes);
   }
 
-  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: ValueOrigin): void {
+  append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: RevisionId): void {
+    this.advanceTo(main, sub);
+    this.pending.append(main, sub, tombstone, keyValue, origin);
+  }
+
+  appendTombstone(main: Revision, sub: number, key: string): void {
+    this.advanceTo(main, sub);
+    this.pending.appendTombstone(main, sub, key);
+  }
+
+  private advanceTo(main: Revision, sub: number): void {
     const ascends = main > this.newestMain || (main === this.newestMain && sub > this.newestSub);
     assert(ascends, "revisions are appended in ascending order");
     this.newestMain = main;
     this.newestSub = sub;
-    this.pending.append(main, sub, tombstone, keyValue, origin);
   }
 
   getState(key: string): Uint8Array | undefined {
@@ -195,8 +229,13 @@ export class LevelRevisionStore implements RevisionStore {
     }
   }
 
-  compact(upTo: Revision, alive: RevisionAlive): Promise<void> {
-    return this.rewriter.compact(upTo, alive);
+  compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void> {
+    return this.rewriter.compact(upTo, alive, skipped);
+  }
+
+  noteDead(main: Revision, sub: number): void {
+    const indexed = this.content.blocks.index.holderOf(main, sub);
+    if (indexed !== undefined) indexed.liveRun = undefined;
   }
 
   openSnapshot(): Promise<StoreSnapshot> {
@@ -228,12 +267,14 @@ export class LevelRevisionStore implements RevisionStore {
     return this.rewriter.defragment();
   }
 
-  check(): Promise<void> {
-    return this.blockCheck.step();
+  async check(): Promise<void> {
+    await this.blockCheck.step();
+    await this.rewriter.reclaimSome();
   }
 
   dropUnread(): void {
-    this.content.blocks.dropUnread();
+    this.content.blocks.cache.dropUnread();
+    this.fetches.dropUnused();
   }
 
   async close(): Promise<void> {
@@ -269,7 +310,7 @@ export class LevelRevisionStore implements RevisionStore {
    * memory, most blocks go to their files at once, and into `written`.
    */
   private async spliceOf(
-    { recordCount, recordBytes }: PendingBatch,
+    { recordCount, recordBytes, hasDeferredPuts }: PendingBatch,
     written: StoredBlockKey[],
   ): Promise<BlockSplice[]> {
     if (recordCount === 0) return [];
@@ -284,7 +325,7 @@ export class LevelRevisionStore implements RevisionStore {
     const from = index.length - joined;
     const revisions = new RevisionColumns();
     for (let at = from; at < index.length; at++) {
-      const block = durable.blockAt(at);
+      const block = await durable.load(at);
       durable.pin(at, block);
       revisions.appendAll(block.records());
     }
@@ -292,7 +333,10 @@ export class LevelRevisionStore implements RevisionStore {
     const blocks: Block[] = [];
     const isTooLarge = recordBytes > memoryShares.pendingRevisionBytesMax;
     let bytes = 0;
+    let packed = 0;
+    if (hasDeferredPuts) await this.fetchAll(originsOfBlock(revisions, packed));
     for (const block of packBlocks(revisions)) {
+      packed += block.count;
       blocks.push(block);
       bytes += block.sizeBytes;
       if (isTooLarge && bytes >= memoryShares.storeBatchBytesMax) {
@@ -300,8 +344,15 @@ export class LevelRevisionStore implements RevisionStore {
         bytes = 0;
       }
       await this.deps.yieldTurn();
+      if (hasDeferredPuts) await this.fetchAll(originsOfBlock(revisions, packed));
     }
     await sleepAt("afterWritebackBuf");
     return [{ from, to: index.length, blocks }];
+  }
+
+  private fetchAll(revisions: readonly RevisionId[]): Promise<void> {
+    const fetch = this.fetch();
+    for (const { main, sub } of revisions) fetch.add(main, sub);
+    return waitOver(fetch);
   }
 }

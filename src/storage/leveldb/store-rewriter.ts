@@ -1,12 +1,16 @@
 /**
  * Gives back the space of deleted and replaced records. Blocks are rewritten in slices, and reads and writes continue between
- * them.
+ * them. A compaction drops the dead revisions, and leaves the files that this has made sparse to `reclaimSome`, which empties them in the
+ * background.
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { failpoints, sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
+import { reusedMemory } from "../../base/reused-memory.js";
+import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type { RevisionAlive } from "../../core/ports/revision-store.js";
 import type { BlockIndex } from "./block-index.js";
 import type { BlockSplice } from "./block-table.js";
@@ -16,7 +20,7 @@ import type { StoredBlockKey } from "./keys.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
 import type { WriteTurns } from "./write-turns.js";
 
-/** After a compaction, files of large blocks take at most twice the space of what is in use. */
+/** Files with less than this in use are emptied. When a compaction ends, all files together have at least this. */
 const livePartMin = 0.5;
 /** The same after a defragmentation, which an operator asks for to get space back, and on a nearly full disk. */
 const densePartMin = 0.9;
@@ -28,8 +32,16 @@ interface RewrittenStore {
   readonly turns: WriteTurns;
 }
 
+interface SparseFile {
+  readonly file: number;
+  /** No block before this is left in it. To search the whole index for each step would take 10 ms at 15 GB. */
+  from: CompactionCursor;
+}
+
 export class StoreRewriter {
   private compacting = false;
+  /** The files that the last compaction has left to be emptied, the next one last. */
+  private sparse: SparseFile[] = [];
 
   constructor(
     private readonly store: RewrittenStore,
@@ -37,7 +49,7 @@ export class StoreRewriter {
   ) {}
 
   /** See the port. */
-  async compact(upTo: Revision, alive: RevisionAlive): Promise<void> {
+  async compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void> {
     assert(!this.compacting, "one compaction at a time");
     const { clock, observer } = this.deps;
     const startedMs = clock.monotonicMs();
@@ -50,12 +62,20 @@ export class StoreRewriter {
         revisions++;
         return alive(record);
       };
+      const countedRun = (run: LiveRun): void => {
+        revisions += run.count;
+        skipped?.(run);
+      };
+      const decisions = { alive: counted, skipped: skipped && countedRun };
       let sliceStartedMs = startedMs;
       const sliceFrom = async (from: CompactionCursor): Promise<CompactionSlice> => {
         sliceStartedMs = clock.monotonicMs();
         await sleepAt("compactAfterAcquiredBatchTxLock");
-        const { yieldTurn } = this.deps;
-        return compactSlice(this.store.content, { from, upTo, alive: counted, yieldTurn });
+        const { yieldTurn, headroom } = this.deps;
+        const copyBytesMax = headroom.isTight
+          ? limits.blockReadBytesMax
+          : memoryShares.compactionCopyBytesMax;
+        return compactSlice(this.store.content, { from, upTo, ...decisions, copyBytesMax, yieldTurn });
       };
       await this.rewrite(sliceFrom, async () => {
         observer.sliceCompacted(clock.monotonicMs() - sliceStartedMs);
@@ -64,7 +84,9 @@ export class StoreRewriter {
         garbageBytes = await this.makeRoom(garbageBytes);
       });
       await this.deps.headroom.measure();
-      await this.moveBlocks(this.deps.headroom.isTight ? densePartMin : livePartMin);
+      const { files } = this.store.content;
+      if (this.deps.headroom.isTight) await this.moveBlocks(densePartMin);
+      else await this.moveBlocks(livePartMin, () => files.liveBytes >= files.sizeBytes * livePartMin);
       await this.reclaimGarbage();
       observer.compacted(clock.monotonicMs() - startedMs);
     } finally {
@@ -90,6 +112,18 @@ export class StoreRewriter {
     } finally {
       observer.defragmenting(false);
     }
+  }
+
+  /** Moves the next memoryShares.reclaimStepBytes out of a sparse file. A start forgets these files, and the next compaction finds them again. */
+  async reclaimSome(): Promise<void> {
+    const { content, turns } = this.store;
+    const sparse = this.sparse.at(-1);
+    if (sparse === undefined || this.compacting) return;
+    if (!this.deps.headroom.fits(memoryShares.reclaimStepBytes, "kept")) return;
+    const step = { ...sparse, bytesMax: memoryShares.reclaimStepBytes };
+    const next = await turns.write(async () => this.writeSlice(await moveSlice(content, step)));
+    if (next !== undefined) sparse.from = next;
+    else if (this.sparse.at(-1) === sparse) this.sparse.pop();
   }
 
   /** Rewrites blocks in slices, one in each turn, until `sliceFrom` returns the last one. Calls `between` after each. */
@@ -123,20 +157,27 @@ export class StoreRewriter {
   /**
    * Removes the files of which less than `livePart` is in use, after it moved their blocks to another. It empties one after
    * the other, so that a nearly full disk needs free space for one only. Large blocks inside LevelDB, where the first release left them,
-   * move to files too.
+   * move to files too. Once `isEnough`, the other files are left to `reclaimSome`.
    */
-  private async moveBlocks(livePart: number): Promise<void> {
+  private async moveBlocks(livePart: number, isEnough = () => false): Promise<void> {
     const { content, turns } = this.store;
     const sparse = content.files.closeSparse(livePart);
     await turns.run(() => content.files.removeUnused());
     const inLevel = { file: undefined, liveBytes: largeBytesInLevel(content.blocks.index) };
+    const left: SparseFile[] = [];
     for (const { file, liveBytes } of [...sparse, inLevel]) {
       if (liveBytes === 0) continue;
+      if (file !== undefined && isEnough()) {
+        left.push({ file, from: { main: 0, sub: 0 } });
+        continue;
+      }
       await this.deps.headroom.measure();
       // A later compaction tries again.
       if (!this.deps.headroom.fits(liveBytes, "used")) continue;
-      await this.rewrite((from) => moveSlice(content, { from, file }), this.deps.yieldTurn);
+      const bytesMax = this.deps.headroom.isTight ? limits.blockReadBytesMax : memoryShares.reclaimStepBytes;
+      await this.rewrite((from) => moveSlice(content, { from, file, bytesMax }), this.deps.yieldTurn);
     }
+    this.sparse = left.reverse();
   }
 
   private async writeSlice(slice: CompactionSlice): Promise<CompactionCursor | undefined> {
@@ -191,24 +232,32 @@ function isLargeIn(file: number | undefined, { sizeBytes, location }: StoredBloc
 
 /**
  * Moves blocks out of a file that is mostly garbage, so that the file can be removed. One step replaces the next blocks in `file` by
- * themselves, about limits.blockReadBytesMax of them. A replaced block is written to the newest file. No other batch may run between
+ * themselves, about `bytesMax` of them. A replaced block is written to the newest file. No other batch may run between
  * this call and the write of the splices.
  */
 async function moveSlice(
   content: DurableContent,
-  step: { readonly from: CompactionCursor; readonly file: number | undefined },
+  step: { readonly from: CompactionCursor; readonly file: number | undefined; readonly bytesMax: number },
 ): Promise<CompactionSlice> {
   const { blocks } = content;
   const { index } = blocks;
-  const splices: BlockSplice[] = [];
-  let bytes = 0;
-  for (let at = Math.max(index.floor(step.from.main, step.from.sub), 0); at < index.length; at++) {
+  const positions: number[] = [];
+  let at = Math.max(index.floor(step.from.main, step.from.sub), 0);
+  for (let bytes = 0; at < index.length; at++) {
     if (!isLargeIn(step.file, index.at(at))) continue;
-    if (bytes >= limits.blockReadBytesMax) return { splices, dropped: 0, next: index.at(at) };
-    const block = await blocks.load(at);
-    if (step.file === undefined) blocks.pin(at, block);
-    splices.push({ from: at, to: at + 1, blocks: [block] });
-    bytes += block.sizeBytes;
+    if (bytes >= step.bytesMax) break;
+    positions.push(at);
+    bytes += index.at(at).sizeBytes;
   }
-  return { splices, dropped: 0, next: undefined };
+  const { buffer, blockAt } = await blocks.loadAll(positions);
+  const splices: BlockSplice[] = [];
+  for (const position of positions) {
+    const block = await blockAt(position);
+    if (step.file === undefined) blocks.pin(position, block);
+    // The batch gives back the memory of each block that it has written.
+    else reusedMemory.share(block.bytes);
+    splices.push({ from: position, to: position + 1, blocks: [block] });
+  }
+  reusedMemory.giveBack(buffer);
+  return { splices, dropped: 0, next: at < index.length ? index.at(at) : undefined };
 }

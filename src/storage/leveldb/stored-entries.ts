@@ -2,15 +2,13 @@
  * Reads a range of records as if LevelDB held them all: each large block is fetched from its file, and its key loses the
  * location.
  */
+
+import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { reusedMemory } from "../../base/reused-memory.js";
 import type { BlockFiles } from "./block-files.js";
-import {
-  type BlockLocation,
-  decodeStoredKey,
-  recordKinds,
-  type StoredBlockKey,
-  withoutLocation,
-} from "./keys.js";
+import type { FilePart } from "./file-runs.js";
+import { decodeStoredKey, recordKinds, type StoredBlockKey, withoutLocation } from "./keys.js";
 import type { KeyRange, OrderedStore, OrderedView, StoreEntry } from "./ordered-store.js";
 
 /**
@@ -22,12 +20,17 @@ export type NeedsBlock = (key: StoredBlockKey, heads: Uint8Array) => boolean;
 export const everyBlock: NeedsBlock = () => true;
 export const blocksWithoutHeads: NeedsBlock = (_key, heads) => heads.length === 0;
 
-/** Records that are neighbours in the range, and either in LevelDB or one after the other in a file. */
-interface Run {
+export interface Pass {
+  readonly needs: NeedsBlock;
+  /** True if the caller needs a slice only until it asks for the next one. Its memory is then used again. */
+  readonly borrows?: boolean;
+}
+
+/** Consecutive records, whose blocks are read together. */
+interface Window {
   readonly entries: StoreEntry[];
-  /** Where the blocks lie; undefined if `entries` has their values already. */
-  readonly location: BlockLocation | undefined;
-  readonly sizes: number[];
+  /** `position`: in `entries`. */
+  readonly parts: (FilePart & { readonly position: number })[];
   sizeBytes: number;
 }
 
@@ -39,53 +42,48 @@ export async function* storedEntries(
   ordered: OrderedStore,
   files: BlockFiles,
   range: KeyRange,
-  { needs, view }: { readonly needs: NeedsBlock; readonly view: OrderedView | undefined },
+  { needs, borrows, view }: Pass & { readonly view: OrderedView | undefined },
 ): AsyncGenerator<readonly StoreEntry[]> {
+  const allocate = borrows === true ? (bytes: number) => reusedMemory.take(bytes) : allocateBytes;
+  const read = async ({ entries, parts }: Window) => {
+    const { buffer, values } = await files.readParts(parts, allocate);
+    for (const part of parts)
+      entries[part.position] = [withoutLocation(entries[part.position]![0]), values.get(part)!];
+    return { entries, buffer };
+  };
+  async function* hand(reading: ReturnType<typeof read>): AsyncGenerator<readonly StoreEntry[]> {
+    const { entries, buffer } = await reading;
+    yield entries;
+    reusedMemory.giveBack(buffer);
+  }
   for await (const slice of ordered.entries(range, view)) {
-    let next: Promise<readonly StoreEntry[]> | undefined;
-    for (const run of runsOf(slice, needs)) {
-      const reading = readRun(files, run);
+    let next: ReturnType<typeof read> | undefined;
+    for (const window of windowsOf(slice, needs)) {
+      const reading = read(window);
       // A caller that stops early never awaits it. Its failure does not matter then.
       reading.catch(() => undefined);
-      if (next !== undefined) yield await next;
+      if (next !== undefined) yield* hand(next);
       next = reading;
     }
-    if (next !== undefined) yield await next;
+    if (next !== undefined) yield* hand(next);
   }
 }
 
-/** Splits a slice of LevelDB into runs of about limits.blockReadBytesMax. */
-function* runsOf(slice: readonly StoreEntry[], needs: NeedsBlock): Generator<Run> {
-  let run: Run | undefined;
+/** Splits a slice of LevelDB into windows of about limits.blockReadBytesMax. */
+function* windowsOf(slice: readonly StoreEntry[], needs: NeedsBlock): Generator<Window> {
+  let window: Window = { entries: [], parts: [], sizeBytes: 0 };
   for (const entry of slice) {
-    const key = entry[0][0] === recordKinds.block ? decodeStoredKey(entry[0]) : undefined;
-    const location = key?.location !== undefined && needs(key, entry[1]) ? key.location : undefined;
-    if (run === undefined || !continues(run, location)) {
-      if (run !== undefined) yield run;
-      run = { entries: [], location, sizes: [], sizeBytes: 0 };
+    if (window.sizeBytes >= limits.blockReadBytesMax) {
+      yield window;
+      window = { entries: [], parts: [], sizeBytes: 0 };
     }
-    const sizeBytes = location === undefined ? entry[1].length : key!.sizeBytes;
-    run.entries.push(entry);
-    run.sizes.push(sizeBytes);
-    run.sizeBytes += sizeBytes;
+    const key = entry[0][0] === recordKinds.block ? decodeStoredKey(entry[0]) : undefined;
+    const position = window.entries.push(entry) - 1;
+    if (key?.location === undefined || !needs(key, entry[1])) window.sizeBytes += entry[1].length;
+    else {
+      window.parts.push({ location: key.location, sizeBytes: key.sizeBytes, position });
+      window.sizeBytes += key.sizeBytes;
+    }
   }
-  if (run !== undefined) yield run;
-}
-
-function continues(run: Run, location: BlockLocation | undefined): boolean {
-  if (run.location === undefined || location === undefined) return run.location === location;
-  const follows =
-    location.file === run.location.file && location.offset === run.location.offset + run.sizeBytes;
-  return follows && run.sizeBytes < limits.blockReadBytesMax;
-}
-
-async function readRun(files: BlockFiles, run: Run): Promise<readonly StoreEntry[]> {
-  if (run.location === undefined) return run.entries;
-  const bytes = await files.read(run.location, run.sizeBytes);
-  let end = 0;
-  return run.entries.map(([key], at): StoreEntry => {
-    const start = end;
-    end += run.sizes[at]!;
-    return [withoutLocation(key), bytes.subarray(start, end)];
-  });
+  if (window.entries.length > 0) yield window;
 }

@@ -14,7 +14,7 @@ import type { StoreOperation } from "../leveldb/ordered-store.js";
 export async function shareBlocks(view: HeldView, from: string, to: BlockTaker): Promise<void> {
   const files = join(to.location, "blocks");
   const linked = new Set<number>();
-  for await (const slice of view.entries(allBlocks, () => false)) {
+  for await (const slice of view.entries(allBlocks, { needs: () => false })) {
     const operations: StoreOperation[] = [];
     const before = linked.size;
     for (const [key, value] of slice) {

@@ -48,7 +48,10 @@ export class LevelSnapshot extends ContentView implements StoreSnapshot {
     let count = 0;
     const version = held.isEmpty ? snapshotVersions.whole : snapshotVersions.partial;
     chunks.add(encodeSnapshotHeader(encodeMark(this.mark), version));
-    for await (const slice of this.view.entries(snapshotRange, (key) => !held.has(key))) {
+    for await (const slice of this.view.entries(snapshotRange, {
+      needs: (key) => !held.has(key),
+      borrows: true,
+    })) {
       for (const [storedKey, value] of slice) {
         count++;
         const stored = storedKey[0] === recordKinds.block ? decodeStoredKey(storedKey) : undefined;

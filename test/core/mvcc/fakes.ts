@@ -1,4 +1,5 @@
 /** The interfaces that the store needs (contract.ts), implemented in memory. */
+
 import type { LeaseId, Revision } from "../../../src/base/brand.js";
 import { allocateBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import type {
@@ -14,6 +15,7 @@ import {
   type TxnRequest,
   wholeRange,
 } from "../../../src/core/mvcc/requests.js";
+import { LogInMemory } from "./log-in-memory.js";
 import { StoreAtOnce } from "./store-at-once.js";
 
 /** Returns records as a restart gets them: in one piece of memory. */
@@ -35,8 +37,7 @@ export function sliceOf(records: readonly RevisionRecord[]): RevisionSlice {
 }
 
 /** A revision log in a list. Its compaction drops the records that are not alive. */
-export class MemoryLog implements RevisionLog {
-  readonly loadedBytes = 0;
+export class MemoryLog extends LogInMemory implements RevisionLog {
   records: RevisionRecord[] = [];
   private readonly byRevision = new Map<string, RevisionRecord>();
 
@@ -44,10 +45,6 @@ export class MemoryLog implements RevisionLog {
     const record = this.byRevision.get(`${main}.${sub}`);
     if (record === undefined) throw new Error(`revision ${main}.${sub} is not in the log`);
     return record.keyValue;
-  }
-
-  sizeOf(main: Revision, sub: number): number {
-    return this.read(main, sub).length;
   }
 
   allocate(sizeBytes: number): Uint8Array {

@@ -27,10 +27,23 @@ test.each([
   const read = () => [leaf.revisionAt(0, main), leaf.sizeAtRevision(0, main), leaf.revisionAt(0, main + 1)];
   const expected = [before, size, { main: main + 1, sub: 7, create: 0, version: 0 }];
   expect([read(), leaf.sizeAt(0)]).toEqual([expected, 0]);
-  leaf.prune(main);
+  leaf.prune(main, () => expect.fail("a read at the compacted revision sees it"));
   leaf.retire(0);
   leaf.set(0, main + 2, 0, main + 2, 1, 9);
   expect(read()).toEqual(expected);
+});
+
+test("a compaction reports a folded revision once, so that its block is not skipped", () => {
+  const leaf = new KeyLeaf();
+  leaf.insert(0, "k");
+  leaf.set(0, 5, 1, 5, 1, 9);
+  leaf.delete(0, 7, 2);
+  const droppedAt = (compacted: number): readonly string[] => {
+    const dropped: string[] = [];
+    leaf.prune(compacted, (main, sub) => void dropped.push(`${main}.${sub}`));
+    return dropped;
+  };
+  expect([6, 7, 8].map(droppedAt)).toEqual([[], ["5.1"], ["7.2"]]);
 });
 
 test("a start holds the keys of a bounded number of revisions outside the index", () => {

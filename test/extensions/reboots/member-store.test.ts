@@ -3,23 +3,27 @@ import { afterEach, expect, test, vi } from "vitest";
 import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
 import { type Caller, ownServer } from "../../../src/core/auth/caller.js";
 import type { RangeRequest } from "../../../src/core/mvcc/requests.js";
-import { readOwn, readPairs } from "../../../src/extensions/reboots/member-store.js";
+import { fetchPairs, readOwn, readPairs } from "../../../src/extensions/reboots/member-store.js";
 import { keysOf, recordKey, settingsKey, waitingKey } from "../../../src/extensions/reboots/rules/group.js";
 import { machineKey } from "../../../src/extensions/reboots/rules/quorum.js";
 import { airlockKey, airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
 import type { Member } from "../../../src/member/contract.js";
-import { freshStore, put } from "../../core/mvcc/fakes.js";
+import { freshStore, MemoryLeases, put } from "../../core/mvcc/fakes.js";
+import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
+import { openOn } from "../../storage/leveldb/fixture.js";
+import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 
 afterEach(() => fitShares(Number.POSITIVE_INFINITY));
 
 const readWithoutWaiters = (member: Member, caller: Caller) =>
   readPairs(member, airlockPrefix, caller, keysOf.withoutWaiters);
 
-function memberWith(keys: readonly string[], value: string) {
-  const { store } = freshStore();
+function memberWith(keys: readonly string[], value: string, store = freshStore().store) {
   for (const key of keys) store.put(put(key, value));
   const range = vi.fn((request: RangeRequest) => store.range(request));
-  const member = { keys: { range, names: () => store }, access: { keys: { checkRange: () => {} } } };
+  const rangeOrWait = (request: RangeRequest) => store.rangeOrWait(request);
+  const access = { keys: { checkRange: () => {} } };
+  const member = { keys: { range, rangeOrWait, names: () => store }, access };
   const pairsRead = (): number => range.mock.results.reduce((sum, { value }) => sum + value.kvs.length, 0);
   return { member: member as unknown as Member, pairsRead };
 }
@@ -54,4 +58,19 @@ test("without groups, no name of another program's keys is looked at", () => {
   const looks = vi.spyOn(wanted, "test");
   expect(readPairs(member, airlockPrefix, ownServer, wanted)).toEqual([]);
   expect(looks).not.toHaveBeenCalled();
+});
+
+test("groups on disk are read without blocking once they are fetched", async () => {
+  const ordered = new MemoryOrderedStore();
+  const log = await openOn(ordered);
+  const store = new StoreAtOnce({ log, leases: new MemoryLeases() });
+  const { member } = memberWith(["a", "b"].map(airlockKey), "v", store);
+  log.seal({ index: 1, term: 1 });
+  await log.flush();
+  log.dropUnread();
+  log.dropUnread();
+  ordered.getSync = (): never => expect.fail("a read blocks on the disk");
+  await fetchPairs(member, airlockPrefix);
+  expect(readPairs(member, airlockPrefix, ownServer)).toHaveLength(2);
+  expect(fetchPairs(member, airlockPrefix)).toBeUndefined();
 });

@@ -232,7 +232,7 @@ test("a read is checked with the users of the moment when it reads", async () =>
     access,
     requests: { linearize: () => Later.of(change()) },
     keys: {
-      range: (_request: unknown, { identity }: Caller) => {
+      rangeOrWait: (_request: unknown, { identity }: Caller) => {
         checkCurrent(access.auth, identity);
         return { revision: 3, kvs: [], count: 0, more: false };
       },

@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { BlockCache } from "../../../src/storage/leveldb/block-cache.js";
 import { type Block, encodeBlock } from "../../../src/storage/leveldb/block-codec.js";
-import { BlockIndex } from "../../../src/storage/leveldb/block-index.js";
+import { BlockIndex, indexedBlock } from "../../../src/storage/leveldb/block-index.js";
 import { columnsOf } from "../../../src/storage/leveldb/revision-columns.js";
 
 const blockBytes = 1_000;
@@ -17,7 +17,7 @@ function cacheOf(bytesMax: number, count: number) {
   const index = new BlockIndex();
   const cache = new BlockCache(bytesMax);
   const keys = Array.from({ length: count }, (_, main) => {
-    return { main, sub: 0, sizeBytes: blockBytes, checksum: 0, location: undefined };
+    return indexedBlock({ main, sub: 0, sizeBytes: blockBytes, checksum: 0 }, undefined);
   });
   index.replace(0, 0, keys);
   return {

@@ -8,13 +8,12 @@ import type { RevisionId } from "../../../src/core/mvcc/contract.js";
 import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { BlockDirectory } from "../../../src/storage/leveldb/block-directory.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { bytesOf, deps, fill, openIn, openOn, options, withDirectory } from "./fixture.js";
 
-const usual = { ...limits };
-const changeLimits = (some: Partial<Record<keyof typeof limits, number>>) => Object.assign(limits, some);
-afterEach(() => changeLimits(usual));
+afterEach(restoreLimits);
 
 async function expectRevisions(store: LevelRevisionStore, mains: readonly number[], length: number) {
   const records = await storedRecords(store);
@@ -71,7 +70,7 @@ describe("a large value", () => {
       const files = () => readdir(join(directory, "db-1", "blocks")).catch(() => []);
       expect(await files()).toEqual([]);
 
-      changeLimits(usual);
+      restoreLimits();
       const store = await openIn(directory);
       await expectRevisions(store, counted(2, 100), 20_000);
       await store.compact(100, ({ main }) => main % 2 === 0);
@@ -107,7 +106,7 @@ it("can be read from more files than a process may open", async () => {
     for (const file of files) await disk.append([{ file, offset: 0, parts: [bytesOf(file, 0, 100)] }]);
     const opened = (await readdir("/proc/self/fd").catch(() => [])).length;
     expect(opened).toBeLessThan(files.length);
-    const read = await Promise.all(files.map((file) => disk.read(file, 0, 100)));
+    const read = await Promise.all(files.map((file) => disk.read(file, 0, Buffer.alloc(100))));
     expect(read).toEqual(files.map((file) => bytesOf(file, 0, 100)));
     await disk.close();
     expect((await disk.list()).map(({ sizeBytes }) => sizeBytes)).toEqual(files.map(() => 100));
@@ -142,13 +141,34 @@ describe("a file of blocks", () => {
       most = Math.max(most, inFiles());
     };
     await store.compact(101, ({ main }) => main % 5 < 2);
+    expect(inFiles()).toBeLessThan(before * 0.81);
+    // The rest comes back in the background.
+    for (let heartbeats = 0; heartbeats < 30; heartbeats++) await store.check();
     expect(most).toBeGreaterThan(0);
     expect(most).toBeLessThan(before + 200_000);
     expect(inFiles()).toBeLessThan(before * 0.6);
   });
 
+  it("is emptied in the background, a bounded part with each heartbeat, while the files are dense enough", async () => {
+    changeLimits({ blockFileBytes: 400_000, reclaimStepBytes: 80_000 });
+    const ordered = new MemoryOrderedStore();
+    const store = await openOn(ordered);
+    await fill(store, 2, 41, 40_000);
+    let batches = 0;
+    ordered.beforeBatch = () => void batches++;
+    const alive = (main: number) => main > 11 || main % 3 === 0;
+    await store.compact(41, ({ main }) => alive(main));
+    expect([batches, ordered.blockDisk.files.has(1)]).toEqual([1, true]);
+    await store.check();
+    expect([batches, ordered.blockDisk.files.has(1)]).toEqual([2, true]);
+    await expectRevisions(await openOn(ordered), counted(2, 41).filter(alive), 40_000);
+    await store.check();
+    expect([batches, ordered.blockDisk.files.has(1)]).toEqual([3, false]);
+    await expectRevisions(await openOn(ordered), counted(2, 41).filter(alive), 40_000);
+  });
+
   it("is emptied during a compaction on a nearly full disk, which would otherwise take more space than it frees", async () => {
-    changeLimits({ blockFileBytesMin: 200_000 });
+    changeLimits({ blockFileBytesMin: 200_000, compactionCopyBytesMax: 2 * limits.blockReadBytesMax });
     const mostExtra = async (isTight: boolean) => {
       const ordered = new MemoryOrderedStore();
       const store = await LevelRevisionStore.open(options, {
@@ -195,7 +215,7 @@ describe("a file of blocks", () => {
 
   // Known bug (durability): A crash in the middle of a defragmentation.
   it("loses nothing if the member crashes at any step of a defragmentation", async () => {
-    changeLimits({ blockFileBytesMin: 200_000, blockReadBytesMax: 100_000 });
+    changeLimits({ blockFileBytesMin: 200_000, blockReadBytesMax: 100_000, reclaimStepBytes: 100_000 });
     let crashes = 0;
     for (let steps = 0; crashes === steps; steps++) {
       const ordered = new MemoryOrderedStore();

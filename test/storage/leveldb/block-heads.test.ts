@@ -16,9 +16,9 @@ afterEach(() => void Object.assign(limits, usual));
 function countReads({ blockDisk }: MemoryOrderedStore): { bytes: number } {
   const count = { bytes: 0 };
   const { read, readSync } = blockDisk;
-  blockDisk.read = (file, offset, length) => {
-    count.bytes += length;
-    return read.call(blockDisk, file, offset, length);
+  blockDisk.read = (file, offset, target) => {
+    count.bytes += target.length;
+    return read.call(blockDisk, file, offset, target);
   };
   blockDisk.readSync = (file, offset, length) => {
     count.bytes += length;

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { AssertionError } from "../../../src/base/assert.js";
 import { DamageError, isStoreError } from "../../../src/base/etcd/errors.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
@@ -6,6 +6,7 @@ import { limits } from "../../../src/base/limits.js";
 import { memoryShares } from "../../../src/base/memory-shares.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { bytesOf, deps, fill, openOn, options } from "./fixture.js";
@@ -119,7 +120,9 @@ describe("a flush", () => {
   });
 });
 
+const usual = { ...limits };
 afterEach(() => {
+  Object.assign(limits, usual);
   for (const name of Object.keys(failpoints)) delete failpoints[name as keyof typeof failpoints];
 });
 
@@ -217,6 +220,29 @@ describe("a compaction", () => {
     expect((await storedRecords(store)).map(({ main }) => main)).toEqual([501, 502]);
   });
 
+  it("syncs once for megabytes of blocks that it copies, and reads neighbours in one call", async () => {
+    const ordered = new MemoryOrderedStore();
+    const store = await openOn(ordered);
+    await fill(store, 2, 301, 10_000);
+    let batches = 0;
+    ordered.beforeBatch = () => void batches++;
+    const read = vi.spyOn(ordered.blockDisk, "read");
+    await store.compact(301, ({ main }) => main % 6 > 0);
+    // The second one empties the file that the first has left sparse.
+    expect([batches, read.mock.calls.length]).toEqual([2, 2]);
+    expect((await storedRecords(await openOn(ordered))).length).toBe(250);
+  });
+
+  it("syncs once for a few dead revisions that are spread over many blocks", async () => {
+    const ordered = new MemoryOrderedStore();
+    const store = await openOn(ordered);
+    await fill(store, 2, 2_001, 10_000);
+    let batches = 0;
+    ordered.beforeBatch = () => void batches++;
+    await store.compact(2_001, ({ main }) => main % 200 > 0);
+    expect(batches).toBe(1);
+  });
+
   it("writes nothing if no revision is dead", async () => {
     const ordered = new MemoryOrderedStore();
     const store = await openOn(ordered);
@@ -273,6 +299,8 @@ describe("a compaction", () => {
   ] as const;
   for (const location of locations) {
     it(`that crashes at ${location} of any slice loses no live revision`, async () => {
+      changeLimits({ compactionCopyBytesMax: limits.blockReadBytesMax });
+      onTestFinished(restoreLimits);
       for (let crashAt = 1; crashAt <= 4; crashAt++) {
         const ordered = new MemoryOrderedStore();
         const store = await openOn(ordered);

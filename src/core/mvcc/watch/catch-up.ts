@@ -10,6 +10,8 @@
  * A step sends a bounded number of answers. The other watches of its slices are postponed: they keep their events, and the next
  * steps serve them before any new slice is read. So the cost of one write grows linearly with the watches that get it.
  *
+ * A slice is read when its revisions, and the pairs before them that watches want, are in memory. Until then the other slice continues.
+ *
  * A watch becomes live without a gap, because slices end at revision borders. A watch gets all events of a
  * slice or none. When it has got them, its `next` is the revision after the slice. If that is above the
  * store's revision, nothing was committed in the meantime, and the watch is live.
@@ -18,15 +20,18 @@
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
+import type { Wait } from "../../../base/steps.js";
 import type { MvccStore } from "../store.js";
 import type { EventBatch } from "./event-batch.js";
-import { readSlice, type WatchSource } from "./history-slice.js";
+import { fetchSlice, readSlice, type WatchSource } from "./history-slice.js";
 import type { LongBatch } from "./long-events.js";
 import type { Watch } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask } from "./watch-options.js";
 
 export interface CatchUpHost {
+  /** Called when values have been fetched for the next step. */
+  wake(): void;
   /** False if this step has sent enough answers. The next step then serves the watch. */
   maySend(): boolean;
   /** Called when the stream of the watch has no room. */
@@ -43,11 +48,23 @@ interface Delivery {
   readonly to: Revision;
 }
 
+/** The fetches for the slice that begins at `from`. */
+interface SliceFetches {
+  from: Revision;
+  count: number;
+  last: Wait | undefined;
+}
+
+/** Enough for the revisions of a slice, and for some megabytes of pairs before them. A larger revision blocks on the disk for the rest. */
+const fetchesOfSliceMax = 8;
+
 export class CatchUp {
-  private readonly index = new WatchIndex();
+  readonly index = new WatchIndex();
   private readonly watches = new Set<Watch>();
   private readonly postponed = new Map<Watch, Delivery>();
   private sweep: Revision = 0;
+  private readonly nearFetches: SliceFetches = { from: 0, count: 0, last: undefined };
+  private readonly farFetches: SliceFetches = { from: 0, count: 0, last: undefined };
 
   constructor(private readonly host: CatchUpHost) {}
 
@@ -71,13 +88,27 @@ export class CatchUp {
     this.postponed.clear();
   }
 
-  /** Serves one slice near the present and one slice of the sweep. */
-  step(source: WatchSource): void {
-    if (!this.sendPostponed(source.store)) return;
+  /** Serves one slice near the present and one slice of the sweep. "waiting": nothing is to be done until `wake`. */
+  step(source: WatchSource): "waiting" | undefined {
+    if (!this.sendPostponed(source.store)) return undefined;
     this.endCompacted(source.store);
     const { near, far } = this.positions(source.store.revision - limits.watchNearRevisions);
-    if (near !== undefined) this.slice(source, near);
-    if (far !== undefined) this.sweep = this.slice(source, far) + 1;
+    const servesNear = near !== undefined && this.isFetched(source, near, this.nearFetches);
+    if (servesNear) this.slice(source, near);
+    const servesFar = far !== undefined && this.isFetched(source, far, this.farFetches);
+    if (servesFar) this.sweep = this.slice(source, far) + 1;
+    return servesNear || servesFar ? undefined : "waiting";
+  }
+
+  /** False while values are fetched for the slice that begins at `from`. */
+  private isFetched(source: WatchSource, from: Revision, fetches: SliceFetches): boolean {
+    if (fetches.last?.isOver === false) return false;
+    if (fetches.from !== from) fetches.count = 0;
+    fetches.from = from;
+    fetches.last = fetches.count++ < fetchesOfSliceMax ? fetchSlice(source, this.index, from) : undefined;
+    fetches.last?.whenOver(() => this.host.wake());
+    if (fetches.last === undefined) fetches.count = 0;
+    return fetches.last === undefined;
   }
 
   /** Returns false if some are left for the next step. */

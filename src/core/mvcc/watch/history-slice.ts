@@ -2,11 +2,13 @@
 
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
-import type { RevisionHistory, RevisionRecord } from "../contract.js";
+import { memoryShares } from "../../../base/memory-shares.js";
+import type { Wait } from "../../../base/steps.js";
+import type { Fetch, RevisionHistory, RevisionId, RevisionRecord } from "../contract.js";
 import { storedKey } from "../key-value.js";
 import type { MvccStore } from "../store.js";
 import { EventBatch, type WatchedWrite } from "./event-batch.js";
-import { LongBatch, pairBefore, writeOf } from "./long-events.js";
+import { LongBatch, writeOf } from "./long-events.js";
 import type { WatchGroup } from "./watch.js";
 import type { WatchIndex } from "./watch-index.js";
 
@@ -36,7 +38,6 @@ export function readSlice(
 ): HistorySlice {
   const { store, history, eventBytesMax } = source;
   const events = new SliceEvents(store);
-  const loadedBytesMax = store.log.loadedBytes + limits.sliceLoadedBytesMax;
   let to = last;
   let main = from;
   let records = 0;
@@ -48,8 +49,7 @@ export function readSlice(
     const isFull =
       records >= limits.sliceKeysMax ||
       bytes + events.previousBytes >= limits.watchSliceBytes ||
-      events.memoryBytes >= limits.sliceBytesMax ||
-      store.log.loadedBytes >= loadedBytesMax;
+      events.memoryBytes >= limits.sliceBytesMax;
     if (record.main !== main && (isFull || events.oversized.size > 0)) {
       to = record.main - 1;
       return false;
@@ -71,6 +71,45 @@ export function readSlice(
     (group) => [group, new LongBatch(source.later, group, from)] as const,
   );
   return { batches: [...events.batches(), ...long], to: long.length > 0 ? from : to };
+}
+
+/**
+ * Fetches a part of what `readSlice` needs and is not in memory, and with it what the next slices need. A wait for each slice would make
+ * watches slower than the writes. Undefined if nothing is missing.
+ */
+export function fetchSlice(source: WatchSource, index: WatchIndex, from: Revision): Wait | undefined {
+  const missing = missingIn(source, index, from, limits.watchSliceBytes);
+  const aheadBytes = Math.max(memoryShares.fetchBytesMax / 2, limits.watchSliceBytes);
+  return missing && missingIn(source, index, from, aheadBytes);
+}
+
+function missingIn(
+  { store, history }: WatchSource,
+  index: WatchIndex,
+  from: Revision,
+  bytesMax: number,
+): Wait | undefined {
+  const revisions = history.fetchHistory(from, bytesMax);
+  if (revisions !== undefined || !index.wantAny) return revisions;
+  const { log } = store;
+  let fetch: Fetch | undefined;
+  let last = from;
+  let records = 0;
+  let bytes = 0;
+  history.walk(from, ({ main, keyValue }) => {
+    const isFull = records >= limits.sliceKeysMax || bytes >= bytesMax;
+    if (main > store.revision || (main !== last && isFull)) return false;
+    last = main;
+    records++;
+    bytes += keyValue.length;
+    const key = storedKey(keyValue);
+    const previous = index.wantsPrevious(key) ? revisionBefore(store, key, main) : undefined;
+    if (previous === undefined || log.isInMemory(previous.main, previous.sub)) return true;
+    fetch ??= log.fetch();
+    fetch.add(previous.main, previous.sub);
+    return !fetch.isFull;
+  });
+  return fetch;
 }
 
 /** Heap of an event, of the pair before it, and of its place in the list of one group. */
@@ -109,7 +148,8 @@ class SliceEvents {
       this.memoryBytes += matchBytes;
       if (group.previousWanted === 0 || previous.has(write)) return;
       // A small write may have replaced a large pair.
-      const pair = write.main > this.store.compactedRevision ? pairBefore(this.store, write) : undefined;
+      const before = revisionBefore(this.store, write.key, write.main);
+      const pair = before && this.store.log.read(before.main, before.sub);
       previous.set(write, pair);
       this.previousBytes += pair?.length ?? 0;
       this.memoryBytes += previousPairBytes + (pair?.length ?? 0);
@@ -147,4 +187,9 @@ class SliceEvents {
     const before = withPrevious ? previousPairBytes + (this.previous.get(write)?.length ?? 0) : 0;
     return writeBytes + write.keyValue.length + before;
   }
+}
+
+/** What a read at the revision before a write finds; undefined if that revision is compacted. */
+function revisionBefore(store: MvccStore, key: string, main: Revision): RevisionId | undefined {
+  return main > store.compactedRevision ? store.index.get(key, main - 1) : undefined;
 }

@@ -5,7 +5,8 @@
 import type { Revision } from "../../../base/brand.js";
 import { StoreError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
-import type { RevisionHistory, RevisionRecord } from "../contract.js";
+import type { Wait } from "../../../base/steps.js";
+import type { RevisionHistory, RevisionId, RevisionRecord } from "../contract.js";
 import type { Hold } from "../held-revisions.js";
 import { encodeDeleted, storedKey, storedKeyBytes } from "../key-value.js";
 import type { MvccStore } from "../store.js";
@@ -50,6 +51,9 @@ export class LongEvents {
   private readonly store: MvccStore;
   private readonly hold: Hold;
   private readonly withPrevious: boolean;
+  private fetch: Wait | undefined;
+  /** The write for whose previous pair a part has last ended. If that is still missing then, it is read without a fetch. */
+  private fetchedSub = -1;
 
   constructor(
     private readonly source: () => LongSource,
@@ -61,6 +65,12 @@ export class LongEvents {
     const { held, compactedRevision } = this.store;
     this.withPrevious = (options & WatchOption.PrevKv) !== 0 && main > compactedRevision;
     this.hold = held.hold(Math.max(main - 1, compactedRevision));
+    this.rewind();
+  }
+
+  /** What to wait for before `next`, which otherwise blocks on the disk. */
+  get waitsFor(): Wait | undefined {
+    return this.fetch?.isOver === false ? this.fetch : undefined;
   }
 
   get isDone(): boolean {
@@ -72,46 +82,89 @@ export class LongEvents {
     const { store, history, readable } = this.source();
     if (!readable || !store.held.isHeld(this.hold)) throw overtaken();
     const events: Event[] = [];
-    const from = this.sub ?? Number.POSITIVE_INFINITY;
-    const loadedBytesMax = store.log.loadedBytes + limits.sliceLoadedBytesMax;
     let bytes = 0;
-    this.sub = undefined;
-    const visit = (record: RevisionRecord): boolean => {
-      if (record.main !== this.main) return false;
-      if (record.sub < from) return true;
-      const isFull = bytes >= limits.watchSliceBytes || store.log.loadedBytes > loadedBytesMax;
-      if (record.sub > from && (isFull || record.sub - from >= limits.sliceKeysMax)) {
-        this.sub = record.sub;
-        return false;
-      }
-      const event = this.eventOf(record);
-      if (event === undefined) return true;
-      events.push(event);
-      bytes += eventBytes(event);
+    let isMissing = false;
+    const from = this.sub;
+    this.sub = this.walk(history, (record, write) => {
+      if (bytes >= limits.watchSliceBytes) return false;
+      const before = this.revisionBefore(write);
+      isMissing =
+        before !== undefined &&
+        record.sub !== this.fetchedSub &&
+        !store.log.isInMemory(before.main, before.sub);
+      if (isMissing) return false;
+      const previous = before && store.log.read(before.main, before.sub);
+      events.push({ kind: write.kind, pair: write.keyValue, previous });
+      bytes += eventBytes(events.at(-1)!);
       return true;
-    };
-    if (Number.isFinite(from)) history.walk(this.main, visit, from);
+    });
+    // A part that has not advanced has just walked these writes.
+    const writes = this.sub === from ? undefined : this.fetchWrites(history);
+    this.fetch = writes ?? (isMissing ? this.fetchPrevious(history) : undefined);
     return new EncodedEvents(events);
   }
 
   /** The same events come again. */
   rewind(): void {
+    const { history, readable } = this.source();
     this.sub = 0;
+    this.fetchedSub = -1;
+    this.fetch = readable ? this.fetchWrites(history) : undefined;
   }
 
   close(): void {
     this.store.held.release(this.hold);
   }
 
-  private eventOf(record: RevisionRecord): Event | undefined {
+  /** Visits the watched writes of one slice. Returns the write that was refused or not reached; undefined after the last one. */
+  private walk(
+    history: RevisionHistory,
+    visit: (record: RevisionRecord, write: WatchedWrite) => boolean,
+  ): number | undefined {
+    const from = this.sub;
+    if (from === undefined) return undefined;
+    let next: number | undefined;
+    let bytes = 0;
+    const visitRecord = (record: RevisionRecord): boolean => {
+      if (record.main !== this.main) return false;
+      if (record.sub < from) return true;
+      const isFull = bytes >= limits.watchSliceBytes || record.sub - from >= limits.sliceKeysMax;
+      bytes += record.keyValue.length;
+      const write = this.watchedWrite(record);
+      if (isFull || (write !== undefined && !visit(record, write))) next = record.sub;
+      return next === undefined;
+    };
+    history.walk(this.main, visitRecord, from);
+    return next;
+  }
+
+  private fetchWrites(history: RevisionHistory): Wait | undefined {
+    const { main, sub } = this;
+    return sub === undefined ? undefined : history.fetchHistory(main, limits.watchSliceBytes, sub);
+  }
+
+  private fetchPrevious(history: RevisionHistory): Wait {
+    const fetch = this.store.log.fetch();
+    this.fetchedSub = this.sub!;
+    this.walk(history, (_record, write) => {
+      const before = this.revisionBefore(write);
+      if (before !== undefined) fetch.add(before.main, before.sub);
+      return !fetch.isFull;
+    });
+    return fetch;
+  }
+
+  private revisionBefore({ key }: WatchedWrite): RevisionId | undefined {
+    return this.withPrevious ? this.store.index.get(key, this.main - 1) : undefined;
+  }
+
+  private watchedWrite(record: RevisionRecord): WatchedWrite | undefined {
     const key = storedKey(record.keyValue);
     const { key: first, rangeEnd } = this.keys;
     const isWatched = rangeEnd === "" ? key === first : key >= first && (rangeEnd === "\0" || key < rangeEnd);
     if (!isWatched) return undefined;
     const write = writeOf(record, key);
-    if (isFiltered(write, this.options)) return undefined;
-    const previous = this.withPrevious ? pairBefore(this.store, write) : undefined;
-    return { kind: write.kind, pair: write.keyValue, previous };
+    return isFiltered(write, this.options) ? undefined : write;
   }
 }
 
@@ -119,12 +172,6 @@ export class LongEvents {
 export function writeOf({ tombstone, keyValue, main }: RevisionRecord, key: string): WatchedWrite {
   if (!tombstone) return { kind: "put", key, keyValue, main };
   return { kind: "delete", key, keyValue: encodeDeleted(storedKeyBytes(keyValue), main), main };
-}
-
-/** Returns the pair as a read at the revision before the write would. That revision must still be in the store. */
-export function pairBefore(store: MvccStore, { key, main }: WatchedWrite): Uint8Array | undefined {
-  const previous = store.index.get(key, main - 1);
-  return previous === undefined ? undefined : store.log.read(previous.main, previous.sub);
 }
 
 /** The client watches again, and then learns what has happened. */

@@ -2,7 +2,7 @@
  * Sends committed changes to watches. A watch that keeps up is *live*: the hub finds it by the written keys
  * and sends it the events after each turn, several whole revisions in one answer. A watch that lags, or that
  * starts at a past revision, is served from history (catch-up.ts) until it has received everything. Then it
- * is live.
+ * is live. A new watch whose keys have not changed since its start revision needs no history: the key index knows that.
  *
  *   create(past) ──▶ catchUp ──received everything──▶ live ◀── create(now, future)
  *                    ▲     │                           │
@@ -20,7 +20,9 @@
 
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
+import { keyAlone } from "../../../base/key-interval.js";
 import { limits } from "../../../base/limits.js";
+import type { PreviousWatches } from "../fetch-values.js";
 import type { MvccStore } from "../store.js";
 import { CatchUp } from "./catch-up.js";
 import type { EventBatch } from "./event-batch.js";
@@ -57,6 +59,7 @@ export class WatchHub implements StreamHub {
 
   constructor(private readonly deps: WatchHubDeps) {
     this.behind = new CatchUp({
+      wake: () => deps.wake(),
       maySend: () => this.sendsLeft-- > 0,
       park: (watch) => this.move(watch, "parked"),
       promote: (watch) => this.move(watch, "live"),
@@ -118,9 +121,9 @@ export class WatchHub implements StreamHub {
     if (!source.readable || !this.hasWork) return;
     for (const stream of this.resumed) this.unparkSome(stream);
     this.sendsLeft = limits.watchSendsPerStep;
-    this.behind.step(source);
+    const isWaiting = this.behind.step(source) === "waiting";
     this.answerProgress();
-    if (this.hasWork) this.deps.wake();
+    if (isWaiting ? this.resumed.size > 0 : this.hasWork) this.deps.wake();
   }
 
   // The methods from here on are for the streams: `StreamHub` describes them.
@@ -130,7 +133,10 @@ export class WatchHub implements StreamHub {
   }
 
   begin(watch: Watch): void {
-    this.move(watch, watch.next > this.current().store.revision ? "live" : "catchUp");
+    const source = this.current();
+    const { revision } = source.store;
+    if (watch.next <= revision && hasMissedNothing(source, watch)) watch.next = revision + 1;
+    this.move(watch, watch.next > revision ? "live" : "catchUp");
   }
 
   end(watch: Watch): void {
@@ -191,6 +197,7 @@ export class WatchHub implements StreamHub {
    */
   private adopt(store: MvccStore): void {
     this.store = store;
+    store.watches = eitherOf(this.live, this.behind.index);
     this.behind.forgetEvents();
     for (const stream of this.streams) {
       for (const watch of stream.watches.values()) {
@@ -274,4 +281,23 @@ export class WatchHub implements StreamHub {
     for (const stream of this.awaitingProgress)
       if (stream.tryProgress()) this.awaitingProgress.delete(stream);
   }
+}
+
+/** A watch that catches up counts too. Otherwise new writes would need their own fetch during each fetch, and it would never be live. */
+function eitherOf(live: PreviousWatches, behind: PreviousWatches): PreviousWatches {
+  return {
+    get wantAny() {
+      return live.wantAny || behind.wantAny;
+    },
+    wantsPrevious: (key) => live.wantsPrevious(key) || behind.wantsPrevious(key),
+  };
+}
+
+/** Most watches that clients resume after a restart have missed nothing. Each would otherwise wait for a sweep through the history. */
+function hasMissedNothing({ store, readable }: WatchSource, { key, rangeEnd, next }: Watch): boolean {
+  if (!readable || store.watchableFrom(next) !== next || store.gaps.isBetween(next - 1, store.revision))
+    return false;
+  const keys =
+    rangeEnd === "" ? keyAlone(key) : { start: key, end: rangeEnd === "\0" ? undefined : rangeEnd };
+  return store.index.isUnchangedFrom(keys, next, limits.watchUnchangedKeysMax);
 }

@@ -5,17 +5,32 @@
  */
 
 import { assert } from "../../../base/assert.js";
+import type { PreviousWatches } from "../fetch-values.js";
 import { IntervalTree } from "./interval-tree.js";
 import { type Watch, WatchGroup } from "./watch.js";
 import { WatchOption } from "./watch-options.js";
 
-export class WatchIndex {
+export class WatchIndex implements PreviousWatches {
   private readonly keys = new Map<string, WatchGroup>();
   private readonly ranges = new IntervalTree<WatchGroup>();
   private count = 0;
+  /** Number of the watches that want the pair before each write. */
+  private previousWanted = 0;
 
   get size(): number {
     return this.count;
+  }
+
+  get wantAny(): boolean {
+    return this.previousWanted > 0;
+  }
+
+  wantsPrevious(key: string): boolean {
+    let isWanted = false;
+    this.visit(key, (group) => {
+      isWanted ||= group.previousWanted > 0;
+    });
+    return isWanted;
   }
 
   add(watch: Watch): void {
@@ -24,7 +39,10 @@ export class WatchIndex {
     watch.group = group;
     watch.slot = group.watches.length;
     group.watches.push(watch);
-    if (watch.has(WatchOption.PrevKv)) group.previousWanted++;
+    if (watch.has(WatchOption.PrevKv)) {
+      group.previousWanted++;
+      this.previousWanted++;
+    }
     this.count++;
   }
 
@@ -37,7 +55,10 @@ export class WatchIndex {
       last.slot = slot;
     }
     watch.group = undefined;
-    if (watch.has(WatchOption.PrevKv)) group.previousWanted--;
+    if (watch.has(WatchOption.PrevKv)) {
+      group.previousWanted--;
+      this.previousWanted--;
+    }
     this.count--;
     if (group.watches.length === 0) this.drop(group);
   }

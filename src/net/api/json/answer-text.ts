@@ -10,6 +10,7 @@ import { base64Text, bytesToLatin1 } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
 import type { LongMessage } from "../../../base/long-message.js";
 import { wireBytes } from "../../../base/protowire.js";
+import type { Wait } from "../../../base/steps.js";
 import { PartReader } from "./part-reader.js";
 import { enumNumber, numberCodecs } from "./scalars.js";
 import type { LongText } from "./text-sender.js";
@@ -47,6 +48,7 @@ export interface Frame {
 }
 
 export class AnswerText implements LongText {
+  waitsFor: Wait | undefined;
   private readonly reader: PartReader;
   private readonly levels: Level[] = [];
   /** Bytes that are left of a value in base64. */
@@ -73,7 +75,11 @@ export class AnswerText implements LongText {
 
   /** Returns about limits.jsonChunkCharacters. */
   next(): string {
-    while (!this.isOver && this.text.length < limits.jsonChunkCharacters) this.step();
+    this.waitsFor = undefined;
+    while (!this.isOver && this.text.length < limits.jsonChunkCharacters && this.waitsFor === undefined) {
+      this.step();
+      this.waitsFor = this.reader.nextWait();
+    }
     const { text } = this;
     this.text = "";
     return text;

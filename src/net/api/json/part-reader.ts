@@ -4,6 +4,7 @@ import { concatBytes, emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/long-message.js";
 import { wireBytes, wireFixed64, wireVarint } from "../../../base/protowire.js";
 import { reusedMemory } from "../../../base/reused-memory.js";
+import type { Wait } from "../../../base/steps.js";
 
 /** A varint of this many bytes has 49 bits, which a number holds. */
 const numberBytesMax = 7;
@@ -62,6 +63,19 @@ export class PartReader {
   skip(wireType: number): void {
     if (wireType === wireVarint) this.varint();
     else this.bytes(wireType === wireBytes ? Number(this.varint()) : wireType === wireFixed64 ? 8 : 4);
+  }
+
+  /** Ask between two fields. Returns what to wait for before the next one, which otherwise blocks on the disk. */
+  nextWait(): Wait | undefined {
+    const { message } = this;
+    if (message === undefined) return undefined;
+    while (this.offset === this.part.length && this.next === this.parts.length && this.at < this.length) {
+      if (message.waitsFor !== undefined) return message.waitsFor;
+      this.free();
+      this.parts = message.next();
+      this.next = 0;
+    }
+    return undefined;
   }
 
   /** Frees what the message holds. Call it after the end, or when no more is read. */

@@ -9,7 +9,8 @@
 import { limits } from "../../../base/limits.js";
 import { MemoryUse, Tally, unlimitedAccount } from "../../../base/memory-budget.js";
 import { Pressure } from "../../../base/memory-gauge.js";
-import { nextShare } from "../../../base/next-turn.js";
+import { nextShare, waitOver } from "../../../base/next-turn.js";
+import type { Wait } from "../../../base/steps.js";
 import type { HttpResponse } from "../../../http2/server-contract.js";
 
 /** A text that is made while it is sent. Its chunks are latin1 strings with one character for each byte. */
@@ -18,6 +19,8 @@ export interface LongText {
   readonly isOver: boolean;
   /** Of the encoded message, as far as it is in memory. */
   readonly heldBytes: number;
+  /** What to wait for before `next`, which otherwise blocks on the disk. */
+  readonly waitsFor?: Wait | undefined;
   next(): string;
   /** Frees what the text holds. Called after the last chunk, and when no more is sent. It may be called again. */
   end(): void;
@@ -107,6 +110,7 @@ export class TextSender {
         joined = "";
         await this.room();
       }
+      if (text.waitsFor !== undefined) await waitOver(text.waitsFor);
       if (performance.now() > untilMs) {
         await nextShare();
         untilMs = performance.now() + limits.jsonTurnMs;

@@ -37,6 +37,20 @@ describe("no event is lost, repeated or out of order", () => {
     expect(client.eventsOf(id)).toEqual(["a@2", "a@3", "a@4", "a@5", "a@6"]);
   });
 
+  test("when watches resume, and only those whose keys have changed read the history", () => {
+    const bench = new WatchBench();
+    putAll(bench, "idle/1", "gone/1", "busy/1");
+    bench.store.deleteRange(del("gone/1"));
+    const client = bench.client();
+    const resume = (name: string) => client.create(`${name}/`, { rangeEnd: `${name}0`, startRevision: 4 });
+    const ids = [resume("idle"), resume("none")];
+    expect(bench.hub.laggingCount).toBe(0);
+    ids.push(resume("gone"), resume("busy"));
+    putAll(bench, "idle/1");
+    bench.settle();
+    expect(ids.map((id) => client.eventsOf(id))).toEqual([["idle/1@6"], [], ["-gone/1@5"], ["busy/1@4"]]);
+  });
+
   // Known bug (watches): Events lost when a client made its watch again.
   test("when a client creates its watch again after the stream broke", () => {
     const bench = new WatchBench();

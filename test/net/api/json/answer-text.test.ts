@@ -1,6 +1,7 @@
 import { type DescMessage, fromBinary, toBinary, toJsonString } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
 import { limits } from "../../../../src/base/limits.js";
+import { LongMessage } from "../../../../src/base/long-message.js";
 import { newMessage } from "../../../../src/base/new-message.js";
 import { RangeResponse } from "../../../../src/gen/etcdserver.js";
 import { KeyValue } from "../../../../src/gen/kv.js";
@@ -34,6 +35,31 @@ describe("an answer in JSON", () => {
         expect(textOf(output, [bytes]), path).toBe(expectedText(output, bytes));
       }
     }
+  });
+
+  test("ends its chunk before pairs that are still on disk, and continues after the wait", () => {
+    const kvs = [newMessage(KeyValue, { version: 1n })];
+    const pair = RangeResponse.encode(newMessage(RangeResponse, { kvs })).finish();
+    const wait = { isOver: false, whenOver: () => {} };
+    let taken = 0;
+    class ColdAnswer extends LongMessage {
+      readonly bytes = 2 * pair.length;
+      override get waitsFor() {
+        return taken === 1 && !wait.isOver ? wait : undefined;
+      }
+      next() {
+        taken++;
+        return [pair];
+      }
+      close() {}
+    }
+    const text = new AnswerText(rangeResponse, new ColdAnswer(), { before: "", after: "" });
+    const first = text.next();
+    expect([text.waitsFor, taken]).toEqual([wait, 1]);
+    wait.isOver = true;
+    let all = first;
+    while (!text.isOver) all += text.next();
+    expect(all).toBe('{"kvs":[{"version":"1"},{"version":"1"}]}');
   });
 
   test("is the same wherever its bytes are cut into parts", () => {

@@ -1,0 +1,66 @@
+/**
+ * Guesses the values that requests will need when they run, so that their reads run side by side, and while the log is synced. It takes
+ * the branch of a transaction that the key index suggests now, and looks at the first keys of a range only.
+ */
+import { intervalOf, isSingleKey, type KeyInterval, keyAlone } from "../../base/key-interval.js";
+import { limits } from "../../base/limits.js";
+import type { Fetch } from "./contract.js";
+import { missingForPut, readsPairs, type WriteSource } from "./fetch-values.js";
+import {
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type TxnRequest,
+  withoutPrevKv,
+} from "./requests.js";
+import { failsByIndex } from "./txn-plan.js";
+
+export class ValueGuess {
+  readonly fetch: Fetch;
+
+  constructor(private readonly source: WriteSource) {
+    this.fetch = source.log.fetch();
+  }
+
+  put(request: PutRequest): void {
+    const missing = missingForPut(this.source, request);
+    if (missing !== undefined && !this.fetch.isFull) this.fetch.add(missing.main, missing.sub);
+  }
+
+  deleteRange(request: DeleteRangeRequest): void {
+    this.keys(intervalOf(request), request.prevKv);
+  }
+
+  /** A key of a lease that ends. */
+  deleteKey(key: string): void {
+    this.keys(keyAlone(key), false);
+  }
+
+  /** `isAwaited` false: its responses are not read. */
+  txn({ compares, success, failure }: TxnRequest, isAwaited: boolean): void {
+    for (const compare of compares) if (readsPairs(compare)) this.keys(intervalOf(compare), true);
+    const fails = compares.some((compare) => failsByIndex(this.source, compare));
+    for (const op of fails ? failure : success) {
+      if (op.kind === "put") this.put(isAwaited ? op.request : withoutPrevKv(op.request));
+      else if (op.kind === "deleteRange")
+        this.deleteRange(isAwaited ? op.request : withoutPrevKv(op.request));
+      else if (op.kind === "txn") this.txn(op.request, isAwaited);
+      else if (op.kind === "range" && isAwaited && isOfOneValue(op.request))
+        this.keys(intervalOf(op.request), true);
+    }
+  }
+
+  /** `isRead` false: only for watches. */
+  private keys(interval: KeyInterval, isRead: boolean): void {
+    const { fetch, source } = this;
+    if (fetch.isFull || !(isRead || source.watches.wantAny)) return;
+    source.index.visit(interval, Number.POSITIVE_INFINITY, limits.txnKeysAtOnceMax, (key, { main, sub }) => {
+      if (isRead || source.watches.wantsPrevious(key)) fetch.add(main, sub);
+      return !fetch.isFull;
+    });
+  }
+}
+
+function isOfOneValue(range: RangeRequest): boolean {
+  return isSingleKey(range) && range.revision === 0 && !range.countOnly && !range.keysOnly;
+}

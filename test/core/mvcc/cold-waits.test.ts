@@ -1,0 +1,118 @@
+/** If this fails, values on disk block the event loop, or a request waits for each of them in turn. */
+import { afterEach, expect, test } from "vitest";
+import { concatBytes, latin1ToBytes } from "../../../src/base/bytes.js";
+import { waitOver } from "../../../src/base/next-turn.js";
+import { waitIn } from "../../../src/base/steps.js";
+import { fetchOne } from "../../../src/core/mvcc/fetch-values.js";
+import { storedValue } from "../../../src/core/mvcc/key-value.js";
+import { CompareResult, CompareTarget, type RequestOp } from "../../../src/core/mvcc/requests.js";
+import { ValueGuess } from "../../../src/core/mvcc/value-guess.js";
+import { LongEvents } from "../../../src/core/mvcc/watch/long-events.js";
+import { WatchHub } from "../../../src/core/mvcc/watch/watch-hub.js";
+import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
+import { WatchResponse } from "../../../src/gen/etcdserver.js";
+import { openOn } from "../../storage/leveldb/fixture.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
+import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { del, MemoryLeases, put, range, txn } from "./fakes.js";
+import { StoreAtOnce } from "./store-at-once.js";
+import { FakeClient, type WatchBench } from "./watch/fixture.js";
+
+afterEach(restoreLimits);
+
+const keys = Array.from({ length: 40 }, (_, at) => `key${100 + at}`);
+const get = (key: string): RequestOp => ({ kind: "range", request: range(key) });
+
+/** A store with nothing in memory, in which a read that blocks fails the test. */
+async function coldStore(more: (store: StoreAtOnce) => void = () => {}) {
+  changeLimits({ blockBytesMax: 200, blockInFileBytesMin: 100, fetchBytesMax: 5_000, watchSliceBytes: 500 });
+  const ordered = new MemoryOrderedStore();
+  const log = await openOn(ordered);
+  const store = new StoreAtOnce({ log, leases: new MemoryLeases() });
+  for (const key of keys) store.put(put(key, key.repeat(20)));
+  more(store);
+  log.seal({ index: 1, term: 1 });
+  await log.flush();
+  log.dropUnread();
+  log.dropUnread();
+  ordered.getSync = ordered.blockDisk.readSync = (): never => expect.fail("a read blocks on the disk");
+  return { store, log };
+}
+
+test("the events of a large revision wait for its writes, and for the pairs before them", async () => {
+  const { store, log } = await coldStore((filled) => filled.deleteRange(del("key", "kez")));
+  const source = () => ({ store, history: log, readable: true });
+  const long = new LongEvents(source, { key: "key", rangeEnd: "kez" }, store.revision, WatchOption.PrevKv);
+  const parts: Uint8Array[] = [];
+  for (let steps = 0; !long.isDone && steps < keys.length; steps++) {
+    if (long.waitsFor !== undefined) await waitOver(long.waitsFor);
+    parts.push(...long.next().parts);
+  }
+  const values = WatchResponse.decode(concatBytes(parts)).events.map(
+    ({ prevKv }) => `${Buffer.from(prevKv!.value)}`,
+  );
+  expect(values).toEqual(keys.map((key) => key.repeat(20)));
+});
+
+test("a transaction that only reads has all its values fetched at its first wait", async () => {
+  const { store } = await coldStore();
+  const wait = waitIn(store.readTxn(txn({ success: keys.slice(0, 10).map(get) })).next().value as never)!;
+  await waitOver(wait);
+  await new Promise(setImmediate);
+  expect(keys.slice(0, 10).filter((key) => "isOver" in store.rangeOrWait(range(key)))).toEqual([]);
+});
+
+test("a compare-and-swap that will fail has the value of its other branch fetched ahead", async () => {
+  const { store } = await coldStore();
+  const [key, rangeEnd] = [latin1ToBytes(keys[5]!), latin1ToBytes("")];
+  const bytesIfAt = (value: number): number => {
+    const operand = { kind: "mod", value } as const;
+    const compares = [{ key, rangeEnd, target: CompareTarget.Mod, result: CompareResult.Equal, operand }];
+    const guess = new ValueGuess(store);
+    guess.txn(txn({ compares, failure: [get(keys[5]!)] }), true);
+    return guess.fetch.bytes;
+  };
+  expect(bytesIfAt(7)).toBe(0);
+  expect(bytesIfAt(6)).toBeGreaterThan(0);
+});
+
+test("a flush waits for the values that its deferred puts keep", async () => {
+  const { store, log } = await coldStore();
+  changeLimits({ pendingRevisionBytesMax: 0 });
+  for (const key of keys) {
+    const steps = store.putAfterFetch(put(key, "", { ignoreValue: true }));
+    if (steps === undefined) store.put(put(key, "", { ignoreValue: true }));
+    else for (const step of steps) if (waitIn(step) !== undefined) await waitOver(waitIn(step)!);
+  }
+  log.dropUnread();
+  log.dropUnread();
+  log.seal({ index: 2, term: 1 });
+  await log.flush();
+  await waitOver(fetchOne(log, { main: store.revision, sub: 0 }));
+  expect(`${Buffer.from(storedValue(log.read(store.revision, 0)))}`).toBe(keys.at(-1)!.repeat(20));
+});
+
+test("a watch that catches up waits once for several slices, and writes fetch for it meanwhile", async () => {
+  const { store, log } = await coldStore((filled) => {
+    for (const key of keys.slice(1)) filled.put(put(key, key.repeat(20)));
+  });
+  let wake = () => {};
+  const source = () => ({ store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY });
+  const hub = new WatchHub({ source, wake: () => wake() });
+  const client = new FakeClient({ hub, store } as WatchBench);
+  const id = client.create("key", { rangeEnd: "kez", startRevision: 42, options: WatchOption.PrevKv });
+  expect(store.putAfterFetch(put(keys[0]!, ""))).toBeDefined();
+  let waits = 0;
+  for (let steps = 0; hub.laggingCount > 0 && steps < keys.length; steps++) {
+    const answers = client.received.length;
+    const woken = new Promise<void>((resolve) => {
+      wake = resolve;
+    });
+    hub.catchUp();
+    if (client.received.length > answers) continue;
+    waits++;
+    await woken;
+  }
+  expect(client.eventsOf(id)).toHaveLength(keys.length - 1);
+  expect(waits).toBeLessThan(client.eventBytes.length / 2);
+});

@@ -1,0 +1,137 @@
+/** If these fail, reads of a store that is larger than its cache cost many times what they return, or return damaged values. */
+import { afterEach, describe, expect, it } from "vitest";
+import { DamageError } from "../../../src/base/etcd/errors.js";
+import { limits } from "../../../src/base/limits.js";
+import { waitOver } from "../../../src/base/next-turn.js";
+import { reusedMemory } from "../../../src/base/reused-memory.js";
+import { pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
+import type { Fetch } from "../../../src/core/mvcc/contract.js";
+import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
+import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { bytesOf, fill, openOn } from "./fixture.js";
+
+const usual = { ...limits };
+afterEach(() => void Object.assign(limits, usual));
+
+const pairBytes = 10_000;
+
+/** Revisions 2 to 121 after a restart, with room for a tenth of them in the cache. `reads` has the size of each read from a file. */
+async function coldStore() {
+  const ordered = new MemoryOrderedStore();
+  await fill(await openOn(ordered), 2, 121, pairBytes);
+  const store = await openOn(ordered, 130_000);
+  for await (const _ of store.heads());
+  const reads: number[] = [];
+  const { blockDisk } = ordered;
+  const { read, readSync } = blockDisk;
+  blockDisk.read = (file, offset, target) => {
+    reads.push(target.length);
+    return read.call(blockDisk, file, offset, target);
+  };
+  blockDisk.readSync = (file, offset, length) => {
+    reads.push(length);
+    return readSync.call(blockDisk, file, offset, length);
+  };
+  return { store, blockDisk, reads };
+}
+
+function fetchOf(store: LevelRevisionStore, mains: readonly number[], { isScan = false } = {}): Fetch {
+  const fetch = store.fetch();
+  if (isScan) fetch.bypassCache();
+  for (const main of mains) fetch.add(main, 0);
+  return fetch;
+}
+
+const isPair = (bytes: Uint8Array | undefined, main: number) =>
+  bytes !== undefined && Buffer.compare(bytes, bytesOf(main, 0, pairBytes)) === 0;
+
+describe("a long value", () => {
+  it("costs one read of its own size, however many ask for it, and its size costs none", async () => {
+    const { store, reads } = await coldStore();
+    expect([store.peek(10, 0), store.sizeOf(10, 0)]).toEqual([undefined, pairBytes]);
+    await Promise.all([waitOver(fetchOf(store, [10])), waitOver(fetchOf(store, [10]))]);
+    expect(isPair(store.peek(10, 0), 10)).toBe(true);
+    expect(isPair(store.read(50, 0), 50)).toBe(true);
+    expect(reads).toEqual([pairBytes, pairBytes]);
+  });
+
+  it("that ends one answer does not give back that answer's buffer when another one sends it", async () => {
+    const { store } = await coldStore();
+    await waitOver(fetchOf(store, [10]));
+    const encoder = new RangeEncoder(undefined, pairFields.range);
+    encoder.takeBorrowed(new Uint8Array(pairBytes));
+    encoder.take(store.read(10, 0));
+    expect(reusedMemory.lentWith(encoder.takeParts().at(-1)!)).toBeDefined();
+    expect(reusedMemory.lentWith(store.read(10, 0))).toBeUndefined();
+  });
+
+  it.for([false, true])("that is damaged is never returned (scan: %s)", async (isScan) => {
+    const { store, blockDisk } = await coldStore();
+    blockDisk.files.get(1)![5_000]! ^= 1;
+    const fetch = fetchOf(store, [2, 3], { isScan });
+    await waitOver(fetch);
+    expect(store.peek(2, 0) ?? fetch.borrow(2, 0)).toBeUndefined();
+    expect(isPair(store.peek(3, 0) ?? fetch.borrow(3, 0), 3)).toBe(true);
+    expect(() => store.read(2, 0)).toThrow(DamageError);
+  });
+
+  it("is fetched from its new block if a compaction moves it during the read", async () => {
+    const { store, blockDisk } = await coldStore();
+    const { read } = blockDisk;
+    blockDisk.read = async (...args) => {
+      blockDisk.read = read;
+      await store.compact(121, ({ main }) => main % 2 === 0);
+      return read(...args);
+    };
+    await waitOver(fetchOf(store, [10]));
+    expect(isPair(store.peek(10, 0), 10)).toBe(true);
+  });
+});
+
+describe("a scan", () => {
+  it("reads neighbours in one call whatever their order, and evicts nothing", async () => {
+    const { store, reads } = await coldStore();
+    await waitOver(fetchOf(store, [100]));
+    const mains = Array.from({ length: 50 }, (_, at) => 2 + ((at * 7) % 50));
+    const scan = fetchOf(store, mains, { isScan: true });
+    await waitOver(scan);
+    expect(mains.filter((main) => !isPair(scan.borrow(main, 0), main))).toEqual([]);
+    expect(reads.length).toBe(2);
+    expect(reads[1]).toBeLessThan(51 * pairBytes);
+    expect(store.isInMemory(100, 0)).toBe(true);
+  });
+
+  it("gets little memory while others hold it, until those have rested for long", async () => {
+    const { store } = await coldStore();
+    const resting = [fetchOf(store, [2], { isScan: true }), fetchOf(store, [3], { isScan: true })];
+    await Promise.all(resting.map(waitOver));
+    const isFull = () => fetchOf(store, [10, 20, 30, 40, 50, 60, 70], { isScan: true }).isFull;
+    expect(isFull()).toBe(true);
+    store.dropUnread();
+    store.dropUnread();
+    expect(isFull()).toBe(false);
+    expect(resting[0]!.borrow(2, 0)).toBeUndefined();
+  });
+
+  it("takes few threads of a stalled disk, and a single value goes before its other reads", async () => {
+    Object.assign(limits, { readsAtOnceMax: 2 });
+    const { store, blockDisk, reads } = await coldStore();
+    const { read } = blockDisk;
+    let resume = (): void => {};
+    const stall = new Promise<void>((resolve) => {
+      resume = resolve;
+    });
+    let begun = 0;
+    blockDisk.read = (...args) => {
+      begun++;
+      return stall.then(() => read(...args));
+    };
+    const scan = waitOver(fetchOf(store, [10, 20, 30, 40, 50, 60, 70, 80], { isScan: true }));
+    const single = waitOver(fetchOf(store, [100]));
+    expect(begun).toBe(2);
+    resume();
+    await single;
+    expect(reads.length).toBeLessThan(9);
+    await scan;
+  });
+});
