@@ -26,7 +26,8 @@ function putLength(buffer: Buffer, at: number, length: number): void {
 export class Output {
   /** Finished pieces, in order. The unfinished piece in `buffer` comes after them. */
   private pieces: Uint8Array[] = [];
-  private readonly full: Buffer[] = [];
+  /** The reusable buffers that they lie in. */
+  private large: Buffer[] = [];
   private buffer: Buffer | undefined;
   private pieceStart = 0;
   private used = 0;
@@ -131,11 +132,12 @@ export class Output {
     const last = pieces.length - 1;
     if (last > 0) socket.cork();
     for (let at = 0; at < last; at++) socket.write(pieces[at]!);
-    socket.write(pieces[last]!, this.whenSent());
+    const buffers = this.endBuffers();
+    // If the kernel takes everything at once, the buffers can be used again. A TLS socket reports that only in the next turn.
+    const endsLater = "encrypted" in socket;
+    socket.write(pieces[last]!, this.whenSent(endsLater ? buffers : noBuffers));
     if (last > 0) socket.uncork();
-    // If the kernel took everything at once, the buffers can be used again. Bytes that still wait in the socket must
-    // not be overwritten.
-    this.giveBack(socket.writableLength === 0);
+    if (!endsLater && socket.writableLength === 0) reuse(buffers);
   }
 
   /** Drops the output. Nothing is sent afterwards. */
@@ -145,33 +147,35 @@ export class Output {
     this.pieces = [];
     this.lent = [];
     this.bytes = 0;
-    this.giveBack(true);
+    reuse(this.endBuffers());
   }
 
-  private whenSent(): (() => void) | undefined {
+  private whenSent(buffers: readonly Buffer[]): ((error?: Error | null) => void) | undefined {
     const { lent } = this;
-    if (lent.length === 0) return undefined;
+    if (lent.length === 0 && buffers.length === 0) return undefined;
     this.lent = [];
-    return () => {
+    return (error) => {
       for (const piece of lent) reusedMemory.giveBack(piece);
+      if (!error) reuse(buffers);
     };
   }
 
-  private giveBack(reusable: boolean): void {
-    for (const buffer of this.full) giveBackOutputBuffer(buffer, reusable);
-    if (this.buffer !== undefined) giveBackOutputBuffer(this.buffer, reusable);
-    this.full.length = 0;
+  /** Returns the large buffers of this turn. They no longer count as in use, because a slow client may never free them. */
+  private endBuffers(): readonly Buffer[] {
+    const { large } = this;
     this.buffer = undefined;
+    if (large.length === 0) return noBuffers;
+    this.large = [];
+    largeInUse -= large.length;
+    return large;
   }
 
   private room(bytes: number): Buffer {
     if (this.buffer !== undefined && this.used + bytes <= this.buffer.length) return this.buffer;
-    if (this.buffer !== undefined) {
-      this.endPiece();
-      this.full.push(this.buffer);
-    }
+    this.endPiece();
     // After `discard`, output is still accepted but never sent.
     this.buffer = this.discarded ? smallBuffer(bytes) : takeOutputBuffer(bytes);
+    if (this.buffer.length === largeBytes) this.large.push(this.buffer);
     this.used = 0;
     this.pieceStart = 0;
     return this.buffer;
@@ -192,6 +196,7 @@ export class Output {
 const largeBytes = 16 * 1024;
 const smallOutputBufferBytes = 2 * 1024;
 const free: Buffer[] = [];
+const noBuffers: readonly Buffer[] = [];
 let largeInUse = 0;
 
 function smallBuffer(bytesMin: number): Buffer {
@@ -204,9 +209,7 @@ function takeOutputBuffer(bytesMin: number): Buffer {
   return free.pop() ?? Buffer.allocUnsafeSlow(largeBytes);
 }
 
-/** Returns a buffer that its writer no longer needs. `reusable`: the socket no longer needs any part of it either. */
-function giveBackOutputBuffer(buffer: Buffer, reusable: boolean): void {
-  if (buffer.length !== largeBytes) return;
-  largeInUse--;
-  if (reusable) free.push(buffer);
+/** The socket must no longer need any part of them. */
+function reuse(buffers: readonly Buffer[]): void {
+  for (const buffer of buffers) if (free.length < http2Limits.outputBuffersKept) free.push(buffer);
 }
