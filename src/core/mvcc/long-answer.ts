@@ -79,7 +79,7 @@ export class LongAnswer extends LongMessage {
     // A slow client would keep a whole block in memory with one of its values.
     const encoded = encoder
       .takeParts()
-      .map((part) => (reusedMemory.lentWith(part) === undefined ? withoutBlock(part) : part));
+      .map((part) => (reusedMemory.owns(part) || reusedMemory.lentWith(part) ? part : withoutBlock(part)));
     for (const part of encoded) this.unreadBytes -= part.length;
     if (isDone) {
       cursor.dropList();
