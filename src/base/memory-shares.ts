@@ -63,8 +63,8 @@ export function divideMemory(containerBytes: number) {
     rebootGroupBytesMax: share(1 / 16, 256),
     /** The merged permissions of the users who have made requests. Above this, they are computed again. */
     grantsCacheBytesMax: share(1 / 64, 64),
-    /** Free buffers (reused-memory.ts): at most what some hundred clients with values of 100 KB use at a time. */
-    reusedBytesMax: share(1 / 32, 32),
+    /** Free buffers (reused-memory.ts): at most what a log compaction frees, so that the next entries take it. */
+    reusedBytesMax: share(1 / 32, 64),
     /** Log lines that wait for a slow reader: at most 40,000 lines, more than are needed to explain a crash. */
     logBacklogBytesMax: share(1 / 128, 8),
     /** What an extension may queue, or read at once: at most two seconds of audit lines, at the fastest writing. */

@@ -8,6 +8,7 @@ import { etcdVersion, quorateVersion } from "../base/etcd/version.js";
 import { shadowedMessage } from "../base/go/flags.js";
 import { setOptimization } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
+import { letHeapDouble } from "../base/runtime/heap-growth.js";
 import { shownArguments } from "../base/shown-arguments.js";
 import type { MemberIdentity } from "../member/settings.js";
 import { CpuWait } from "../storage/wal/cpu-wait.js";
@@ -97,6 +98,7 @@ async function runMember(
     let server: RunningServer | undefined;
     startIdleCollector(garbageCollector(), () => server?.member.parts.keeper.store.cachedBytes ?? 0);
     startEarlyOptimization(setOptimization, new CpuWait());
+    letHeapDouble();
     let successor: MemberIdentity | undefined;
     do {
       server = await startAs(successor, config, host, log);
