@@ -232,7 +232,7 @@ export const limits = {
    * and with 24, a get takes a sixth more CPU time.
    */
   readsAtOnceMax: 64,
-  /** After so many of its pairs were read one by one and are still cached, a block is read as a whole. */
+  /** After so many of its pairs were read one by one and are still cached, and are a quarter of it, a block is read as a whole. */
   cachedPairsOfBlockMax: 4,
 
   /**

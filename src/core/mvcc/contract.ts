@@ -34,6 +34,8 @@ export interface RevisionLog {
   fetch(): Fetch;
   /** A compaction has removed the revision from the key index. The log looks for dead revisions only where it was told of one. */
   noteDead(main: Revision, sub: number): void;
+  /** A put has replaced the revision. Its answer and the watches read it in this turn, and then it need not stay in memory. */
+  noteReplaced(main: Revision, sub: number): void;
   /**
    * Returns memory for the value of the next revision, so that it need not be copied. The log uses it again when the revision is
    * durable: never refer to it after `append`.

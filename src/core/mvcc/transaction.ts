@@ -79,13 +79,15 @@ export class Transaction {
   }
 
   put(request: PutRequest): PutResult {
-    const { index, log, leased } = this.source;
+    const { index, log, leased, watches } = this.source;
     const key = bytesToLatin1(request.key);
     const main = this.baseRevision + 1;
     const sub = this.writes++;
     const sizeBytes = request.ignoreValue ? index.sizeOf(key) : key.length + request.value.length;
     const previous = index.put(key, main, sub, sizeBytes);
     const wantsPrevious = request.prevKv || request.ignoreValue || request.ignoreLease;
+    if (previous !== undefined && (wantsPrevious || watches.wantAny))
+      log.noteReplaced(previous.main, previous.sub);
     const before =
       wantsPrevious && previous !== undefined ? log.read(previous.main, previous.sub) : undefined;
     if (before !== undefined) this.source.counts.keysTouched += Math.floor(before.length / bytesPerKey);

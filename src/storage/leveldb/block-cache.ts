@@ -56,6 +56,16 @@ export class BlockCache {
     indexed.cachedPairs = undefined;
   }
 
+  /** No effect if the pair is not cached by itself. */
+  removePair(indexed: IndexedBlock, position: number): void {
+    const { cachedPairs } = indexed;
+    const pair = cachedPairs?.get(position);
+    if (cachedPairs === undefined || pair === undefined) return;
+    cachedPairs.delete(position);
+    this.bytes -= pair.length + pairOverheadBytes;
+    if (cachedPairs.size === 0) this.remove(indexed);
+  }
+
   /** Removes the blocks that were not read since the last call. */
   dropUnread(): void {
     // At rest, it keeps each table that the set has outgrown.

@@ -1,7 +1,7 @@
 /** The durable blocks for reads: an index, a cache, and behind them LevelDB and the files of large blocks. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { allocateBytes } from "../../base/bytes.js";
+import { allocateBytes, partsBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { limits } from "../../base/limits.js";
 import { reusedMemory } from "../../base/reused-memory.js";
@@ -189,11 +189,12 @@ export class BlockTable {
         this.cache.remove(this.index.at(at));
         replaced.push(this.index.at(at));
       }
+      const isLast = to === this.index.length;
       const added = blocks.map((block) => indexedOf(block, placed.get(block)));
       this.index.replace(from, to, added);
-      // The next flush may merge the small ones. The others are read less often than what clients already asked for.
+      // The next flush may merge the small ones at the end. The others are read less often than what clients already asked for.
       blocks.forEach((block, at) => {
-        if (!placed.has(block)) this.cache.add(added[at]!, block);
+        if (isLast && !placed.has(block)) this.cache.add(added[at]!, block);
       });
     }
     return replaced;
@@ -229,7 +230,7 @@ export function valueIn(block: Block, main: Revision, sub: number): Uint8Array |
   return position < 0 ? undefined : block.valueAt(position);
 }
 
-function extentOf(
+export function extentOf(
   { directory, main: first }: IndexedBlock,
   main: Revision,
   sub: number,
@@ -237,10 +238,14 @@ function extentOf(
   return directory === undefined ? undefined : findPair(directory, main - first, sub);
 }
 
-/** Undefined if the whole block is to be read: its pairs are short, or several of them are in use. */
+/** Undefined if the whole block is to be read: its pairs are short, or a good part of it is in use. */
 export function pairToRead(indexed: IndexedBlock, main: Revision, sub: number): PairExtent | undefined {
-  const isBusy = (indexed.cachedPairs?.size ?? 0) >= limits.cachedPairsOfBlockMax;
-  return isBusy ? undefined : extentOf(indexed, main, sub);
+  return isBusy(indexed) ? undefined : extentOf(indexed, main, sub);
+}
+
+function isBusy({ cachedPairs, sizeBytes }: IndexedBlock): boolean {
+  if (cachedPairs === undefined || cachedPairs.size < limits.cachedPairsOfBlockMax) return false;
+  return partsBytes([...cachedPairs.values()]) * limits.cachedPairsOfBlockMax >= sizeBytes;
 }
 
 export function locationOf({ location }: IndexedBlock, { offset }: PairExtent): BlockLocation {

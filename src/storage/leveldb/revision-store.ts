@@ -43,6 +43,7 @@ import { DurableContent } from "./durable-content.js";
 import type { StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
 import { type PendingBatch, PendingUnits } from "./pending-units.js";
+import { ReplacedPairs } from "./replaced-pairs.js";
 import { RevisionColumns } from "./revision-columns.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
 import { StoreRewriter } from "./store-rewriter.js";
@@ -64,6 +65,7 @@ export class LevelRevisionStore implements RevisionStore {
   private readonly rewriter: StoreRewriter;
   private readonly blockCheck: BlockCheck;
   private readonly fetches: Fetches;
+  private readonly replaced: ReplacedPairs;
 
   private constructor(
     private readonly content: DurableContent,
@@ -71,6 +73,7 @@ export class LevelRevisionStore implements RevisionStore {
     private readonly deps: RevisionStoreDeps,
   ) {
     this.fetches = new Fetches(content.blocks, content.files, (main, sub) => this.pending.has(main, sub));
+    this.replaced = new ReplacedPairs(content.blocks, deps.yieldTurn);
     this.newestMain = newest?.main ?? 0;
     this.newestSub = newest?.sub ?? 0;
     const { turns } = this;
@@ -199,6 +202,7 @@ export class LevelRevisionStore implements RevisionStore {
     this.turns.check();
     assert(applied.index >= this.durableApplied.index, "units are sealed in the order of the log");
     this.pending.seal(applied);
+    this.replaced.dropAfterTurn();
   }
 
   /** See the port. It takes several batches if much is pending, so that no single step blocks the event loop for long. */
@@ -236,6 +240,10 @@ export class LevelRevisionStore implements RevisionStore {
   noteDead(main: Revision, sub: number): void {
     const indexed = this.content.blocks.index.holderOf(main, sub);
     if (indexed !== undefined) indexed.liveRun = undefined;
+  }
+
+  noteReplaced(main: Revision, sub: number): void {
+    if (!this.pending.has(main, sub)) this.replaced.note(main, sub);
   }
 
   openSnapshot(): Promise<StoreSnapshot> {

@@ -33,6 +33,8 @@ export abstract class LogInMemory {
 
   noteDead(): void {}
 
+  noteReplaced(): void {}
+
   fetchHistory(): undefined {
     return undefined;
   }

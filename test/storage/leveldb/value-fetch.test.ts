@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import { waitOver } from "../../../src/base/next-turn.js";
+import { nextTurn, waitOver } from "../../../src/base/next-turn.js";
 import { reusedMemory } from "../../../src/base/reused-memory.js";
 import { pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
 import type { Fetch } from "../../../src/core/mvcc/contract.js";
@@ -53,6 +53,19 @@ describe("a long value", () => {
     expect(isPair(store.peek(10, 0), 10)).toBe(true);
     expect(isPair(store.read(50, 0), 50)).toBe(true);
     expect(reads).toEqual([pairBytes, pairBytes]);
+  });
+
+  it("that a put has replaced stays for the turn in which its entry ends, and then leaves the cache", async () => {
+    const { store } = await coldStore();
+    await waitOver(fetchOf(store, [10, 50]));
+    const bothBytes = store.cachedBytes;
+    store.noteReplaced(10, 0);
+    await nextTurn();
+    store.seal({ index: store.durableApplied.index + 1, term: 1 });
+    expect(store.isInMemory(10, 0)).toBe(true);
+    await nextTurn();
+    expect([store.isInMemory(10, 0), store.isInMemory(50, 0)]).toEqual([false, true]);
+    expect(store.cachedBytes).toBe(bothBytes / 2);
   });
 
   it("that ends one answer does not give back that answer's buffer when another one sends it", async () => {
