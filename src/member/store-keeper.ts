@@ -64,6 +64,7 @@ export class StoreKeeper {
     private readonly deps: StoreKeeperDeps,
   ) {
     this.current = store;
+    deps.headroom.keepRoomFor(() => this.flushBytes);
     deps.driver.on("behind", ({ snapshotMessages }) => {
       for (const message of snapshotMessages) this.streamSnapshot(message);
       this.flushIfDue();
@@ -205,6 +206,11 @@ export class StoreKeeper {
     await this.current.close();
   }
 
+  /** The most disk space that a flush takes now. */
+  private get flushBytes(): number {
+    return copiesWritten * this.current.pendingBytes;
+  }
+
   private checkStore(): void {
     if (!this.readable || this.checking) return;
     this.checking = true;
@@ -246,7 +252,7 @@ export class StoreKeeper {
     this.ticksPending = 0;
     // Not even the reserve suffices. The log has the changes, and callers wait for a flush that a later heartbeat starts.
     const { headroom, backlog } = this.deps;
-    const fits = (): boolean => headroom.fits(copiesWritten * this.current.pendingBytes, "used");
+    const fits = (): boolean => headroom.fits(this.flushBytes, "used");
     if (!fits()) return Promise.resolve();
     const flush = headroom
       // `lend` has measured again.

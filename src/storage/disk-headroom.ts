@@ -7,7 +7,8 @@
  * may need at once: LevelDB writes merged tables before it deletes the old ones. A start, a flush, a compaction and the Raft
  * log get this space when the rest does not suffice. The file grows again when they are done and there is free space.
  *
- * Clients can add no data once the margin is touched, and can again when twice the margin is free.
+ * Clients can add no data once the margin is touched, and can again when twice the margin is free. If the store lags so far behind
+ * the log that its flush needs more than the reserve, the margin begins that much earlier.
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
@@ -48,12 +49,14 @@ const changedPart = 1 / 8;
 export class ReservedHeadroom implements DiskHeadroom {
   logIsLarge = false;
   private reason: string | undefined;
-  /** The last measurement. `reservedBytes` is the size of the reserve at that time. */
+  /** The last measurement. `reservedBytes` and `flushBytes` are of the same time. */
   private space = {
     freeBytes: Number.POSITIVE_INFINITY,
     totalBytes: Number.POSITIVE_INFINITY,
     reservedBytes: 0,
+    flushBytes: 0,
   };
+  private flushBytes = (): number => 0;
   /** `wantedBytes` is the size that the reserve should have. */
   private files = { wantedBytes: limits.diskReserveBytesMin, logBytes: 0 };
   /** What clients will write for the requests that were accepted since the last measurement began. */
@@ -109,6 +112,10 @@ export class ReservedHeadroom implements DiskHeadroom {
     // Early enough that the next measurement comes before the rest is used up.
     else if (2 * this.acceptedBytes > leftBytes) void this.measureSpace();
     return this.reason;
+  }
+
+  keepRoomFor(flushBytes: () => number): void {
+    this.flushBytes = flushBytes;
   }
 
   async measure(): Promise<void> {
@@ -178,25 +185,31 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   private async look(): Promise<void> {
     const { acceptedBytes } = this;
-    this.space = { ...(await this.disk.space()), reservedBytes: this.disk.reservedBytes };
+    const flushBytes = this.flushBytes();
+    this.space = { ...(await this.disk.space()), reservedBytes: this.disk.reservedBytes, flushBytes };
     this.acceptedBytes -= acceptedBytes;
     this.judge();
   }
 
-  /** The free space if the reserve had its size. */
+  /** What starts, flushes and compactions need. */
+  private get keptBytes(): number {
+    return Math.max(this.files.wantedBytes, limits.diskReserveBytesMin + this.space.flushBytes);
+  }
+
+  /** The free space if all that is kept were in the reserve. */
   private get roomBytes(): number {
-    return this.space.freeBytes + this.space.reservedBytes - this.files.wantedBytes;
+    return this.space.freeBytes + this.space.reservedBytes - this.keptBytes;
   }
 
   private judge(): void {
     const { freeBytes, totalBytes, reservedBytes } = this.space;
-    const { wantedBytes, logBytes } = this.files;
+    const { logBytes } = this.files;
     const marginBytes = marginOf(totalBytes);
     const roomBytes = this.roomBytes - this.acceptedBytes;
     this.logIsLarge = logBytes > limits.walSegmentBytes && roomBytes < logBytes;
     const wasShort = this.reason !== undefined;
     const isShort = roomBytes < (wasShort ? 2 * marginBytes : marginBytes);
-    this.reason = isShort ? shortageText(freeBytes + reservedBytes, wantedBytes + marginBytes) : undefined;
+    this.reason = isShort ? shortageText(freeBytes + reservedBytes, this.keptBytes + marginBytes) : undefined;
     if (isShort === wasShort) return;
     const fields = { "free-bytes": freeBytes, "reserve-bytes": reservedBytes, "disk-bytes": totalBytes };
     if (isShort) this.logger.warn(caller, "the disk is nearly full; refusing requests that add data", fields);

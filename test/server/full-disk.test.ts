@@ -179,6 +179,19 @@ describe.skipIf(refusal !== undefined)(title, () => {
     await expectValues(keys);
     await deleteAll("a");
     await member.healthy();
-    expect((await putUntilRefused("b")).length).toBeGreaterThan(15);
+    expect((await putUntilRefused("b")).length).toBeGreaterThan(10);
+  });
+
+  test("of data that is only in the log leaves room to flush it, and so to compact", async () => {
+    const failpoints = await RemoteFailpoints.choosePort();
+    await start(failpoints.env);
+    await failpoints.sleepOnce("beforeStartDBTxn", "1h");
+    const keys = await putUntilRefused("a");
+    await member.process.kill();
+    await start();
+    await expectValues(keys);
+    await deleteAll("a");
+    await member.healthy();
+    await put("m");
   });
 });

@@ -80,6 +80,19 @@ describe("requests that add data", () => {
     expect(disk.reservedBytes).toBe(limits.diskReserveBytesMin);
   });
 
+  test("leave room for the flush of a store that lags behind the log", async () => {
+    // Only the log is written. A flush would write all of it twice.
+    const flushBytes = (): number => 2 * disk.usedBytes;
+    headroom.keepRoomFor(flushBytes);
+    await headroom.prepare();
+    while (disk.freeBytes > 0 && headroom.shortage(mib) === undefined) {
+      disk.usedBytes += mib;
+      await headroom.check();
+    }
+    expect(disk.usedBytes).toBeGreaterThan(15 * mib);
+    expect(headroom.fits(flushBytes(), "used")).toBe(true);
+  });
+
   test("cause a look at the files again after an idle member had left them alone", async () => {
     await checks(3);
     const merge = vi.spyOn(disk, "mergeBytes");

@@ -7,6 +7,8 @@
 export interface DiskHeadroom {
   /** The reason why a client can not add `bytes` now; undefined if it can. They count as used from then on. */
   shortage(bytes: number): string | undefined;
+  /** Clients leave room for the next flush, which needs `flushBytes()`. Without a flush, nothing on the disk can be freed. */
+  keepRoomFor(flushBytes: () => number): void;
   /** Measures the disk again. */
   measure(): Promise<void>;
   /** Measures the disk, and runs `work`, which writes to the store. On a nearly full disk it gets the reserve. */
@@ -24,6 +26,7 @@ export interface DiskHeadroom {
 /** A disk that never gets full. */
 export const ampleRoom: DiskHeadroom = {
   shortage: () => undefined,
+  keepRoomFor: () => {},
   measure: async () => {},
   lend: (work) => work(),
   fits: () => true,
