@@ -234,7 +234,7 @@ Go's clientv3 gets \`there is no connection available\` instead, after which it 
 \`Status\`, \`Alarm\`, keep-alives, \`LeaseRevoke\`, \`DeleteRange\` and \`Compact\`. They end only with their connection.
 
 If work that no connection holds, such as a backlog of long transactions, makes the container's memory critical, all requests that add data get
-Unavailable until it has passed.
+Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`Campaign\` and \`Proclaim\`.
 
 | Always bounded | How |
 |---|---|

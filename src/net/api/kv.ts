@@ -179,7 +179,7 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
     checkShape: ({ message }) => checkPut(message),
     encode: passThrough,
     handle: (received, caller, call) => {
-      if (isOverQuota(member, received.body)) return refuseForSpace(member, caller);
+      if (isOverQuota(member, received.body)) return refuseForSpace(member, caller, call);
       const bytes = putBytes(member, received.message);
       const turn = bytes > limits.answerShortBytesMax ? call.turn(bytes) : undefined;
       if (turn === undefined)
@@ -286,7 +286,7 @@ function txnMethod(
       const renewed = (): Caller => renew(kept, caller, call);
       return readOnlyTxn(member, decodedTxn(kept.message), { caller, call, renewed }, times);
     }
-    if (isOverQuota(member, body) && isTxnAdding(message)) return refuseForSpace(member, caller);
+    if (isOverQuota(member, body) && isTxnAdding(message)) return refuseForSpace(member, caller, call);
     return member.requests
       .propose(RequestField.Txn, body, caller)
       .map(({ txn }) =>

@@ -15,7 +15,7 @@ import { StoreError, storeError } from "../../base/etcd/errors.js";
 import type { Later } from "../../base/later.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
-import type { CallContext } from "../../http2/rpc.js";
+import { type CallContext, isGoClient, noConnection } from "../../http2/rpc.js";
 import { passingShortage } from "../../member/context.js";
 import type { Member } from "../../member/contract.js";
 import { raiseAlarm } from "../../member/upkeep/alarm-request.js";
@@ -33,11 +33,11 @@ export function isOverQuota(member: Member, request: Uint8Array): boolean {
 /**
  * Raises the alarm. Rejects with NoSpace when that is done, or with an error of `propose`. Throws an error at once if the
  * disk or the memory is nearly full or the alarm is already raised, because refused requests must not fill the disk with
- * entries (etcd raises the alarm for each).
+ * entries (etcd raises the alarm for each). With `call`, clientv3 is told to repeat it if the shortage will pass.
  */
-export function refuseForSpace(member: Member, caller: Caller): Later<never> {
+export function refuseForSpace(member: Member, caller: Caller, call?: CallContext): Later<never> {
   const shortage = member.upkeep.shortage(0);
-  if (shortage !== undefined) throw shortageError(shortage);
+  if (shortage !== undefined) throw shortageError(shortage, call);
   if (member.upkeep.alarms().some(({ alarm }) => alarm === "NOSPACE")) throw storeError("NoSpace");
   const alarm = raiseAlarm({ memberId: member.memberId, alarm: "NOSPACE" });
   return member.requests.propose(RequestField.Alarm, alarm, caller).map(() => {
@@ -51,18 +51,20 @@ const lateRecordBytes = new WeakMap<object, number>();
 const lateRecordBytesMax = 100 * overheadBytes;
 
 /** For a lease, a user or a role. The connection that keeps adding them is refused before the others. */
-export function refuseWithoutMemory(member: Member, { account }: CallContext, requestBytes = 0): void {
+export function refuseWithoutMemory(member: Member, call: CallContext, requestBytes = 0): void {
+  const { account } = call;
   if (member.upkeep.memoryShortage("manyRecords") === undefined) {
     lateRecordBytes.delete(account);
     return;
   }
   const bytes = (lateRecordBytes.get(account) ?? 0) + requestBytes + overheadBytes;
   const shortage = member.upkeep.memoryShortage(bytes > lateRecordBytesMax ? "manyRecords" : "records");
-  if (shortage !== undefined) throw shortageError(shortage);
+  if (shortage !== undefined) throw shortageError(shortage, call);
   lateRecordBytes.set(account, bytes);
 }
 
-function shortageError(shortage: string): StoreError {
+function shortageError(shortage: string, call: CallContext | undefined): Error {
+  if (shortage === passingShortage && call !== undefined && isGoClient(call)) return noConnection;
   if (shortage === passingShortage)
     return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${shortage}` });
   return new StoreError({

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { StoreError } from "../../../src/base/etcd/errors.js";
 import { ownServer } from "../../../src/core/auth/caller.js";
+import { type CallContext, noConnection } from "../../../src/http2/rpc.js";
 import { passingShortage } from "../../../src/member/context.js";
 import type { Member } from "../../../src/member/contract.js";
 import { isOverQuota, refuseForSpace } from "../../../src/net/api/quota.js";
@@ -37,4 +38,12 @@ test("does not call a store full whose container is filled by work in progress",
   expect(() => refuseForSpace(member, ownServer)).toThrow(
     new StoreError({ code: "Other", status: "Unavailable", text }),
   );
+});
+
+test("gives clientv3 the one status after which it repeats a write, but only if the shortage will pass", () => {
+  const call = { metadata: (key) => (key === "client-api-version" ? "3.7" : undefined) } as CallContext;
+  const refusalFor = (shortage: string) => () =>
+    refuseForSpace({ upkeep: { shortage: () => shortage } } as unknown as Member, ownServer, call);
+  expect(refusalFor(passingShortage)).toThrow(noConnection);
+  expect(refusalFor("the disk is nearly full")).toThrow("database space exceeded");
 });
