@@ -42,13 +42,23 @@ test("texts that stay do", () => {
 test.each([
   [256, "too many requests for the memory of this member"],
   [70, "the memory for keys is nearly full: the container has 70 MiB"],
-])("a full container of %s MiB is blamed on keys only if they can fill it", (containerMib, reason) => {
-  const script = `
+])(
+  "a full container of %s MiB is blamed on keys only if they can fill it, and no longer than it is full",
+  (containerMib, reason) => {
+    const script = `
     import { DataAdmission } from ${admissionModule};
     import { processMemory } from ${built("base/process-memory.js")};
     import { clientMemory } from ${built("http2/client-memory.js")};
     processMemory.containerBytes = ${containerMib} * 2 ** 20;
-    Object.defineProperties(clientMemory.gauge, { isContainerCritical: { value: true }, pressure: { value: 3 } });
-    console.log(new DataAdmission("member", console).shortage("keys"));`;
-  expect(outputOf(script)).toContain(reason);
-});
+    const { gauge } = clientMemory;
+    const admission = new DataAdmission("member", console);
+    gauge.source.residentBytes = () => processMemory.containerBytes;
+    gauge.measure();
+    console.log("full:", admission.shortage("keys"));
+    gauge.source.residentBytes = () => 0;
+    console.log("afterwards:", admission.shortage("keys"));`;
+    const output = outputOf(script);
+    expect(output).toContain(`full: ${reason}`);
+    expect(output).toContain("afterwards: undefined");
+  },
+);

@@ -213,6 +213,8 @@ function clientHeapBytes(): number {
 /** While clients hold the memory, their connections are closed instead. Keys can be the cause only if the heap may outgrow the container. */
 function containerShortage(): string | undefined {
   const { gauge } = clientMemory;
+  // No timer measures memory that clients do not hold, and refused requests may be too small to cause a measurement.
+  if (gauge.isContainerCritical) gauge.measure();
   if (!gauge.isContainerCritical || clientMemory.pressure === gauge.pressure) return undefined;
   const { heapLimitBytes, containerBytes } = processMemory;
   if (heapLimitBytes <= pressureParts.container[0] * containerBytes) return passingShortage;
