@@ -103,7 +103,7 @@ test("a leader whose disk does not deliver the values of a delete lets the other
   const cluster = filled();
   const { leader } = cluster;
   const fetch = { isOver: false, isFull: false, bytes: 1, add: () => {}, whenOver: () => {} };
-  leader.mvcc.watches = { wantAny: true, wantsPrevious: () => true };
+  leader.mvcc.watches = { wantAny: true, areBehind: false, wantsPrevious: () => true };
   Object.assign(leader.mvcc.log, { isInMemory: () => false, fetch: () => fetch });
   const deleted = cluster.submit(leader, RequestField.DeleteRange, everything);
   const follower = cluster.members.find((member) => member !== leader)!;

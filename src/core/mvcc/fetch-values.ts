@@ -42,13 +42,23 @@ export interface PreviousWatches {
   wantsPrevious(key: string): boolean;
 }
 
-export const noPreviousWatches: PreviousWatches = { wantAny: false, wantsPrevious: () => false };
+/** All such watches of a store. */
+export interface StoreWatches extends PreviousWatches {
+  /** True while one of them catches up, and so reads these pairs in a later turn. */
+  readonly areBehind: boolean;
+}
+
+export const noPreviousWatches: StoreWatches = {
+  wantAny: false,
+  areBehind: false,
+  wantsPrevious: () => false,
+};
 
 /** The state in which a write looks for the pair that it replaces. */
 export interface WriteSource {
   readonly index: KeyIndex;
   readonly log: RevisionLog;
-  readonly watches: PreviousWatches;
+  readonly watches: StoreWatches;
 }
 
 /** Returns the revision that a put replaces, if the put or a watch needs that pair and it is not in memory. */

@@ -86,7 +86,7 @@ export class Transaction {
     const sizeBytes = request.ignoreValue ? index.sizeOf(key) : key.length + request.value.length;
     const previous = index.put(key, main, sub, sizeBytes);
     const wantsPrevious = request.prevKv || request.ignoreValue || request.ignoreLease;
-    if (previous !== undefined && (wantsPrevious || watches.wantAny))
+    if (previous !== undefined && (wantsPrevious || watches.wantAny) && !watches.areBehind)
       log.noteReplaced(previous.main, previous.sub);
     const before =
       wantsPrevious && previous !== undefined ? log.read(previous.main, previous.sub) : undefined;

@@ -10,7 +10,7 @@ import { intervalOf, isSingleKey } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import type { RevisionLog } from "./contract.js";
-import { fetchValues, type PreviousWatches, readsPairs, type WriteSource } from "./fetch-values.js";
+import { fetchValues, readsPairs, type StoreWatches, type WriteSource } from "./fetch-values.js";
 import { hasOperandInGap } from "./gap-compares.js";
 import { checkReadable, type ReadableRevisions } from "./gaps.js";
 import type { KeyRevision } from "./key-leaf.js";
@@ -184,5 +184,5 @@ function matches(result: number, order: number): boolean {
 /** `revision`: that of the store before the transaction. */
 export interface TransactionSource extends RangeSource, ReadableRevisions {
   readonly counts: OperationCounts;
-  readonly watches: PreviousWatches;
+  readonly watches: StoreWatches;
 }

@@ -1,5 +1,5 @@
 /** If this fails, values on disk block the event loop, or a request waits for each of them in turn. */
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { concatBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { waitOver } from "../../../src/base/next-turn.js";
 import { waitIn } from "../../../src/base/steps.js";
@@ -115,4 +115,18 @@ test("a watch that catches up waits once for several slices, and writes fetch fo
   }
   expect(client.eventsOf(id)).toHaveLength(keys.length - 1);
   expect(waits).toBeLessThan(client.eventBytes.length / 2);
+});
+
+test.for([
+  { watch: "is live", startRevision: 0, isGivenUp: true },
+  { watch: "catches up", startRevision: 2, isGivenUp: false },
+])("a put gives up the pair before it only if its watch needs it no later: $watch", async (row) => {
+  const { store, log } = await coldStore();
+  const source = () => ({ store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY });
+  const client = new FakeClient({ hub: new WatchHub({ source, wake: () => {} }), store } as WatchBench);
+  client.create("key", { rangeEnd: "kez", startRevision: row.startRevision, options: WatchOption.PrevKv });
+  const noted = vi.spyOn(log, "noteReplaced");
+  await waitOver(fetchOne(log, { main: 2, sub: 0 }));
+  store.put(put(keys[0]!, ""));
+  expect(noted.mock.calls).toEqual(row.isGivenUp ? [[2, 0]] : []);
 });

@@ -22,7 +22,7 @@ import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
 import { keyAlone } from "../../../base/key-interval.js";
 import { limits } from "../../../base/limits.js";
-import type { PreviousWatches } from "../fetch-values.js";
+import type { PreviousWatches, StoreWatches } from "../fetch-values.js";
 import type { MvccStore } from "../store.js";
 import { CatchUp } from "./catch-up.js";
 import type { EventBatch } from "./event-batch.js";
@@ -284,10 +284,13 @@ export class WatchHub implements StreamHub {
 }
 
 /** A watch that catches up counts too. Otherwise new writes would need their own fetch during each fetch, and it would never be live. */
-function eitherOf(live: PreviousWatches, behind: PreviousWatches): PreviousWatches {
+function eitherOf(live: PreviousWatches, behind: PreviousWatches): StoreWatches {
   return {
     get wantAny() {
       return live.wantAny || behind.wantAny;
+    },
+    get areBehind() {
+      return behind.wantAny;
     },
     wantsPrevious: (key) => live.wantsPrevious(key) || behind.wantsPrevious(key),
   };
