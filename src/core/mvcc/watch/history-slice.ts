@@ -79,7 +79,7 @@ export function readSlice(
  */
 export function fetchSlice(source: WatchSource, index: WatchIndex, from: Revision): Wait | undefined {
   const missing = missingIn(source, index, from, limits.watchSliceBytes);
-  const aheadBytes = Math.max(memoryShares.fetchBytesMax / 2, limits.watchSliceBytes);
+  const aheadBytes = Math.max(memoryShares.fetchBytesMax, limits.watchSliceBytes);
   return missing && missingIn(source, index, from, aheadBytes);
 }
 
