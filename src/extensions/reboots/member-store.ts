@@ -18,7 +18,7 @@ import {
 } from "../../gen/etcdserver.js";
 import type { Member } from "../../member/contract.js";
 import { deleteOp, putOp } from "../../net/api/lease-keys.js";
-import { isOverQuota, refuseForSpace } from "../../net/api/quota.js";
+import { lackOfSpace, refuseForSpace } from "../../net/api/quota.js";
 import type { RebootStore } from "./reboot-store.js";
 import { keysOf, type Pair } from "./rules/group.js";
 import { quorumPrefix } from "./rules/quorum.js";
@@ -35,7 +35,8 @@ export function memberRebootStore(member: Member, callerNow: () => Caller): Rebo
     },
     async commit(change) {
       const body = TxnRequest.encode(transactionOf(change)).finish();
-      if (isOverQuota(member, body)) await refuseForSpace(member, callerNow());
+      const lack = lackOfSpace(member, body);
+      if (lack !== undefined) await refuseForSpace(member, lack, callerNow());
       const result = await member.requests.propose(RequestField.Txn, body, callerNow());
       return result.txn.succeeded;
     },

@@ -51,7 +51,7 @@ import type { Answered, CallContext } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
 import type { Member } from "../../member/contract.js";
 import { changing, type NamedKeys, reading } from "./call-row.js";
-import { isOverQuota, refuseForSpace } from "./quota.js";
+import { lackOfSpace, refuseForSpace } from "./quota.js";
 import {
   lateAnswer,
   lateDeleteAnswer,
@@ -179,7 +179,8 @@ function putMethod(member: Member): UnaryService<Received<PutRequest>, Encoded> 
     checkShape: ({ message }) => checkPut(message),
     encode: passThrough,
     handle: (received, caller, call) => {
-      if (isOverQuota(member, received.body)) return refuseForSpace(member, caller, call);
+      const lack = lackOfSpace(member, received.body);
+      if (lack !== undefined) return refuseForSpace(member, lack, caller, call);
       const bytes = putBytes(member, received.message);
       const turn = bytes > limits.answerShortBytesMax ? call.turn(bytes) : undefined;
       if (turn === undefined)
@@ -286,7 +287,8 @@ function txnMethod(
       const renewed = (): Caller => renew(kept, caller, call);
       return readOnlyTxn(member, decodedTxn(kept.message), { caller, call, renewed }, times);
     }
-    if (isOverQuota(member, body) && isTxnAdding(message)) return refuseForSpace(member, caller, call);
+    const lack = lackOfSpace(member, body);
+    if (lack !== undefined && isTxnAdding(message)) return refuseForSpace(member, lack, caller, call);
     return member.requests
       .propose(RequestField.Txn, body, caller)
       .map(({ txn }) =>

@@ -36,7 +36,7 @@ import type { Member } from "../../member/contract.js";
 import { type CallRow, changing } from "./call-row.js";
 import { KeyEventReader } from "./key-events.js";
 import { grantLease, type LeaseOptions } from "./lease.js";
-import { isOverQuota, refuseForSpace } from "./quota.js";
+import { lackOfSpace, refuseForSpace } from "./quota.js";
 
 /** Time to live of a lease that is granted because the client sent none; the same as in etcd. */
 const ownLeaseTtlSeconds = 60;
@@ -105,8 +105,9 @@ export async function ifCreatedAt(
     success: [branches.met],
     failure: branches.unmet === undefined ? [] : [branches.unmet],
   }).finish();
-  if (isOverQuota(member, body) && branches.met.request?.$case === "requestPut")
-    await refuseForSpace(member, caller);
+  const lack = lackOfSpace(member, body);
+  if (lack !== undefined && branches.met.request?.$case === "requestPut")
+    await refuseForSpace(member, lack, caller);
   const result = await member.requests.propose(RequestField.Txn, body, caller);
   return result.txn;
 }

@@ -23,7 +23,7 @@ import type { Access, Member } from "../../member/contract.js";
 import { generatedHeader } from "./header.js";
 import { keepAliveMethod } from "./keep-alives.js";
 import { turnOf } from "./long-work.js";
-import { isOverQuota, refuseForSpace, refuseWithoutMemory } from "./quota.js";
+import { lackOfSpace, refuseForSpace, refuseWithoutMemory } from "./quota.js";
 import { type ServiceMethod, type UnaryService, unary } from "./service.js";
 
 export interface LeaseOptions {
@@ -56,7 +56,8 @@ export async function grantLease(
   // The minimum is applied before the log, so that members with different flags hold the same leases.
   const ttlSeconds = Math.max(wanted.ttlSeconds, options.ttlSecondsMin);
   const body = encodeLeaseGrant({ id: wanted.id === 0n ? randomLeaseId() : wanted.id, ttlSeconds });
-  if (isOverQuota(member, body)) await refuseForSpace(member, caller);
+  const lack = lackOfSpace(member, body);
+  if (lack !== undefined) await refuseForSpace(member, lack, caller);
   return member.requests.propose(RequestField.LeaseGrant, body, caller);
 }
 

@@ -24,10 +24,14 @@ import { errorText } from "./error-table.js";
 /** Most bytes that the store needs for a request in addition to the request's own; etcd's estimate for a key. */
 const overheadBytes = 256;
 
-/** True if the member has no free space for the data of this request, by its quota, on its disk or in memory. */
-export function isOverQuota(member: Member, request: Uint8Array): boolean {
-  if (member.upkeep.shortage(request.length) !== undefined) return true;
-  return request.length + overheadBytes >= member.keys.spaceLeftBytes;
+/** "quota", or the shortage of the disk or the memory. That is asked only once for a request, because it may end at any moment. */
+type Lack = "quota" | { readonly shortage: string };
+
+/** Undefined if the member has free space for the data of this request. */
+export function lackOfSpace(member: Member, request: Uint8Array): Lack | undefined {
+  const shortage = member.upkeep.shortage(request.length);
+  if (shortage !== undefined) return { shortage };
+  return request.length + overheadBytes >= member.keys.spaceLeftBytes ? "quota" : undefined;
 }
 
 /**
@@ -35,9 +39,8 @@ export function isOverQuota(member: Member, request: Uint8Array): boolean {
  * disk or the memory is nearly full or the alarm is already raised, because refused requests must not fill the disk with
  * entries (etcd raises the alarm for each). With `call`, clientv3 is told to repeat it if the shortage will pass.
  */
-export function refuseForSpace(member: Member, caller: Caller, call?: CallContext): Later<never> {
-  const shortage = member.upkeep.shortage(0);
-  if (shortage !== undefined) throw shortageError(shortage, call);
+export function refuseForSpace(member: Member, lack: Lack, caller: Caller, call?: CallContext): Later<never> {
+  if (lack !== "quota") throw shortageError(lack.shortage, call);
   if (member.upkeep.alarms().some(({ alarm }) => alarm === "NOSPACE")) throw storeError("NoSpace");
   const alarm = raiseAlarm({ memberId: member.memberId, alarm: "NOSPACE" });
   return member.requests.propose(RequestField.Alarm, alarm, caller).map(() => {

@@ -5,7 +5,7 @@ import { ownServer } from "../../../src/core/auth/caller.js";
 import { type CallContext, noConnection } from "../../../src/http2/rpc.js";
 import { passingShortage } from "../../../src/member/context.js";
 import type { Member } from "../../../src/member/contract.js";
-import { isOverQuota, refuseForSpace } from "../../../src/net/api/quota.js";
+import { lackOfSpace, refuseForSpace } from "../../../src/net/api/quota.js";
 
 test("refuses requests that add data like a full store, but without an alarm that somebody must end", () => {
   let shortage: string | undefined;
@@ -20,30 +20,29 @@ test("refuses requests that add data like a full store, but without an alarm tha
     },
     // `requests` is missing: an alarm would go through the log.
   } as unknown as Member;
-  expect(isOverQuota(member, new Uint8Array(70))).toBe(false);
+  expect(lackOfSpace(member, new Uint8Array(70))).toBeUndefined();
   expect(asked).toEqual([70]);
   shortage = "the disk is nearly full";
-  expect(isOverQuota(member, new Uint8Array(70))).toBe(true);
+  const lack = lackOfSpace(member, new Uint8Array(70))!;
+  // Each question may measure again, so the shortage can end within one request.
+  shortage = undefined;
   const text = "etcdserver: mvcc: database space exceeded: the disk is nearly full";
-  expect(() => refuseForSpace(member, ownServer)).toThrow(
+  expect(() => refuseForSpace(member, lack, ownServer)).toThrow(
     new StoreError({ code: "Other", status: "ResourceExhausted", text }),
   );
-  shortage = undefined;
-  expect(isOverQuota(member, new Uint8Array(70))).toBe(false);
+  expect(lackOfSpace(member, new Uint8Array(70))).toBeUndefined();
 });
 
 test("does not call a store full whose container is filled by work in progress", () => {
-  const member = { upkeep: { shortage: () => passingShortage } } as unknown as Member;
   const text = "etcdserver: too many requests for the memory of this member: its container is nearly full";
-  expect(() => refuseForSpace(member, ownServer)).toThrow(
+  expect(() => refuseForSpace({} as Member, { shortage: passingShortage }, ownServer)).toThrow(
     new StoreError({ code: "Other", status: "Unavailable", text }),
   );
 });
 
 test("gives clientv3 the one status after which it repeats a write, but only if the shortage will pass", () => {
   const call = { metadata: (key) => (key === "client-api-version" ? "3.7" : undefined) } as CallContext;
-  const refusalFor = (shortage: string) => () =>
-    refuseForSpace({ upkeep: { shortage: () => shortage } } as unknown as Member, ownServer, call);
+  const refusalFor = (shortage: string) => () => refuseForSpace({} as Member, { shortage }, ownServer, call);
   expect(refusalFor(passingShortage)).toThrow(noConnection);
   expect(refusalFor("the disk is nearly full")).toThrow("database space exceeded");
 });
