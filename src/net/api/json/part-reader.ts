@@ -1,6 +1,6 @@
 /** Reads an encoded message that lies in several parts. The memory of a part is free when the next part begins. */
 import { assert } from "../../../base/assert.js";
-import { concatBytes, emptyBytes, partsBytes } from "../../../base/bytes.js";
+import { allocatePooledBytes, emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/long-message.js";
 import { wireBytes, wireFixed64, wireVarint } from "../../../base/protowire.js";
 import { reusedMemory } from "../../../base/reused-memory.js";
@@ -53,10 +53,14 @@ export class PartReader {
     if (count === 0) return emptyBytes;
     const first = this.inPart(count);
     if (first.length === count) return first;
-    const found = [first];
-    for (let left = count - first.length; left > 0; left -= found.at(-1)!.length)
-      found.push(this.inPart(left));
-    return concatBytes(found);
+    const found = allocatePooledBytes(count);
+    found.set(first);
+    for (let done = first.length; done < count; ) {
+      const next = this.inPart(count - done);
+      found.set(next, done);
+      done += next.length;
+    }
+    return found;
   }
 
   /** Passes over the value of a field. */

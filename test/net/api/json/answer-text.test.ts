@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { limits } from "../../../../src/base/limits.js";
 import { LongMessage } from "../../../../src/base/long-message.js";
 import { newMessage } from "../../../../src/base/new-message.js";
+import { reusedMemory } from "../../../../src/base/reused-memory.js";
 import { RangeResponse } from "../../../../src/gen/etcdserver.js";
 import { KeyValue } from "../../../../src/gen/kv.js";
 import { AnswerText } from "../../../../src/net/api/json/answer-text.js";
@@ -75,6 +76,18 @@ describe("an answer in JSON", () => {
         [...bytes].map((byte) => Uint8Array.of(byte)),
       ),
     ).toBe(expected);
+  });
+
+  test("reads no buffer that it has given back, although a value continues in the next one", () => {
+    const kvs = [newMessage(KeyValue, { value: Buffer.from("in two buffers") })];
+    const bytes = RangeResponse.encode(newMessage(RangeResponse, { kvs })).finish();
+    const parts = [bytes.subarray(0, 8), bytes.subarray(8)].map((part) => {
+      const buffer = reusedMemory.take(part.length).subarray(0, part.length);
+      buffer.set(part);
+      reusedMemory.lend(buffer, buffer);
+      return buffer;
+    });
+    expect(textOf(rangeResponse, parts)).toBe(expectedText(rangeResponse, bytes));
   });
 
   test("leaves out a field of a later version", () => {
