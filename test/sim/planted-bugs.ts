@@ -324,7 +324,8 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
           const right = index.get(key, main);
           return (right && index.get(key, right.main - 1)) ?? right;
         };
-        const wrong = stores.get(store) ?? Object.create(store, { index: { value: { get } } });
+        const wrongIndex = Object.assign(Object.create(index), { get });
+        const wrong = stores.get(store) ?? Object.create(store, { index: { value: wrongIndex } });
         stores.set(store, wrong);
         return { ...rest, store: wrong };
       };
