@@ -55,7 +55,7 @@ export class FetchAhead {
     if (this.started.reduce((sum, { bytes }) => sum + bytes, 0) > mvcc.log.cacheBytesMax / 4) return;
     const guess = new ValueGuess(mvcc);
     const { fetch } = guess;
-    while (this.lookedIndex < last && !fetch.isFull) {
+    while (this.lookedIndex < last && !guess.isFull) {
       const { type, data } = log.entry(++this.lookedIndex);
       if (type === EntryType.Normal && data.length > 0) this.look(data, guess);
     }

@@ -17,14 +17,23 @@ import { failsByIndex } from "./txn-plan.js";
 
 export class ValueGuess {
   readonly fetch: Fetch;
+  /** Thousands of operations may name the same keys, which add no bytes to the fetch. */
+  private keysLeft: number = limits.sliceKeysMax;
 
   constructor(private readonly source: WriteSource) {
     this.fetch = source.log.fetch();
   }
 
+  /** True if it looks at no more keys. */
+  get isFull(): boolean {
+    return this.keysLeft <= 0 || this.fetch.isFull;
+  }
+
   put(request: PutRequest): void {
+    if (this.isFull) return;
+    this.keysLeft--;
     const missing = missingForPut(this.source, request);
-    if (missing !== undefined && !this.fetch.isFull) this.fetch.add(missing.main, missing.sub);
+    if (missing !== undefined) this.fetch.add(missing.main, missing.sub);
   }
 
   deleteRange(request: DeleteRangeRequest): void {
@@ -53,10 +62,11 @@ export class ValueGuess {
   /** `isRead` false: only for watches. */
   private keys(interval: KeyInterval, isRead: boolean): void {
     const { fetch, source } = this;
-    if (fetch.isFull || !(isRead || source.watches.wantAny)) return;
+    if (this.isFull || !(isRead || source.watches.wantAny)) return;
     source.index.visit(interval, Number.POSITIVE_INFINITY, limits.txnKeysAtOnceMax, (key, { main, sub }) => {
       if (isRead || source.watches.wantsPrevious(key)) fetch.add(main, sub);
-      return !fetch.isFull;
+      this.keysLeft--;
+      return !this.isFull;
     });
   }
 }

@@ -1,6 +1,7 @@
 /** If this fails, values on disk block the event loop, or a request waits for each of them in turn. */
 import { afterEach, expect, test, vi } from "vitest";
 import { concatBytes, latin1ToBytes } from "../../../src/base/bytes.js";
+import { limits } from "../../../src/base/limits.js";
 import { waitOver } from "../../../src/base/next-turn.js";
 import { waitIn } from "../../../src/base/steps.js";
 import { fetchOne } from "../../../src/core/mvcc/fetch-values.js";
@@ -74,6 +75,17 @@ test("a compare-and-swap that will fail has the value of its other branch fetche
   };
   expect(bytesIfAt(7)).toBe(0);
   expect(bytesIfAt(6)).toBeGreaterThan(0);
+});
+
+test("a guess takes bounded memory, although thousands of compares name the same values", async () => {
+  const { store } = await coldStore();
+  const [key, rangeEnd] = [latin1ToBytes(keys[0]!), latin1ToBytes(keys[5]!)];
+  const operand = { kind: "value", value: key } as const;
+  const compare = { key, rangeEnd, target: CompareTarget.Value, result: CompareResult.Equal, operand };
+  const guess = new ValueGuess(store);
+  const added = vi.spyOn(guess.fetch, "add");
+  guess.txn(txn({ compares: Array(limits.sliceKeysMax).fill(compare) }), false);
+  expect(added).toHaveBeenCalledTimes(limits.sliceKeysMax);
 });
 
 test("a flush waits for the values that its deferred puts keep", async () => {
