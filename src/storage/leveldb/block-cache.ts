@@ -4,10 +4,11 @@
  * hit only sets a flag, so reading a cached value costs no bookkeeping.
  */
 import { assert } from "../../base/assert.js";
+import type { Revision } from "../../base/brand.js";
 import type { Block } from "./block-codec.js";
-import type { IndexedBlock } from "./block-index.js";
+import type { CachedPair, IndexedBlock } from "./block-index.js";
 
-/** Heap of a cached pair: its array, its buffer and its entry in a map. */
+/** Heap of a cached pair: its array, its buffer and its `CachedPair`. */
 const pairOverheadBytes = 256;
 
 export class BlockCache {
@@ -35,14 +36,13 @@ export class BlockCache {
     this.bytes += block.sizeBytes;
   }
 
-  /** The same for one pair of a block that is not cached. `pair` must have its memory to itself. */
-  addPair(indexed: IndexedBlock, position: number, pair: Uint8Array): void {
+  /** The same for one pair of a block that is not cached. Its bytes must have their memory to themselves. */
+  addPair(indexed: IndexedBlock, pair: CachedPair): void {
     assert(indexed.cached === undefined, "a pair is not cached beside its block");
-    const bytes = pair.length + pairOverheadBytes;
-    if (bytes > this.bytesMax || indexed.cachedPairs?.has(position) === true) return;
+    const bytes = bytesOf(pair);
+    if (bytes > this.bytesMax || cachedPair(indexed, pair.main, pair.sub) !== undefined) return;
     while (this.bytes + bytes > this.bytesMax) this.evictNext();
-    indexed.cachedPairs ??= new Map();
-    indexed.cachedPairs.set(position, pair);
+    indexed.cachedPairs = [pair].concat(indexed.cachedPairs ?? []);
     this.blocks.add(indexed);
     this.bytes += bytes;
   }
@@ -51,19 +51,18 @@ export class BlockCache {
   remove(indexed: IndexedBlock): void {
     if (!this.blocks.delete(indexed)) return;
     if (indexed.cached !== undefined) this.bytes -= indexed.sizeBytes;
-    for (const { length } of indexed.cachedPairs?.values() ?? []) this.bytes -= length + pairOverheadBytes;
+    for (const pair of indexed.cachedPairs ?? []) this.bytes -= bytesOf(pair);
     indexed.cached = undefined;
     indexed.cachedPairs = undefined;
   }
 
-  /** No effect if the pair is not cached by itself. */
-  removePair(indexed: IndexedBlock, position: number): void {
+  /** No effect if the pair is no longer cached. */
+  removePair(indexed: IndexedBlock, pair: CachedPair): void {
     const { cachedPairs } = indexed;
-    const pair = cachedPairs?.get(position);
-    if (cachedPairs === undefined || pair === undefined) return;
-    cachedPairs.delete(position);
-    this.bytes -= pair.length + pairOverheadBytes;
-    if (cachedPairs.size === 0) this.remove(indexed);
+    if (cachedPairs?.includes(pair) !== true) return;
+    cachedPairs.splice(cachedPairs.indexOf(pair), 1);
+    this.bytes -= bytesOf(pair);
+    if (cachedPairs.length === 0) this.remove(indexed);
   }
 
   /** Removes the blocks that were not read since the last call. */
@@ -92,4 +91,17 @@ export class BlockCache {
       this.blocks.add(indexed);
     }
   }
+}
+
+/** Undefined if the pair is not cached by itself. */
+export function cachedPair(
+  { cachedPairs }: IndexedBlock,
+  main: Revision,
+  sub: number,
+): CachedPair | undefined {
+  return cachedPairs?.find((pair) => pair.main === main && pair.sub === sub);
+}
+
+function bytesOf({ bytes }: CachedPair): number {
+  return bytes.length + pairOverheadBytes;
 }

@@ -2,6 +2,7 @@
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
+import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { Block } from "./block-codec.js";
 import type { BlockKey, BlockLocation, StoredBlockKey } from "./keys.js";
 import type { PairDirectory } from "./pair-directory.js";
@@ -9,14 +10,18 @@ import type { PairDirectory } from "./pair-directory.js";
 /** What LevelDB's key says of a block, and the block itself while it is cached (block-cache.ts). */
 export interface IndexedBlock extends StoredBlockKey {
   cached: Block | undefined;
-  /** Those of its pairs that are cached without the block, by position. */
-  cachedPairs: Map<number, Uint8Array> | undefined;
+  /** Those of its pairs that are cached without the block. They are few: a block that is much used is cached as a whole. */
+  cachedPairs: CachedPair[] | undefined;
   /** Known from the first time that the heads of the block are written or read. */
   directory: PairDirectory | undefined;
   /** Set while all its revisions are known to be alive, so that a compaction skips it. */
   liveRun: LiveRun | undefined;
   /** True if it was read since the cache has last looked. */
   wasRead: boolean;
+}
+
+export interface CachedPair extends RevisionId {
+  readonly bytes: Uint8Array;
 }
 
 export class BlockIndex {

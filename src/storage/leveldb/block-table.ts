@@ -1,12 +1,12 @@
 /** The durable blocks for reads: an index, a cache, and behind them LevelDB and the files of large blocks. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { allocateBytes, partsBytes } from "../../base/bytes.js";
+import { allocateBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { limits } from "../../base/limits.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
-import { BlockCache } from "./block-cache.js";
+import { BlockCache, cachedPair } from "./block-cache.js";
 import { Block, decodeAt, decodeBlock } from "./block-codec.js";
 import type { BlockFiles } from "./block-files.js";
 import { BlockIndex, type IndexedBlock, indexedBlock } from "./block-index.js";
@@ -143,9 +143,13 @@ export class BlockTable {
   }
 
   /** The same for a verified pair. */
-  keepPair(indexed: IndexedBlock, { position }: PairExtent, pair: Uint8Array): void {
+  keepPair(indexed: IndexedBlock, { main, sub }: PairExtent, pair: Uint8Array): void {
     if (indexed.cached === undefined && this.index.has(indexed))
-      this.cache.addPair(indexed, position, new Uint8Array(pair.buffer, pair.byteOffset, pair.length));
+      this.cache.addPair(indexed, {
+        main,
+        sub,
+        bytes: new Uint8Array(pair.buffer, pair.byteOffset, pair.length),
+      });
     indexed.wasRead = true;
   }
 
@@ -222,7 +226,7 @@ export function cachedValue(indexed: IndexedBlock, main: Revision, sub: number):
   indexed.wasRead = true;
   if (cached !== undefined) return valueIn(cached, main, sub);
   // Each reader gets a view of its own, because an answer may attach its buffer to it (`ReusedMemory.lend`).
-  return cachedPairs!.get(extentOf(indexed, main, sub)?.position ?? -1)?.subarray();
+  return cachedPair(indexed, main, sub)?.bytes.subarray();
 }
 
 export function valueIn(block: Block, main: Revision, sub: number): Uint8Array | undefined {
@@ -230,12 +234,12 @@ export function valueIn(block: Block, main: Revision, sub: number): Uint8Array |
   return position < 0 ? undefined : block.valueAt(position);
 }
 
-export function extentOf(
+function extentOf(
   { directory, main: first }: IndexedBlock,
   main: Revision,
   sub: number,
 ): PairExtent | undefined {
-  return directory === undefined ? undefined : findPair(directory, main - first, sub);
+  return directory === undefined ? undefined : findPair(directory, first, main, sub);
 }
 
 /** Undefined if the whole block is to be read: its pairs are short, or a good part of it is in use. */
@@ -244,8 +248,10 @@ export function pairToRead(indexed: IndexedBlock, main: Revision, sub: number): 
 }
 
 function isBusy({ cachedPairs, sizeBytes }: IndexedBlock): boolean {
-  if (cachedPairs === undefined || cachedPairs.size < limits.cachedPairsOfBlockMax) return false;
-  return partsBytes([...cachedPairs.values()]) * limits.cachedPairsOfBlockMax >= sizeBytes;
+  if (cachedPairs === undefined || cachedPairs.length < limits.cachedPairsOfBlockMax) return false;
+  return (
+    cachedPairs.reduce((sum, { bytes }) => sum + bytes.length, 0) * limits.cachedPairsOfBlockMax >= sizeBytes
+  );
 }
 
 export function locationOf({ location }: IndexedBlock, { offset }: PairExtent): BlockLocation {

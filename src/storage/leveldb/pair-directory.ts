@@ -7,14 +7,13 @@
  */
 import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
+import type { RevisionId } from "../../core/mvcc/contract.js";
 import { sumInHead } from "../../core/mvcc/key-value.js";
 import { type Block, blockHeaderBytes, directoryEntryBytes } from "./block-codec.js";
 
 export type PairDirectory = string;
 
-export interface PairExtent {
-  /** Among the pairs of the block. */
-  readonly position: number;
+export interface PairExtent extends RevisionId {
   /** From the start of the block. */
   readonly offset: number;
   readonly sizeBytes: number;
@@ -47,8 +46,14 @@ export function pairCount(directory: PairDirectory): number {
   return directory.length / entryBytes;
 }
 
-/** `distance`: from the first main revision of the block. Undefined if the block does not have the revision. */
-export function findPair(directory: PairDirectory, distance: Revision, sub: number): PairExtent | undefined {
+/** `firstMain` is that of the block. Undefined if the block does not have the revision. */
+export function findPair(
+  directory: PairDirectory,
+  firstMain: Revision,
+  main: Revision,
+  sub: number,
+): PairExtent | undefined {
+  const distance = main - firstMain;
   const count = pairCount(directory);
   let low = 0;
   let high = count - 1;
@@ -62,7 +67,7 @@ export function findPair(directory: PairDirectory, distance: Revision, sub: numb
       const offset =
         position === 0 ? blockHeaderBytes + count * directoryEntryBytes : numberAt(directory, at - 8);
       const sizeBytes = numberAt(directory, at + 8) - offset;
-      return { position, offset, sizeBytes, checksum: numberAt(directory, at + 12) };
+      return { main, sub, offset, sizeBytes, checksum: numberAt(directory, at + 12) };
     }
   }
   return undefined;

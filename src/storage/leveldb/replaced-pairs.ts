@@ -3,11 +3,12 @@
  * In the cache it would outlive the young generation, and V8 marks the whole heap after each 64 MB of such buffers.
  */
 import type { Revision } from "../../base/brand.js";
-import type { IndexedBlock } from "./block-index.js";
-import { type BlockTable, extentOf } from "./block-table.js";
+import { cachedPair } from "./block-cache.js";
+import type { CachedPair, IndexedBlock } from "./block-index.js";
+import type { BlockTable } from "./block-table.js";
 
 export class ReplacedPairs {
-  private noted: (readonly [IndexedBlock, position: number])[] = [];
+  private noted: (readonly [IndexedBlock, CachedPair])[] = [];
 
   constructor(
     private readonly blocks: BlockTable,
@@ -16,9 +17,9 @@ export class ReplacedPairs {
 
   note(main: Revision, sub: number): void {
     const indexed = this.blocks.index.holderOf(main, sub);
-    if (indexed?.cachedPairs === undefined) return;
-    const position = extentOf(indexed, main, sub)?.position;
-    if (position !== undefined && indexed.cachedPairs.has(position)) this.noted.push([indexed, position]);
+    if (indexed === undefined) return;
+    const pair = cachedPair(indexed, main, sub);
+    if (pair !== undefined) this.noted.push([indexed, pair]);
   }
 
   /** Call it when an entry has ended. */
@@ -27,7 +28,7 @@ export class ReplacedPairs {
     if (noted.length === 0) return;
     this.noted = [];
     void this.yieldTurn().then(() => {
-      for (const [indexed, position] of noted) this.blocks.cache.removePair(indexed, position);
+      for (const [indexed, pair] of noted) this.blocks.cache.removePair(indexed, pair);
     });
   }
 }

@@ -12,6 +12,7 @@ import { limits } from "../../base/limits.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { Fetch, RevisionId } from "../../core/mvcc/contract.js";
+import { cachedPair } from "./block-cache.js";
 import type { BlockFiles } from "./block-files.js";
 import type { IndexedBlock } from "./block-index.js";
 import { type BlockTable, cachedValue, isIntact, locationOf, pairToRead, valueIn } from "./block-table.js";
@@ -250,8 +251,8 @@ export class ValueFetch implements Fetch {
     for (let attempt = 0; attempt < attemptsMax && wanted.length > 0; attempt++) {
       const reads = this.readsOf(wanted);
       await shared.files.reads.run(reads, { isUrgent: !this.isScan }, ({ indexed, extent }) => {
-        const isCached = indexed.cached !== undefined || indexed.cachedPairs?.has(extent?.position ?? -1);
-        return isCached === true || this.isReleased ? undefined : shared.cache(indexed, extent);
+        const cached = indexed.cached ?? (extent && cachedPair(indexed, extent.main, extent.sub));
+        return cached !== undefined || this.isReleased ? undefined : shared.cache(indexed, extent);
       });
       wanted = [];
       for (const { indexed, served } of reads) if (!shared.blocks.index.has(indexed)) wanted.push(...served);
