@@ -70,8 +70,8 @@ export const greedy: Scenario = {
   run: ({ binary, log, rounds = 3, members = 3, seed = 1 + Math.floor(Math.random() * 1e6) }) => {
     log(`seed ${seed}`);
     const data = { heapMib: 153, smallKeys: 40_000, largeKeys: 64 };
-    const load = { bursts: rounds, keyBursts: 10 * rounds, burstBytes: 96 * 2 ** 20, burstMs: 1_000 };
-    return runGreedy(binary, { ...data, ...load, callsMax: keyCallsMax, seed, members, log });
+    const sizes = { bursts: rounds, keyBursts: 10 * rounds, burstBytes: 96 * 2 ** 20, burstMs: 1_000 };
+    return runGreedy(binary, { ...data, ...sizes, callsMax: keyCallsMax, seed, members, log });
   },
 };
 
@@ -98,12 +98,8 @@ export async function runGreedy(binary: ServerBinary, options: GreedyOptions): P
   let members = start();
   try {
     await Promise.all(members.map((member) => member.healthy()));
-    await addUsers(members[0]!.endpoint);
-    const served = await overload(members[0]!, options);
-    // A connection that is opened while memory is critical may be closed, also that of the modest client.
-    await freed(members[0]!);
-    await flood(members[0]!, dnsPorts[0]!, options);
-    const report = { ...served, ...(await freed(members[0]!)) };
+    // Without a quorum, a client would wait forever.
+    const report = await Promise.race([load(members[0]!, dnsPorts[0]!, options), ...members.map(failOnExit)]);
     await Promise.all(members.map((member) => member.healthy()));
     await kill();
     members = start();
@@ -119,6 +115,19 @@ export async function runGreedy(binary: ServerBinary, options: GreedyOptions): P
     await kill();
     await plan.directory.remove();
   }
+}
+
+async function failOnExit({ plan, process }: RunningMember): Promise<never> {
+  throw new Error(`${plan.name} ended: ${JSON.stringify(await process.exited)}`);
+}
+
+async function load(member: RunningMember, dnsPort: number, options: GreedyOptions): Promise<GreedyReport> {
+  await addUsers(member.endpoint);
+  const served = await overload(member, options);
+  // A connection that is opened while memory is critical may be closed, also that of the modest client.
+  await freed(member);
+  await flood(member, dnsPort, options);
+  return { ...served, ...(await freed(member)) };
 }
 
 async function overload(
