@@ -221,6 +221,8 @@ export const limits = {
   streamFirstChunkKeys: 10,
   /** A sliced job also yields after this many bytes. */
   sliceBytesMax: 2 * mib,
+  /** Values that all fetches together wait for: 16 whole slices. Each takes about 400 bytes of the heap until it is read. */
+  fetchedValuesMax: 16_000,
   /** Bytes that one fetch of a long range reads while the memory for read-ahead is used up. */
   fetchShortBytesMax: 64 * kib,
   /** Memory for what long ranges have read ahead, as a part of the block cache's size. It comes on top of the cache. */

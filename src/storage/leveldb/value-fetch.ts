@@ -5,6 +5,8 @@
  * What is read goes into the cache, except for a scan of a store that is larger than the cache. A scan reads its pairs in disk order into
  * one pooled buffer, and caches blocks only in free space. All scans share a bounded amount of memory. Without it, a scan reads a few
  * values at a time through the cache. One that rests for long loses its memory, and fetches again.
+ *
+ * Any number of requests may fetch at once, so all fetches share limits.fetchedValuesMax. Beyond it, each takes one value at a time.
  */
 import type { Revision } from "../../base/brand.js";
 import { allocateBytes } from "../../base/bytes.js";
@@ -49,6 +51,8 @@ interface Plan {
 export class Fetches {
   /** Fetches that keep their values, and whether each was used since the last `dropUnused`. */
   readonly scans = new Map<ValueFetch, boolean>();
+  /** Values of the fetches that are reading. */
+  valuesUnderWay = 0;
   /** Reads into the cache that are under way: of a whole block, or of the pair at a place in the files. */
   private readonly reading = new Map<IndexedBlock | number, Promise<void>>();
 
@@ -149,6 +153,8 @@ export class ValueFetch implements Fetch {
   }
 
   get isFull(): boolean {
+    const { length } = this.wanted;
+    if (length > 0 && length + this.shared.valuesUnderWay >= limits.fetchedValuesMax) return true;
     const isShort = this.isScan && !this.shared.hasRoomForScan;
     return this.bytes >= (isShort ? limits.fetchShortBytesMax : memoryShares.fetchBytesMax);
   }
@@ -183,9 +189,13 @@ export class ValueFetch implements Fetch {
     if (this.state !== "open") return;
     this.state = "reading";
     const keepsValues = this.isScan && !this.fitsInCache && this.shared.hasRoomForScan;
+    const { length } = this.wanted;
+    this.shared.valuesUnderWay += length;
     void (keepsValues ? this.readForScan() : this.readToCache()).then(() => {
       this.state = "over";
-      if (this.isReleased) this.release();
+      this.shared.valuesUnderWay -= length;
+      // The owner may wait long for its next step.
+      if (this.isReleased || !keepsValues) this.release();
       for (const waiting of this.listeners.splice(0)) waiting();
     });
   }
@@ -211,6 +221,7 @@ export class ValueFetch implements Fetch {
     if (this.buffer !== undefined) reusedMemory.giveBack(this.buffer);
     this.buffer = undefined;
     this.wanted = [];
+    this.counted = undefined;
   }
 
   /** Then a scan evicts nothing, and the next one finds the blocks in the cache. */

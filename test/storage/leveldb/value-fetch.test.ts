@@ -45,6 +45,25 @@ function fetchOf(store: LevelRevisionStore, mains: readonly number[], { isScan =
 const isPair = (bytes: Uint8Array | undefined, main: number) =>
   bytes !== undefined && Buffer.compare(bytes, bytesOf(main, 0, pairBytes)) === 0;
 
+describe("thousands of fetches at once", () => {
+  it("take one value each beyond a shared bound, so that requests do not fill the heap", async () => {
+    const { store } = await coldStore();
+    const waits: Promise<void>[] = [];
+    const fetchUntilFull = (): number => {
+      const fetch = store.fetch();
+      let count = 0;
+      while (count < 100 && !fetch.isFull) fetch.add(2 + count++, 0);
+      waits.push(waitOver(fetch));
+      return count;
+    };
+    Object.assign(limits, { fetchedValuesMax: 250 });
+    expect(Array.from({ length: 5 }, fetchUntilFull)).toEqual([100, 100, 50, 1, 1]);
+    await Promise.all(waits);
+    expect(fetchUntilFull()).toBeGreaterThan(50);
+    await Promise.all(waits);
+  });
+});
+
 describe("a long value", () => {
   it("costs one read of its own size, however many ask for it, and its size costs none", async () => {
     const { store, reads } = await coldStore();
