@@ -2,17 +2,18 @@
  * Fetches the values of entries before their turn to be applied, from the moment that they are in the log. Otherwise each entry would
  * wait for its own read, after its commit and after the read of the entry before it.
  *
- * It decodes each entry a second time, so it runs only while entries need the disk. Nothing but time depends on it.
+ * It decodes each entry a second time, so it runs only while entries need the disk. Nothing but time depends on it. A transaction of more
+ * than limits.sliceKeysMax operations is left to its own steps: to decode a backlog of them would take seconds of one turn.
  */
 import type { Index } from "../../base/brand.js";
-import { StoreError } from "../../base/etcd/errors.js";
+import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { ProtoError } from "../../base/protowire.js";
 import type { Awaited } from "../apply/applier.js";
 import { decodeLeaseId } from "../apply/lease-requests.js";
 import { decodeRaftRequest, RequestField } from "../apply/raft-request.js";
 import { decodeDeleteRangeRequest, decodePutRequest, decodeTxnRequest } from "../mvcc/codec.js";
-import { withoutPrevKv } from "../mvcc/requests.js";
+import { type TxnRequest, withoutPrevKv } from "../mvcc/requests.js";
 import { ValueGuess } from "../mvcc/value-guess.js";
 import type { RaftNode } from "../raft/node.js";
 import { EntryType } from "../raft/types.js";
@@ -28,6 +29,8 @@ export class FetchAhead {
   private missedIndex: Index = Number.NEGATIVE_INFINITY;
   /** The fetches for entries that are not applied yet. */
   private started: { readonly lastIndex: Index; readonly bytes: number }[] = [];
+  /** Operations of transactions that the current `advance` has decoded. */
+  private decodedOps = 0;
 
   constructor(
     private readonly deps: {
@@ -55,7 +58,8 @@ export class FetchAhead {
     if (this.started.reduce((sum, { bytes }) => sum + bytes, 0) > mvcc.log.cacheBytesMax / 4) return;
     const guess = new ValueGuess(mvcc);
     const { fetch } = guess;
-    while (this.lookedIndex < last && !guess.isFull) {
+    this.decodedOps = 0;
+    while (this.lookedIndex < last && !guess.isFull && this.decodedOps < limits.sliceKeysMax) {
       const { type, data } = log.entry(++this.lookedIndex);
       if (type === EntryType.Normal && data.length > 0) this.look(data, guess);
     }
@@ -69,7 +73,7 @@ export class FetchAhead {
     try {
       const { id, field, body } = decodeRaftRequest(data);
       const isAwaited = this.deps.awaited(id);
-      if (field === RequestField.Txn) guess.txn(decodeTxnRequest(body), isAwaited);
+      if (field === RequestField.Txn) guess.txn(this.decodeShortTxn(body), isAwaited);
       else if (field === RequestField.Put) guess.put(decodePutRequest(body));
       else if (field === RequestField.DeleteRange) {
         const request = decodeDeleteRangeRequest(body);
@@ -80,8 +84,15 @@ export class FetchAhead {
           for (const key of lease.keys) guess.deleteKey(key);
       }
     } catch (error) {
-      // The entry is refused when it is applied.
+      // The entry is too long for a guess, or is refused when it is applied.
       if (!(error instanceof ProtoError || error instanceof StoreError)) throw error;
     }
+  }
+
+  private decodeShortTxn(body: Uint8Array): TxnRequest {
+    const opsMax = this.decodedOps + limits.sliceKeysMax;
+    return decodeTxnRequest(body, undefined, () => {
+      if (++this.decodedOps > opsMax) throw storeError("TooManyOps");
+    });
   }
 }
