@@ -3,8 +3,8 @@
  * them beside the location of a block that lies in a file. So a start, a hash and a compaction take a time that depends on the number of
  * keys, and not on the size of their values.
  *
- * Short pairs have no heads, which would take too much of the space that they save. Nor have the blocks that an earlier release wrote,
- * until `BlockCheck` has read them. Such a block is read as a whole. An earlier release ignores heads.
+ * Short pairs and long keys have no heads, which would take too much of the space that they save. Nor have the blocks that an earlier
+ * release wrote, until `BlockCheck` has read them. Such a block is read as a whole. An earlier release ignores heads.
  */
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
@@ -12,9 +12,11 @@ import { headOf } from "../../core/mvcc/key-value.js";
 import { type Block, encodeBlock } from "./block-codec.js";
 import { columnsOf } from "./revision-columns.js";
 
-/** Empty if the pairs are short. */
+/** Empty if the pairs are short, or mostly keys. */
 export function headsOf(block: Block): Uint8Array {
   if (block.sizeBytes < block.count * limits.headPairBytesMin) return emptyBytes;
   const heads = block.records().map((record) => ({ ...record, keyValue: headOf(record.keyValue) }));
+  const headBytes = heads.reduce((sum, { keyValue }) => sum + keyValue.length, 0);
+  if (headBytes > block.sizeBytes * limits.headsPartMax) return emptyBytes;
   return encodeBlock(columnsOf(heads), 0, heads.length).bytes;
 }

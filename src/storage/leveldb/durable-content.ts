@@ -129,7 +129,7 @@ export class DurableContent {
 
   /**
    * Moves the large ones of `blocks` into files, for the next batch to name them. They get their heads later (block-check.ts): those of
-   * long keys are as large as the blocks.
+   * long keys are up to half as large as the blocks.
    */
   async writeAhead(blocks: Block[]): Promise<readonly StoredBlockKey[]> {
     const large: Block[] = [];

@@ -83,6 +83,7 @@ const layouts = fc.record({
   blockBytesMax: fc.constant(150),
   blockInFileBytesMin: fc.constantFrom(1, 100),
   headPairBytesMin: fc.constantFrom(1, 1_000),
+  headsPartMax: fc.constant(9),
   fetchBytesMax: fc.constantFrom(1, 60, 1_000),
   applyStepKeys: fc.constantFrom(2, 250),
 });

@@ -48,6 +48,15 @@ async function storeWithoutHeads(): Promise<MemoryOrderedStore> {
   return ordered;
 }
 
+it("long keys are not stored again as heads, for which a flush on a full disk has no room", async () => {
+  const ordered = new MemoryOrderedStore();
+  const store = await openOn(ordered);
+  store.appendTombstone(2, 0, "k".repeat(500_000));
+  store.seal({ index: 2, term: 1 });
+  await store.flush();
+  expect(store.sizeBytes).toBeLessThan(600_000);
+});
+
 describe("a store of long values", () => {
   it.for([2_000, 10_000, 100_000])(
     "of %i bytes gives its keys and its hash without reading them",
