@@ -27,6 +27,8 @@ const caller = "member/store";
 const flushTicks = 20;
 /** LevelDB writes small values into its log, and then into a table. */
 const copiesWritten = 2;
+/** What a stored tombstone takes beside its key, at most. */
+const tombstoneOverheadBytes = 17;
 /**
  * Heartbeats after which cached revisions are dropped that were not read meanwhile: 12 s. So each one goes at most 24 s after
  * it was last read.
@@ -64,7 +66,7 @@ export class StoreKeeper {
     private readonly deps: StoreKeeperDeps,
   ) {
     this.current = store;
-    deps.headroom.keepRoomFor(() => this.flushBytes);
+    deps.headroom.keepRoomFor(() => this.flushBytes + this.deleteBytes);
     deps.driver.on("behind", ({ snapshotMessages }) => {
       for (const message of snapshotMessages) this.streamSnapshot(message);
       this.flushIfDue();
@@ -209,6 +211,12 @@ export class StoreKeeper {
   /** The most disk space that a flush takes now. */
   private get flushBytes(): number {
     return copiesWritten * this.current.pendingBytes;
+  }
+
+  /** What a delete of all keys would add to that. No delete is refused, and a compaction frees nothing before its tombstones are flushed. */
+  private get deleteBytes(): number {
+    const { live, liveKeyBytes } = this.deps.core.state.mvcc.index;
+    return copiesWritten * (liveKeyBytes + live * tombstoneOverheadBytes);
   }
 
   private checkStore(): void {

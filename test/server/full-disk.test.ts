@@ -55,18 +55,19 @@ describe.skipIf(refusal !== undefined)(title, () => {
     client = await RawClient.connect(clientEndpoint(member.plan));
   }
 
-  async function put(key: string): Promise<void> {
-    const request = newMessage(pb.PutRequest, { key: Buffer.from(key), value: Buffer.alloc(mib, key) });
+  async function put(key: string, valueBytes = mib): Promise<void> {
+    const value = Buffer.alloc(valueBytes, key);
+    const request = newMessage(pb.PutRequest, { key: Buffer.from(key), value });
     await client!.call("/etcdserverpb.KV/Put", pb.PutRequest, pb.PutResponse, request);
   }
 
   /** Puts under new keys until one is refused for lack of space. Returns the accepted ones. */
-  async function putUntilRefused(prefix: string): Promise<readonly string[]> {
+  async function putUntilRefused(prefix: string, valueBytes = mib): Promise<readonly string[]> {
     const accepted: string[] = [];
     while (accepted.length < diskMib) {
       const key = `${prefix}${accepted.length}`;
       try {
-        await put(key);
+        await put(key, valueBytes);
       } catch (error) {
         const message = expect.stringMatching(/^etcdserver: mvcc: database space exceeded: the disk of the/);
         expect(error).toMatchObject({ code: StatusCode.ResourceExhausted, message });
@@ -180,6 +181,15 @@ describe.skipIf(refusal !== undefined)(title, () => {
     await deleteAll("a");
     await member.healthy();
     expect((await putUntilRefused("b")).length).toBeGreaterThan(10);
+  });
+
+  test("of long keys leaves room for their tombstones, and so to compact", async () => {
+    await start();
+    const keys = await putUntilRefused("a".repeat(mib), 0);
+    expect(keys.length).toBeGreaterThan(10);
+    await deleteAll("a");
+    await member.healthy();
+    await put("m");
   });
 
   test("of data that is only in the log leaves room to flush it, and so to compact", async () => {

@@ -20,6 +20,8 @@ export class KeyIndex {
   private tree = new KeyTree();
   /** Bytes of all keys that puts have added. It never falls. */
   addedKeyBytes = 0;
+  /** Bytes of the keys that `live` counts. */
+  liveKeyBytes = 0;
 
   /** Number of keys that exist now, after the part of a transaction that has run. */
   get live(): number {
@@ -101,7 +103,7 @@ export class KeyIndex {
     }
     if (previous === undefined) {
       tree.leaf.set(tree.slot, main, sub, main, 1, sizeBytes);
-      tree.changeLive(1, main);
+      this.changeLive(key, 1, main);
     } else {
       tree.leaf.set(tree.slot, main, sub, previous.create, previous.version + 1, sizeBytes);
     }
@@ -121,7 +123,7 @@ export class KeyIndex {
     assert(previous.version > 0, "only an existing key can be deleted");
     const sizeBytes = tree.leaf.sizeAt(tree.slot);
     tree.leaf.delete(tree.slot, main, sub);
-    tree.changeLive(-1, main);
+    this.changeLive(key, -1, main);
     tree.changeBytes(-sizeBytes);
     return previous;
   }
@@ -153,7 +155,7 @@ export class KeyIndex {
       tree.insert(key);
       tree.leaf.set(tree.slot, main, sub, create, version, sizeBytes);
     }
-    if (wasLive !== version > 0) tree.changeLive(wasLive ? -1 : 1, main);
+    if (wasLive !== version > 0) this.changeLive(key, wasLive ? -1 : 1, main);
     tree.changeBytes(sizeBytes - sizeBefore);
   }
 
@@ -287,6 +289,11 @@ export class KeyIndex {
     // The tree has changed, and `seekNear` relies on the path of the last `seek`.
     this.tree.seek("");
     return next;
+  }
+
+  private changeLive(key: string, change: 1 | -1, main: Revision): void {
+    this.tree.changeLive(change, main);
+    this.liveKeyBytes += change * key.length;
   }
 
   /** The newest revision of the key of the last `seek`, which a revision at `main`.`sub` is about to follow. */

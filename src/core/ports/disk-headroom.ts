@@ -7,7 +7,7 @@
 export interface DiskHeadroom {
   /** The reason why a client can not add `bytes` now; undefined if it can. They count as used from then on. */
   shortage(bytes: number): string | undefined;
-  /** Clients leave room for the next flush, which needs `flushBytes()`. Without a flush, nothing on the disk can be freed. */
+  /** Clients leave room for the next flush, which needs up to `flushBytes()`. Without a flush, nothing on the disk can be freed. */
   keepRoomFor(flushBytes: () => number): void;
   /** Measures the disk again. */
   measure(): Promise<void>;
