@@ -5,7 +5,7 @@ import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { alarmPrefix } from "../../core/apply/alarms.js";
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";
 import { decodeRevision } from "../../core/auth/auth-store.js";
-import { authRecords, decodeRole, decodeUser } from "../../core/auth/records.js";
+import { authRecords } from "../../core/auth/records.js";
 import { decodeLease, encodeLease, Lease } from "../../core/lease/lease.js";
 import { leasePrefix } from "../../core/lease/lease-table.js";
 import {
@@ -27,6 +27,7 @@ import {
 import { revisionKeyBytes, revisionKeyMemory, writeRevisionKey } from "../../core/mvcc/revision-key.js";
 import { decodeConfState } from "../../core/raft/codec.js";
 import { replicationKey } from "../../core/replication/record.js";
+import { Role as RoleRecord, User as UserRecord } from "../../gen/auth.js";
 import { AlarmMember, AlarmType } from "../../gen/etcdserver.js";
 import {
   authKeys,
@@ -73,10 +74,10 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
     }
   }
   if (key.startsWith(authRecords.users)) {
-    return { bucket: "authUsers", key: utf8Bytes(decodeUser(value).name), value };
+    return { bucket: "authUsers", key: UserRecord.decode(value).name, value };
   }
   if (key.startsWith(authRecords.roles)) {
-    return { bucket: "authRoles", key: utf8Bytes(decodeRole(value).name), value };
+    return { bucket: "authRoles", key: RoleRecord.decode(value).name, value };
   }
   switch (key) {
     case authRecords.enabled:

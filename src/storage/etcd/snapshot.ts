@@ -1,7 +1,7 @@
 /**
  * A store as etcd's database file, which `etcdutl snapshot restore` and a real etcd read. The store is read twice, because
  * the first pages of the file name the last ones: once to find the layout, for which the heads of long pairs are enough, and once to
- * write. Only a few pages are in memory.
+ * write. Only a few pages are in memory, and for a while the users and roles.
  */
 
 import { assert } from "../../base/assert.js";
@@ -92,12 +92,24 @@ async function* fill(
     await nextTurn();
   }
   rest.push(...missingPairs(rest, versionIfNone));
-  // All but leases are few, and etcd's order is not ours.
-  rest.sort((a, b) => compareBytes(a.key, b.key));
-  for (const { bucket, key, value } of rest) database.bucket(bucket).add(key, value);
+  yield* fillSorted(database, rest);
   const newest = yield* fillKeys(database, revisions);
   if (revision > Math.max(newest, compacted)) addEmptyRecord(database, revision);
   return database.finish();
+}
+
+/** etcd's order is not ours. Empties `pairs`, because users and roles may be many, and the keys that follow take long. */
+async function* fillSorted(database: DatabaseWriter, pairs: BucketPair[]): AsyncGenerator<void> {
+  pairs.sort((a, b) => compareBytes(b.key, a.key));
+  let bytes = 0;
+  for (let pair = pairs.pop(); pair !== undefined; pair = pairs.pop()) {
+    database.bucket(pair.bucket).add(pair.key, pair.value);
+    bytes += pair.value.length;
+    if (bytes < limits.answerStepBytes) continue;
+    bytes = 0;
+    yield;
+    await nextTurn();
+  }
 }
 
 /** Records that each file of etcd has, and that our store does not need. */

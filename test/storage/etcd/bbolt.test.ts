@@ -17,7 +17,7 @@ import { type Buckets, type Pairs, readDatabase, writeDatabase } from "./databas
 /** A long key leaves room for a few elements in a page, so that few pairs make a tree of many levels. */
 const keys = fc.uniqueArray(
   fc
-    .tuple(fc.nat(100_000), fc.constantFrom(1, 17, 1_000, 1_300))
+    .tuple(fc.nat(100_000), fc.constantFrom(1, 17, 1_000, 1_300, 2_100, 5_000))
     .map(([id, bytes]) => String(id).padEnd(bytes, "-")),
   { maxLength: 120 },
 );

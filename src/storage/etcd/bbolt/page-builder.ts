@@ -35,10 +35,14 @@ export class PageBuilder {
     return this.first;
   }
 
-  /** True if the page has room for an element with this many bytes of key and value. An empty page takes any. */
+  /**
+   * True if the page has room for an element with this many bytes of key and value. A leaf takes any first element, and a branch any two:
+   * with one child in each, the tree would have a level for each long key.
+   */
   hasRoom(bytes: number): boolean {
     const used = pageHeaderBytes + this.count * elementBytes + this.dataBytes;
-    return this.count === 0 || used + elementBytes + bytes <= pageBytes;
+    const countMin = this.kind === pageKinds.branch ? 2 : 1;
+    return this.count < countMin || used + elementBytes + bytes <= pageBytes;
   }
 
   /** The value lies in `bytes` from `start` to `end`. */
