@@ -73,7 +73,7 @@ function tryToLoad(require, name) {
   try {
     require(name);
   } catch {
-    process.stderr.write(`${name} is not installed here, so these packages lack it and are slower\n`);
+    process.stderr.write(`${name} is not installed here, so these packages lack it\n`);
   }
 }
 

@@ -57,4 +57,6 @@ export const processMemory = {
     return bytes;
   },
   residentBytes: anonymousBytes,
+  /** A member sets it (server/process/free-pages.ts). */
+  returnFreePages(): void {},
 };

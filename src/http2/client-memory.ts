@@ -1,5 +1,5 @@
 /** The one memory budget of this process. Members that share a process share it. */
-import { limits } from "../base/limits.js";
+import { limits, pressureParts } from "../base/limits.js";
 import { MemoryBudget } from "../base/memory-budget.js";
 import { processMemory } from "../base/process-memory.js";
 import { collectInSteps, collectNow } from "../base/runtime/garbage-collector.js";
@@ -11,7 +11,12 @@ export const clientMemory = new MemoryBudget({
   },
   collect(done) {
     const startedMs = performance.now();
-    const ended = (): void => done(performance.now() - startedMs);
+    const ended = (): void => {
+      const [tightPart] = pressureParts.container;
+      if (processMemory.residentBytes() >= tightPart * processMemory.containerBytes)
+        processMemory.returnFreePages();
+      done(performance.now() - startedMs);
+    };
     if (processMemory.heapBytes() > limits.collectedHeapBytesMax) return collectInSteps(ended);
     collectNow();
     ended();

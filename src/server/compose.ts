@@ -13,6 +13,7 @@ import { nextTurn } from "../base/next-turn.js";
 import { onAbort } from "../base/on-abort.js";
 import { readOrElse } from "../base/one-at-a-time.js";
 import { seededRandom } from "../base/prng.js";
+import { processMemory } from "../base/process-memory.js";
 import type { Clock } from "../core/ports/clock.js";
 import { assembleMember } from "../member/assemble.js";
 import type { Member } from "../member/contract.js";
@@ -30,9 +31,7 @@ import { clientPorts, peerServices } from "./compose-services.js";
 import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
 import { writesSaver } from "./data-dir/diverged-writes-file.js";
 import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
-
 import { LineageFile } from "./data-dir/lineage-file.js";
-
 import { compactionRest, openHeadroom, openStorage } from "./data-dir/open-storage.js";
 import { successorOf } from "./data-dir/removal.js";
 import { dropDataAside } from "./data-dir/set-aside.js";
@@ -49,6 +48,7 @@ import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
 import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
 import { loadPasswordHasher } from "./password-hasher.js";
+import { returnFreePages } from "./process/free-pages.js";
 import { safeguardsOf } from "./safeguards.js";
 import {
   applyObserver,
@@ -108,6 +108,7 @@ export async function startServer(
   comesAs?: MemberIdentity,
 ): Promise<RunningServer> {
   fitShares(containerBytes());
+  processMemory.returnFreePages = returnFreePages;
   // Loading a module blocks, and later its disk may hang.
   offerNativeCrc32c(loadNativeCrc32c);
   loadPasswordHasher();
