@@ -9,6 +9,7 @@
 import { utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
+import { MemoryUse, Tally } from "../../base/memory-budget.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import { setTimeout } from "../../base/timers.js";
@@ -16,9 +17,10 @@ import type { StoreView } from "../../core/ports/revision-store.js";
 import { SnapshotRequest, SnapshotResponse } from "../../gen/etcdserver.js";
 import { generatedCodec } from "../../http2/generated-codec.js";
 import type { ResponseSink } from "../../http2/rpc.js";
+import { cancelledStatus } from "../../http2/served-call.js";
 import type { Member } from "../../member/contract.js";
 import { openSnapshot, type Snapshot } from "../../storage/etcd/snapshot.js";
-import { turnOf } from "./long-work.js";
+import { turnOf, type Wanted } from "./long-work.js";
 import type { ServerStreamService } from "./service.js";
 
 /** A client continues within seconds, or a person sees the failure and runs the command again. */
@@ -37,6 +39,7 @@ const sendingBytes = 4 * limits.blockReadBytesMax;
 
 export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequest, Chunk> {
   const files = new OpenFiles(member);
+  let sending = 0;
   return {
     kind: "serverStream",
     path: "/etcdserverpb.Maintenance/Snapshot",
@@ -50,10 +53,15 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     handle: async ({ name, receivedBytes }, _caller, call, sink) => {
       await turnOf(call, sendingBytes);
       const known = receivedBytes === 0n ? undefined : files.known(name);
-      const file = known ?? (await files.open(name));
+      const file = known ?? (await files.open(name, call));
+      const sorted = new Tally(call.account, MemoryUse.Reads);
+      // One backup must succeed also while memory is short. The connections of the others may be closed.
+      if (++sending > 1) sorted.set(file.snapshot.sortedBytes);
       try {
         await send(file, known === undefined ? 0 : Number(receivedBytes), sink);
       } finally {
+        sending--;
+        sorted.set(0);
         await files.leave(file, { isBroken: call.cancelled });
       }
     },
@@ -72,6 +80,7 @@ interface OpenFile {
 class OpenFiles {
   private newest: OpenFile | undefined;
   private forgetting: NodeJS.Timeout | undefined;
+  private opening = Promise.resolve();
 
   constructor(private readonly member: Member) {}
 
@@ -83,7 +92,18 @@ class OpenFiles {
     return this.newest;
   }
 
-  async open(name: string): Promise<OpenFile> {
+  /** One after the other: the pass that finds the layout does not notice that its client has gone, and holds all users and roles. */
+  open(name: string, call: Wanted): Promise<OpenFile> {
+    const opened = this.opening.then(() => this.openNow(name, call));
+    this.opening = opened.then(
+      () => {},
+      () => {},
+    );
+    return opened;
+  }
+
+  private async openNow(name: string, call: Wanted): Promise<OpenFile> {
+    if (call.cancelled) throw cancelledStatus();
     const view = await this.member.upkeep.openStore();
     try {
       const file = { name, view, snapshot: await openSnapshot(view), calls: 1 };

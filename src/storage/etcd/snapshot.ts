@@ -32,6 +32,8 @@ import { type BucketPair, metaPair, pairOfState } from "./save-state.js";
 export interface Snapshot {
   /** Without the hash. */
   readonly sizeBytes: number;
+  /** Of the records that each pass holds at once, mostly users and roles. */
+  readonly sortedBytes: number;
   /** The file in chunks of limits.backupChunkBytes. Errors: DamageError. */
   pages(): AsyncIterable<Uint8Array>;
   /** The same, and then its SHA-256. */
@@ -51,7 +53,12 @@ export async function openSnapshot(view: StoreView, versionIfNone = storageVersi
   while (step.done !== true) step = await counting.next();
   const layout = step.value;
   const pages = () => pagesOf(view, layout, versionIfNone);
-  return { sizeBytes: layout.pageCount * pageBytes, pages, chunks: () => withHash(pages()) };
+  return {
+    sizeBytes: layout.pageCount * pageBytes,
+    sortedBytes: layout.sortedBytes,
+    pages,
+    chunks: () => withHash(pages()),
+  };
 }
 
 async function* pagesOf(view: StoreView, layout: Layout, versionIfNone: string): AsyncGenerator<Uint8Array> {
@@ -71,7 +78,7 @@ async function* fill(
   view: StoreView,
   revisions: AsyncIterable<RevisionSlice>,
   versionIfNone: string,
-): AsyncGenerator<void, Layout> {
+): AsyncGenerator<void, Layout & Pick<Snapshot, "sortedBytes">> {
   for (const name of etcdBuckets) database.bucket(name);
   const rest: BucketPair[] = [
     metaPair(metaKeys.index, encodeUint64(view.applied.index)),
@@ -92,10 +99,11 @@ async function* fill(
     await nextTurn();
   }
   rest.push(...missingPairs(rest, versionIfNone));
+  const sortedBytes = rest.reduce((sum, { value }) => sum + value.length, 0);
   yield* fillSorted(database, rest);
   const newest = yield* fillKeys(database, revisions);
   if (revision > Math.max(newest, compacted)) addEmptyRecord(database, revision);
-  return database.finish();
+  return { ...database.finish(), sortedBytes };
 }
 
 /** etcd's order is not ours. Empties `pairs`, because users and roles may be many, and the keys that follow take long. */
