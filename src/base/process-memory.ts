@@ -58,5 +58,5 @@ export const processMemory = {
   },
   residentBytes: anonymousBytes,
   /** A member sets it (server/process/free-pages.ts). */
-  returnFreePages(): void {},
+  returnFreePages: undefined as (() => void) | undefined,
 };

@@ -14,7 +14,7 @@ export const clientMemory = new MemoryBudget({
     const ended = (): void => {
       const [tightPart] = pressureParts.container;
       if (processMemory.residentBytes() >= tightPart * processMemory.containerBytes)
-        processMemory.returnFreePages();
+        processMemory.returnFreePages?.();
       done(performance.now() - startedMs);
     };
     if (processMemory.heapBytes() > limits.collectedHeapBytesMax) return collectInSteps(ended);

@@ -48,7 +48,7 @@ import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
 import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
 import { loadPasswordHasher } from "./password-hasher.js";
-import { returnFreePages } from "./process/free-pages.js";
+import { loadTrim } from "./process/free-pages.js";
 import { safeguardsOf } from "./safeguards.js";
 import {
   applyObserver,
@@ -108,10 +108,10 @@ export async function startServer(
   comesAs?: MemberIdentity,
 ): Promise<RunningServer> {
   fitShares(containerBytes());
-  processMemory.returnFreePages = returnFreePages;
   // Loading a module blocks, and later its disk may hang.
   offerNativeCrc32c(loadNativeCrc32c);
   loadPasswordHasher();
+  processMemory.returnFreePages ??= loadTrim();
   const opened = new OpenedParts();
   try {
     return await openAll(config, opened, { host, logger, comesAs });

@@ -1,9 +1,15 @@
 /** If this fails, a member refuses all writes after one burst of small buffers, until it is restarted. */
-import { expect, test } from "vitest";
+import { readFileSync } from "node:fs";
+import { expect, onTestFinished, test } from "vitest";
 import { Pressure } from "../../src/base/memory-gauge.js";
 import { processMemory } from "../../src/base/process-memory.js";
 import { clientMemory } from "../../src/http2/client-memory.js";
-import { loadTrim, returnFreePages } from "../../src/server/process/free-pages.js";
+import { loadTrim } from "../../src/server/process/free-pages.js";
+import { planCluster, startMember } from "../support/cluster.js";
+import { requireOurBinary } from "../support/server-binary.js";
+
+/** Other systems have another malloc. */
+const withGlibc = test.skipIf(loadTrim() === undefined);
 
 /** Returns the few buffers that outlive the burst. Each keeps malloc from shrinking its heap. */
 function burst(bytes: number): readonly Buffer[] {
@@ -11,12 +17,23 @@ function burst(bytes: number): readonly Buffer[] {
   return buffers.filter((_, at) => at % 100 === 99);
 }
 
-// Other systems have another malloc.
-test.skipIf(loadTrim() === undefined)("a container that a burst has filled is not full afterwards", () => {
-  processMemory.returnFreePages = returnFreePages;
+withGlibc("a container that a burst has filled is not full afterwards", () => {
+  processMemory.returnFreePages = loadTrim();
   const survivors = burst(320_000_000);
   processMemory.containerBytes = processMemory.residentBytes();
   clientMemory.gauge.measure();
   expect(clientMemory.gauge.pressure).toBe(Pressure.None);
   expect(survivors).toHaveLength(200);
+});
+
+// A stalled disk also fills the memory, and a load at that time would freeze the member.
+withGlibc("a member loads koffi at its start", async () => {
+  const plan = await planCluster(1);
+  const member = startMember(requireOurBinary(), plan.members[0]!, { members: plan.members, extraArgs: [] });
+  onTestFinished(async () => {
+    await member.process.kill();
+    await plan.directory.remove();
+  });
+  await member.healthy();
+  expect(readFileSync(`/proc/${member.process.pid}/maps`, "latin1").includes("koffi.node")).toBe(true);
 });

@@ -2,8 +2,8 @@
  * Returns the free pages of glibc's malloc to the system. By itself it returns only the end of its heap, so one small allocation there
  * keeps all buffers of a burst resident. V8's heap cannot use them, and the container would count as full until a restart.
  *
- * Node.js has no call for this, so it goes through the optional package `koffi`. That takes 1.5 MB and 30 ms, and is loaded only when
- * memory is short. The allocators of other systems lack `malloc_trim`.
+ * Node.js has no call for this, so it goes through the optional package `koffi`. Loading it takes 1.5 MB and up to 30 ms.
+ * The allocators of other systems lack `malloc_trim`.
  */
 import { createRequire } from "node:module";
 
@@ -11,18 +11,12 @@ interface Koffi {
   load(library: string): { func(declaration: string): (keptBytes: number) => number };
 }
 
-let trim: ((keptBytes: number) => unknown) | undefined;
-
-/** Takes about 0.2 ms for each megabyte that it returns. No effect without glibc or the package. */
-export function returnFreePages(): void {
-  trim ??= loadTrim() ?? (() => {});
-  trim(0);
-}
-
-export function loadTrim(): typeof trim {
+/** Undefined without glibc or the package. The function takes about 0.2 ms for each megabyte that it returns. */
+export function loadTrim(): (() => void) | undefined {
   try {
     const koffi = createRequire(import.meta.filename)("koffi") as Koffi;
-    return koffi.load("libc.so.6").func("int malloc_trim(size_t)");
+    const trim = koffi.load("libc.so.6").func("int malloc_trim(size_t)");
+    return () => trim(0);
   } catch {
     return undefined;
   }
