@@ -31,7 +31,7 @@ export interface RevisionLog {
   /** Fetched values stay in memory until about so many bytes of others were read. */
   readonly cacheBytesMax: number;
   /** Returns an empty fetch. */
-  fetch(): Fetch;
+  fetch(purpose: FetchPurpose): Fetch;
   /** A compaction has removed the revision from the key index. The log looks for dead revisions only where it was told of one. */
   noteDead(main: Revision, sub: number): void;
   /** A put has replaced the revision. Its answer and the watches read it in this turn, and then it need not stay in memory. */
@@ -52,6 +52,12 @@ export interface RevisionLog {
   /** The same for the tombstone of a key (latin1). It is encoded later, so that the writes after a large delete need not wait for that. */
   appendTombstone(main: Revision, sub: number, key: string): void;
 }
+
+/**
+ * "member": for work of which little runs at a time, and for which all clients wait: an entry, a flush, the sweep of the watches. It goes
+ * first. "client": any number of them may run at once, so they share a bound.
+ */
+export type FetchPurpose = "member" | "client";
 
 /**
  * Brings values into memory without blocking. Add revisions, wait, and then `read` finds them in the cache. A fetch never fails: `read`

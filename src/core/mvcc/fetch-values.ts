@@ -4,9 +4,16 @@ import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import type { KeyInterval } from "../../base/key-interval.js";
 import type { Steps } from "../../base/steps.js";
-import type { Fetch, RevisionId, RevisionLog } from "./contract.js";
+import type { Fetch, FetchPurpose, RevisionId, RevisionLog } from "./contract.js";
 import type { KeyIndex, KeyVisitor } from "./key-index.js";
 import { type Compare, CompareTarget, type PutRequest } from "./requests.js";
+
+interface FetchedKeys {
+  readonly atMain: Revision;
+  readonly subEnd?: number | undefined;
+  readonly keysMax: number;
+  readonly purpose: FetchPurpose;
+}
 
 /**
  * Fetches the values of the first keys of an interval, as far as `isWanted` asks for them. Looks at no more than `keysMax` keys. Returns
@@ -15,18 +22,14 @@ import { type Compare, CompareTarget, type PutRequest } from "./requests.js";
 export function* fetchValues(
   { index, log }: { readonly index: KeyIndex; readonly log: RevisionLog },
   interval: KeyInterval,
-  {
-    atMain,
-    subEnd,
-    keysMax,
-  }: { readonly atMain: Revision; readonly subEnd?: number | undefined; readonly keysMax: number },
+  { atMain, subEnd, keysMax, purpose }: FetchedKeys,
   isWanted: KeyVisitor = () => true,
 ): Steps<string | undefined> {
   let fetch: Fetch | undefined;
   const add: KeyVisitor = (key, revision) => {
     const { main, sub } = revision;
     if (!isWanted(key, revision) || log.isInMemory(main, sub)) return true;
-    fetch ??= log.fetch();
+    fetch ??= log.fetch(purpose);
     fetch.add(main, sub);
     return !fetch.isFull;
   };
@@ -74,8 +77,9 @@ export function missingForPut(
   return previous === undefined || log.isInMemory(previous.main, previous.sub) ? undefined : previous;
 }
 
+/** A single value goes first, whoever it is for. */
 export function fetchOne(log: RevisionLog, { main, sub }: RevisionId): Fetch {
-  const fetch = log.fetch();
+  const fetch = log.fetch("client");
   fetch.add(main, sub);
   return fetch;
 }

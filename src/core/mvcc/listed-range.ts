@@ -134,7 +134,7 @@ function* list(
     const rest: KeyInterval = { ...interval, start: from };
     const position = { atMain, subEnd, keysMax: Math.min(limits.sliceKeysMax, keysMax - keys) };
     const fetchedEnd: string | undefined = needsValues
-      ? yield* fetchValues({ index, log }, rest, position, (_key, revision) =>
+      ? yield* fetchValues({ index, log }, rest, { ...position, purpose: "client" }, (_key, revision) =>
           passesFilters(request, revision),
         )
       : undefined;

@@ -69,7 +69,7 @@ export class ReadAhead {
   }
 
   private open(from: RangePosition, fill: FillWindow): Fetch {
-    const fetch = this.log.fetch();
+    const fetch = this.log.fetch("client");
     if (this.awaited !== undefined) fetch.bypassCache();
     const end = fill(fetch, from);
     if (end.remaining > 0) fetch.bypassCache();

@@ -195,7 +195,7 @@ export class MvccStore {
       if (step.done === true) return step.value;
       // Otherwise each operation would wait for its own read.
       if (guess === undefined && waitIn(step.value) !== undefined) {
-        guess = new ValueGuess(this);
+        guess = new ValueGuess(this, "client");
         guess.txn(request, true);
         guess.fetch.whenOver(() => {});
       }

@@ -217,7 +217,7 @@ export class Transaction {
     for (const key of keys) {
       const found = isRead || watches.wantsPrevious(key) ? index.get(key, this.revision) : undefined;
       if (found === undefined || log.isInMemory(found.main, found.sub)) continue;
-      fetch ??= log.fetch();
+      fetch ??= log.fetch("member");
       fetch.add(found.main, found.sub);
       if (!fetch.isFull) continue;
       this.fetchedBytes += fetch.bytes;

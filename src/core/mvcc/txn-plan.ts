@@ -40,7 +40,7 @@ export interface TxnPlan {
 export function* planTxn(view: TransactionSource, request: TxnRequest, isLogged: boolean): Steps<TxnPlan> {
   let succeeded = true;
   for (const compare of request.compares) {
-    succeeded = !(isLogged && hasOperandInGap(compare, view.gaps)) && (yield* holds(view, compare));
+    succeeded = !(isLogged && hasOperandInGap(compare, view.gaps)) && (yield* holds(view, compare, isLogged));
     if (!succeeded) break;
   }
   const ops = succeeded ? request.success : request.failure;
@@ -79,7 +79,7 @@ export function checkPutTarget(view: TransactionSource, request: PutRequest): vo
 }
 
 /** A compare over a range holds if it holds for every key in the range. */
-function* holds(view: TransactionSource, compare: Compare): Steps<boolean> {
+function* holds(view: TransactionSource, compare: Compare, isLogged: boolean): Steps<boolean> {
   const { start, end } = intervalOf(compare);
   let compared = false;
   let result = true;
@@ -93,7 +93,7 @@ function* holds(view: TransactionSource, compare: Compare): Steps<boolean> {
       ? yield* fetchValues(
           view,
           { start: from, end },
-          { atMain: view.revision, keysMax: limits.applyStepKeys },
+          { atMain: view.revision, keysMax: limits.applyStepKeys, purpose: isLogged ? "member" : "client" },
         )
       : undefined;
     from =

@@ -4,7 +4,7 @@
  */
 import { intervalOf, isSingleKey, type KeyInterval, keyAlone } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import type { Fetch } from "./contract.js";
+import type { Fetch, FetchPurpose } from "./contract.js";
 import { missingForPut, readsPairs, type WriteSource } from "./fetch-values.js";
 import {
   type DeleteRangeRequest,
@@ -20,8 +20,11 @@ export class ValueGuess {
   /** Thousands of operations may name the same keys, which add no bytes to the fetch. */
   private keysLeft: number = limits.sliceKeysMax;
 
-  constructor(private readonly source: WriteSource) {
-    this.fetch = source.log.fetch();
+  constructor(
+    private readonly source: WriteSource,
+    purpose: FetchPurpose,
+  ) {
+    this.fetch = source.log.fetch(purpose);
   }
 
   /** True if it looks at no more keys. */

@@ -1,6 +1,6 @@
 /**
  * Bounds the reads that are in the thread pool at a time, so that the log's sync never waits behind them, and a stalled disk leaves
- * threads free. Reads for a request or an entry go before those of scans.
+ * threads free. Reads for an entry or of a single value go before those of ranges.
  */
 import { limits } from "../../base/limits.js";
 

@@ -22,7 +22,13 @@ import { memoryShares } from "../../base/memory-shares.js";
 import { waitOver } from "../../base/next-turn.js";
 import type { Wait } from "../../base/steps.js";
 import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
-import type { Fetch, RevisionId, RevisionRecord, RevisionSlice } from "../../core/mvcc/contract.js";
+import type {
+  Fetch,
+  FetchPurpose,
+  RevisionId,
+  RevisionRecord,
+  RevisionSlice,
+} from "../../core/mvcc/contract.js";
 import type {
   AppliedPosition,
   BlockTaker,
@@ -135,8 +141,8 @@ export class LevelRevisionStore implements RevisionStore {
     return this.content.blocks.cache.bytesMax;
   }
 
-  fetch(): Fetch {
-    return new ValueFetch(this.fetches);
+  fetch(purpose: FetchPurpose): Fetch {
+    return new ValueFetch(this.fetches, purpose);
   }
 
   fetchHistory(fromMain: Revision, bytes: number, fromSub = 0): Wait | undefined {
@@ -359,7 +365,7 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   private fetchAll(revisions: readonly RevisionId[]): Promise<void> {
-    const fetch = this.fetch();
+    const fetch = this.fetch("member");
     for (const { main, sub } of revisions) fetch.add(main, sub);
     return waitOver(fetch);
   }

@@ -6,14 +6,14 @@
  * one pooled buffer, and caches blocks only in free space. All scans share a bounded amount of memory. Without it, a scan reads a few
  * values at a time through the cache. One that rests for long loses its memory, and fetches again.
  *
- * Any number of requests may fetch at once, so all fetches share limits.fetchedValuesMax. Beyond it, each takes one value at a time.
+ * Any number of requests may fetch at once, so theirs share limits.fetchedValuesMax. Beyond it, each takes one value at a time.
  */
 import type { Revision } from "../../base/brand.js";
 import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
-import type { Fetch, RevisionId } from "../../core/mvcc/contract.js";
+import type { Fetch, FetchPurpose, RevisionId } from "../../core/mvcc/contract.js";
 import { cachedPair } from "./block-cache.js";
 import type { BlockFiles } from "./block-files.js";
 import type { IndexedBlock } from "./block-index.js";
@@ -86,7 +86,7 @@ export class Fetches {
       if (seen >= bytes) lastMain = Math.min(lastMain, index.at(Math.min(at + 1, index.length - 1)).main);
     }
     if (!isMissing) return undefined;
-    const fetch = new ValueFetch(this);
+    const fetch = new ValueFetch(this, "member");
     for (
       let at = first, seen = 0;
       at < index.length && seen < 2 * memoryShares.fetchBytesMax && !fetch.isFull;
@@ -146,7 +146,10 @@ export class ValueFetch implements Fetch {
   /** `borrow` has passed so many of `wanted`. */
   private borrowed = 0;
 
-  constructor(private readonly shared: Fetches) {}
+  constructor(
+    private readonly shared: Fetches,
+    private readonly purpose: FetchPurpose,
+  ) {}
 
   get isOver(): boolean {
     return this.state === "over" || this.bytes === 0;
@@ -154,7 +157,8 @@ export class ValueFetch implements Fetch {
 
   get isFull(): boolean {
     const { length } = this.wanted;
-    if (length > 0 && length + this.shared.valuesUnderWay >= limits.fetchedValuesMax) return true;
+    const isBounded = this.purpose === "client" && length > 0;
+    if (isBounded && length + this.shared.valuesUnderWay >= limits.fetchedValuesMax) return true;
     const isShort = this.isScan && !this.shared.hasRoomForScan;
     return this.bytes >= (isShort ? limits.fetchShortBytesMax : memoryShares.fetchBytesMax);
   }
@@ -261,7 +265,8 @@ export class ValueFetch implements Fetch {
     let { wanted } = this;
     for (let attempt = 0; attempt < attemptsMax && wanted.length > 0; attempt++) {
       const reads = this.readsOf(wanted);
-      await shared.files.reads.run(reads, { isUrgent: !this.isScan }, ({ indexed, extent }) => {
+      const isUrgent = this.purpose === "member" || (reads.length === 1 && !this.isScan);
+      await shared.files.reads.run(reads, { isUrgent }, ({ indexed, extent }) => {
         const cached = indexed.cached ?? (extent && cachedPair(indexed, extent.main, extent.sub));
         return cached !== undefined || this.isReleased ? undefined : shared.cache(indexed, extent);
       });

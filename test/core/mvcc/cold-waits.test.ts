@@ -69,7 +69,7 @@ test("a compare-and-swap that will fail has the value of its other branch fetche
   const bytesIfAt = (value: number): number => {
     const operand = { kind: "mod", value } as const;
     const compares = [{ key, rangeEnd, target: CompareTarget.Mod, result: CompareResult.Equal, operand }];
-    const guess = new ValueGuess(store);
+    const guess = new ValueGuess(store, "member");
     guess.txn(txn({ compares, failure: [get(keys[5]!)] }), true);
     return guess.fetch.bytes;
   };
@@ -82,7 +82,7 @@ test("a guess takes bounded memory, although thousands of compares name the same
   const [key, rangeEnd] = [latin1ToBytes(keys[0]!), latin1ToBytes(keys[5]!)];
   const operand = { kind: "value", value: key } as const;
   const compare = { key, rangeEnd, target: CompareTarget.Value, result: CompareResult.Equal, operand };
-  const guess = new ValueGuess(store);
+  const guess = new ValueGuess(store, "member");
   const added = vi.spyOn(guess.fetch, "add");
   guess.txn(txn({ compares: Array(limits.sliceKeysMax).fill(compare) }), false);
   expect(added).toHaveBeenCalledTimes(limits.sliceKeysMax);

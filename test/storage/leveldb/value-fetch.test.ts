@@ -5,7 +5,7 @@ import { limits } from "../../../src/base/limits.js";
 import { nextTurn, waitOver } from "../../../src/base/next-turn.js";
 import { reusedMemory } from "../../../src/base/reused-memory.js";
 import { pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
-import type { Fetch } from "../../../src/core/mvcc/contract.js";
+import type { Fetch, FetchPurpose } from "../../../src/core/mvcc/contract.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { bytesOf, fill, openOn } from "./fixture.js";
@@ -36,7 +36,7 @@ async function coldStore() {
 }
 
 function fetchOf(store: LevelRevisionStore, mains: readonly number[], { isScan = false } = {}): Fetch {
-  const fetch = store.fetch();
+  const fetch = store.fetch("client");
   if (isScan) fetch.bypassCache();
   for (const main of mains) fetch.add(main, 0);
   return fetch;
@@ -49,15 +49,17 @@ describe("thousands of fetches at once", () => {
   it("take one value each beyond a shared bound, so that requests do not fill the heap", async () => {
     const { store } = await coldStore();
     const waits: Promise<void>[] = [];
-    const fetchUntilFull = (): number => {
-      const fetch = store.fetch();
+    const fetchUntilFull = (purpose: FetchPurpose = "client"): number => {
+      const fetch = store.fetch(purpose);
       let count = 0;
       while (count < 100 && !fetch.isFull) fetch.add(2 + count++, 0);
       waits.push(waitOver(fetch));
       return count;
     };
     Object.assign(limits, { fetchedValuesMax: 250 });
-    expect(Array.from({ length: 5 }, fetchUntilFull)).toEqual([100, 100, 50, 1, 1]);
+    expect(Array.from({ length: 5 }, () => fetchUntilFull())).toEqual([100, 100, 50, 1, 1]);
+    // All writes wait for an entry.
+    expect(fetchUntilFull("member")).toBe(100);
     await Promise.all(waits);
     expect(fetchUntilFull()).toBeGreaterThan(50);
     await Promise.all(waits);

@@ -105,7 +105,7 @@ function missingIn(
     const key = storedKey(keyValue);
     const previous = index.wantsPrevious(key) ? revisionBefore(store, key, main) : undefined;
     if (previous === undefined || log.isInMemory(previous.main, previous.sub)) return true;
-    fetch ??= log.fetch();
+    fetch ??= log.fetch("member");
     fetch.add(previous.main, previous.sub);
     return !fetch.isFull;
   });

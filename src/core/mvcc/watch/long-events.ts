@@ -144,7 +144,7 @@ export class LongEvents {
   }
 
   private fetchPrevious(history: RevisionHistory): Wait {
-    const fetch = this.store.log.fetch();
+    const fetch = this.store.log.fetch("client");
     this.fetchedSub = this.sub!;
     this.walk(history, (_record, write) => {
       const before = this.revisionBefore(write);
