@@ -27,7 +27,7 @@ withGlibc("a container that a burst has filled is not full afterwards", () => {
 });
 
 // A stalled disk also fills the memory, and a load at that time would freeze the member.
-withGlibc("a member loads koffi at its start", async () => {
+withGlibc("a member loads ffi-rs at its start", async () => {
   const plan = await planCluster(1);
   const member = startMember(requireOurBinary(), plan.members[0]!, { members: plan.members, extraArgs: [] });
   onTestFinished(async () => {
@@ -35,5 +35,5 @@ withGlibc("a member loads koffi at its start", async () => {
     await plan.directory.remove();
   });
   await member.healthy();
-  expect(readFileSync(`/proc/${member.process.pid}/maps`, "latin1").includes("koffi.node")).toBe(true);
+  expect(readFileSync(`/proc/${member.process.pid}/maps`, "latin1").includes("ffi-rs")).toBe(true);
 });
