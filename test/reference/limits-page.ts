@@ -222,7 +222,8 @@ container, down to 256 MiB. An embedded member measures the whole program. Work 
 | critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The connections that hold most are closed, and the member logs their addresses. Of new connections, the newest ${member.lateConnectionsMax} stay open. |
 
 Work also takes turns while requests and answers on their way exceed ${percent(member.passingPart)} of the heap's limit, or ${size(member.passingBytesMax)}. Memory is full or
-critical only if a garbage collection confirms it, and if clients hold at least a 32nd of that limit.
+critical only if a garbage collection confirms it, and if clients hold at least a 32nd of that limit. After such a collection, the member
+returns the free pages of glibc to the system. That needs the optional package \`ffi-rs\`: do not install with \`--omit=optional\`.
 
 A refused call had no effect. It gets Unavailable (JSON: status 503), after which Go's clients repeat reads and open watches again. Python's pass the error on:
 
@@ -260,6 +261,7 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
 - Leases with their keys, users and roles while a member loads a snapshot, and DNS records while it reads them all again. The old ones
   stay in memory until then. A full member may exit at that point, and starts again with the new data.
 - The same records during the full resync of a standby, and in a snapshot from an etcd member. The heap needs room for the old and the new ones.
+- One copy of the users and roles while a snapshot is saved, and one of their names while an administrator lists them.
 - The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
   "ineffective mark-compacts", but only when its heap is full.
 
