@@ -41,6 +41,8 @@ const firstRequests = 60_000;
 /** The same for large values. */
 const firstBytes = 500e6;
 const bytesPerMegabyte = 1e6;
+/** The most that etcd recommends: 50 runs of the row that writes most. */
+const quotaBytes = 8 * 2 ** 30;
 
 /** Calls `finished` after each row. */
 export async function measureRows(
@@ -107,7 +109,9 @@ async function measureLoads(
   finished: (row: RowResult) => void,
 ): Promise<void> {
   const { members, keys, valueBytes, linkDelayMs } = rows[0]!;
-  await using clusters = await startClusters(bench, launches, members, rows[0]!);
+  // Nothing is compacted, and each run adds to the history.
+  const extraArgs = ["--quota-backend-bytes", String(quotaBytes)];
+  await using clusters = await startClusters(bench, launches, members, { ...rows[0]!, extraArgs });
   if (!bench.options.quick) {
     const requests = Math.min(firstRequests, Math.ceil(firstBytes / valueBytes));
     // Over a delayed link, few clients would spend the warm-up waiting.
