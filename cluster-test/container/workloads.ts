@@ -143,6 +143,24 @@ const usersWithRoles: Workload = {
   },
 };
 
+const longestBytes = 1_400_000;
+const roleNames = async (user: User): Promise<readonly string[]> =>
+  (await user.call(pb.AuthDefinition, "roleList", {})).roles;
+
+const longestNames: Workload = {
+  unit: "roles",
+  itemsPerStep: 1,
+  writers: 8,
+  leavesRoomForKeys: true,
+  write: (user, step) => user.call(pb.AuthDefinition, "roleAdd", { name: numbered(step, longestBytes) }),
+  count: async (user) => (await roleNames(user)).length,
+  deleteAll: deleteRoles,
+};
+
+async function deleteRoles(user: User): Promise<void> {
+  for (const role of await roleNames(user)) await user.call(pb.AuthDefinition, "roleDelete", { role });
+}
+
 function dnsRecords(textBytes: number, perStep: number): Workload {
   const value = utf8Bytes(JSON.stringify({ host: "10.0.0.1", text: "t".repeat(textBytes) }));
   return { ...keys(8, perStep, value, "/skydns/local/skydns/"), hasDns: true };
@@ -151,11 +169,13 @@ function dnsRecords(textBytes: number, perStep: number): Workload {
 export const workloads: Readonly<Record<string, Workload>> = {
   "tiny-keys": keys(8, putsPerTxn),
   "long-keys": keys(4_000, 32),
+  "longest-keys": keys(longestBytes, 1),
   "long-histories": longHistories,
   "large-values": { ...keys(8, 1, new Uint8Array(1_500_000).fill(1)), itemsPerMibMax: 1 },
   leases,
   "leaked-leases": leakedLeases,
   "users-with-roles": usersWithRoles,
+  "longest-names": longestNames,
   "dns-records": dnsRecords(10, putsPerTxn),
   "long-dns-records": dnsRecords(10_000, 8),
 };

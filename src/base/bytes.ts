@@ -48,6 +48,16 @@ export function bytesToLatin1(bytes: Uint8Array, start = 0, end = bytes.length):
   return latin1Slice.call(bytes, start, end);
 }
 
+/** Node.js keeps a string of a megabyte or more outside the heap. */
+const heapTextBytesMax = 1_000_000;
+
+/** As `bytesToLatin1`, for keys and records that a member keeps. They lie in the heap, whose measurement decides whether more is accepted. */
+export function keptLatin1(bytes: Uint8Array, start = 0, end = bytes.length): string {
+  const split = start + heapTextBytesMax;
+  if (end <= split) return bytesToLatin1(bytes, start, end);
+  return bytesToLatin1(bytes, start, split) + keptLatin1(bytes, split, end);
+}
+
 /** The bytes of a latin1 string (see `bytesToLatin1`). */
 export function latin1ToBytes(text: string): Uint8Array {
   return native.from(text, "latin1");

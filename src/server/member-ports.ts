@@ -118,6 +118,7 @@ function memberObserver({
         keys: () => parts.core.state.mvcc.index.live,
         addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
         recordBytes: () => recordBytes(parts.core),
+        listingBytes: () => parts.core.state.auth.listingBytes,
       });
       showMemory(registry, parts.core);
     },

@@ -4,12 +4,17 @@ import { runInContainer } from "../../cluster-test/container/scenario.js";
 import { workloads } from "../../cluster-test/container/workloads.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
-test.for(["long-keys", "large-values"])(
+test.for([
+  ["long-keys", 100],
+  ["large-values", 100],
+  ["longest-keys", 56],
+  ["longest-names", 10],
+] as const)(
   "a member in 256 MiB that is filled with %s restarts, deletes them and compacts",
-  async (name, { skip }) => {
+  async ([name, itemsMin], { skip }) => {
     const run = await runInContainer(requireOurBinary(), workloads[name]!, 256);
     if ("missing" in run) return skip(run.missing);
     expect(run.failure).toBeUndefined();
-    expect(run.items).toBeGreaterThan(100);
+    expect(run.items).toBeGreaterThan(itemsMin);
   },
 );

@@ -14,7 +14,7 @@ function warningsWith(kept: number): string {
     import { DataAdmission } from ${admissionModule};
     const admission = new DataAdmission("member", { info() {}, warn: (_, text) => console.log(text) });
     let turn = 0;
-    admission.watch({ keys: () => 0, addedKeyBytes: () => turn * 2 ** 20, recordBytes: () => 0 });
+    admission.watch({ keys: () => 0, addedKeyBytes: () => turn * 2 ** 20, recordBytes: () => 0, listingBytes: () => 0 });
     const bytes = Buffer.alloc(2 ** 20, "x");
     const texts = [];
     for (; turn < 500 && admission.shortage("keys") === undefined; turn++) {

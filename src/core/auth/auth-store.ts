@@ -98,6 +98,11 @@ export class AuthStore {
     return this.users.memoryBytes + this.roles.memoryBytes;
   }
 
+  /** An estimate of the memory for the longer list: that of the users, or that of the roles. */
+  get listingBytes(): number {
+    return Math.max(this.users.listingBytes, this.roles.listingBytes);
+  }
+
   user(name: string): User | undefined {
     return this.users.get(name);
   }

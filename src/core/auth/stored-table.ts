@@ -30,6 +30,8 @@ export class StoredTable<Item extends { readonly name: string }> {
   private sorted: readonly string[] | undefined;
   /** Of all items, for the metrics, and to know when to measure the heap again. */
   memoryBytes = 0;
+  /** Of all names. */
+  private nameCharacters = 0;
 
   constructor(
     private readonly prefix: string,
@@ -48,6 +50,11 @@ export class StoredTable<Item extends { readonly name: string }> {
   names(): readonly string[] {
     this.sorted ??= sortedNames([...this.rows.keys()]);
     return this.sorted;
+  }
+
+  /** About what the answer to a listing takes for a moment: the names are copied to sort them, to encode each, and to join them. */
+  get listingBytes(): number {
+    return 3 * this.nameCharacters;
   }
 
   memoryBytesOf(name: string): number {
@@ -75,6 +82,7 @@ export class StoredTable<Item extends { readonly name: string }> {
     this.rows.delete(name);
     this.sorted = undefined;
     this.memoryBytes -= row.memoryBytes;
+    this.nameCharacters -= name.length;
     assert(this.rows.size > 0 || this.memoryBytes === 0, "the memory of a table is that of its rows");
     this.records.setState(row.recordKey, undefined);
   }
@@ -82,7 +90,10 @@ export class StoredTable<Item extends { readonly name: string }> {
   private keep(item: Item, recordKey: string, encoded: Uint8Array): void {
     const memoryBytes = authMemoryBytes(1 + this.codec.listed(item), encoded.length);
     this.memoryBytes += memoryBytes - (this.rows.get(item.name)?.memoryBytes ?? 0);
-    if (!this.rows.has(item.name)) this.sorted = undefined;
+    if (!this.rows.has(item.name)) {
+      this.sorted = undefined;
+      this.nameCharacters += item.name.length;
+    }
     this.rows.set(item.name, { item, recordKey, memoryBytes });
   }
 }

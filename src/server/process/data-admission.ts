@@ -64,6 +64,8 @@ export interface DataSizes {
   readonly addedKeyBytes: () => number;
   /** About the memory of leases, users and roles. */
   readonly recordBytes: () => number;
+  /** About the memory that a list of the users or roles takes. Nobody can delete them without it. */
+  readonly listingBytes: () => number;
 }
 
 export class DataAdmission {
@@ -77,7 +79,12 @@ export class DataAdmission {
   private readonly limitBytes = processMemory.heapLimitBytes;
   private looksToCollection = 0;
   private isCollecting = false;
-  private data: DataSizes = { keys: () => 0, addedKeyBytes: () => 0, recordBytes: () => 0 };
+  private data: DataSizes = {
+    keys: () => 0,
+    addedKeyBytes: () => 0,
+    recordBytes: () => 0,
+    listingBytes: () => 0,
+  };
   /** With so much `growth`, the heap is looked at before its next second. */
   private keysAtNextLook = Number.POSITIVE_INFINITY;
 
@@ -171,7 +178,9 @@ export class DataAdmission {
     const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
     // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
-    return Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys + copiedBytes;
+    // A few long names on their way must not pass the limits of all kinds at once.
+    const listingBytes = (1 - lateness / 2) * this.data.listingBytes();
+    return Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys + listingBytes + copiedBytes;
   }
 
   private decide(aliveBytes: number): void {

@@ -16,7 +16,7 @@
 
 import { assert } from "../../base/assert.js";
 import type { Index, Revision } from "../../base/brand.js";
-import { bytesToLatin1 } from "../../base/bytes.js";
+import { keptLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { waitOver } from "../../base/next-turn.js";
@@ -191,7 +191,7 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   setState(key: string, value: Uint8Array | undefined): void {
-    const kept = value === undefined ? undefined : bytesToLatin1(value);
+    const kept = value === undefined ? undefined : keptLatin1(value);
     this.content.state.set(key, kept);
     this.pending.setState(key, kept);
   }

@@ -2,7 +2,7 @@
  * All state records, kept in memory. They are few (members, users, leases, data about the store), and their readers
  * need them synchronously and in order, which LevelDB can not do.
  */
-import { allocatePooledBytes, bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
+import { allocatePooledBytes, bytesToLatin1, keptLatin1, latin1ToBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { damagedStore } from "./damage.js";
 import { encodeStateKey } from "./keys.js";
@@ -83,7 +83,7 @@ export class StateTable {
 
   /** Adds a record that was read from LevelDB at start. */
   load(key: string, bytes: Uint8Array, checksum: number): void {
-    const value = bytesToLatin1(bytes);
+    const value = keptLatin1(bytes);
     this.bytes += recordBytes(key, value) - recordBytes(key, this.records.get(key)?.value);
     this.records.set(key, { value, durableChecksum: checksum | 0 });
   }

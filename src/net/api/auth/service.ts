@@ -44,6 +44,8 @@ interface LoggedMethod<Field extends RequestField, Request, Response>
   readonly field: Field;
   /** True if a request adds to the memory that users and roles take. */
   readonly adds?: (request: Request) => boolean;
+  /** True if the answer has the names of all users, or of all roles. */
+  readonly lists?: true;
   /** Encodes the request for the log; undefined: as its client did. */
   readonly entry?: GeneratedMessage<Request>;
   /** Makes the request that goes into the log; undefined: it goes as it came. */
@@ -77,6 +79,8 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
           if (body.length >= limits.turnBytesMin) await turnOf(call, 3 * body.length);
           refuseWithoutMemory(member, call, body.length);
         }
+        const { listingBytes } = member.access.auth;
+        if (method.lists && listingBytes >= limits.turnBytesMin) await turnOf(call, listingBytes);
         const result = await member.requests.propose(method.field, body, caller);
         if (method.says !== undefined)
           logger.info(logCaller, method.says, { ...method.fields?.(request), by: nameOf(caller) });
@@ -173,6 +177,7 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
     logged("userList", {
       json: ["auth/user/list"],
       field: RequestField.AuthUserList,
+      lists: true,
       answer: (result, header) => ({ header, users: [...result.names] }),
     }),
     logged("userDelete", {
@@ -219,6 +224,7 @@ function roleMethods(logged: Logged, { member }: AuthDeps): readonly ServiceMeth
     logged("roleList", {
       json: ["auth/role/list"],
       field: RequestField.AuthRoleList,
+      lists: true,
       answer: (result, header) => ({ header, roles: [...result.names] }),
     }),
     logged("roleDelete", {
