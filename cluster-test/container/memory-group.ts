@@ -1,12 +1,15 @@
 /** A control group with a limit on memory, as a container has. The kernel kills a process that exceeds it. */
 import { randomUUID } from "node:crypto";
 import { existsSync, rmdirSync } from "node:fs";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readFile, statfs, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { TestProcess } from "../../test/support/child-process.js";
 import { type Missing, repositoryRoot } from "../../test/support/server-binary.js";
 
 const root = "/sys/fs/cgroup";
+/** TMPFS_MAGIC in statfs(2). */
+const tmpfsType = 0x01021994;
 
 /** The names of one version of the kernel's interface. */
 interface Version {
@@ -38,6 +41,8 @@ export class MemoryGroup {
   ) {}
 
   static async create(limitMib: number): Promise<MemoryGroup | Missing> {
+    if ((await statfs(tmpdir())).type === tmpfsType)
+      return { missing: "temporary files are in memory, and would count for the container: set TMPDIR" };
     let group: MemoryGroup | undefined;
     try {
       const { parent, version } = await findParent();

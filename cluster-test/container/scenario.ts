@@ -4,8 +4,6 @@
  */
 
 import { NOTFOUND, Resolver } from "node:dns/promises";
-import { statfs } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { GrpcCode } from "../../src/client/index.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { RpcStatus } from "../../src/http2/rpc.js";
@@ -32,8 +30,6 @@ export interface ContainerRun {
 }
 
 const sampleMs = 50;
-/** TMPFS_MAGIC in statfs(2). */
-const tmpfsType = 0x01021994;
 /** Other programs are asked for so much more than ours accepted. The point of refusal depends on when garbage is collected. */
 const comparedFactor = 1.03;
 
@@ -87,8 +83,6 @@ export async function runInContainer(
   limitMib: number,
   itemsMax = Number.POSITIVE_INFINITY,
 ): Promise<ContainerRun | Missing> {
-  if ((await statfs(tmpdir())).type === tmpfsType)
-    return { missing: "temporary files are in memory, and would count for the container: set TMPDIR" };
   const group = await MemoryGroup.create(limitMib);
   if ("missing" in group) return group;
   const plan = await planCluster(1);

@@ -1,7 +1,7 @@
 /**
- * Greedy clients send requests at their limits to members with the heap of a 256 MB container: every method of the schema, in bursts,
- * often without reading the answers, and then JSON, WebSockets, the metrics and DNS (floods.ts). The members must survive, serve a modest client meanwhile, free the memory afterwards, and start
- * again.
+ * Greedy clients send requests at their limits to members in containers of 256 MiB: every method of the schema, in bursts, often
+ * without reading the answers, and then JSON, WebSockets, the metrics and DNS (floods.ts). The members must survive, serve a modest
+ * client meanwhile, free the memory afterwards, and start again.
  *
  * Authentication is on. An administrator may stop a cluster on purpose, so the greedy clients are administrators only for the calls
  * that fill memory.
@@ -20,6 +20,7 @@ import { memberArgs, planCluster, RunningMember } from "../../test/support/clust
 import { freePorts } from "../../test/support/ports.js";
 import { schema } from "../../test/support/schema.js";
 import type { ServerBinary } from "../../test/support/server-binary.js";
+import { MemoryGroup } from "../container/memory-group.js";
 import { pick } from "../effects/draw.js";
 import type { Scenario } from "../scenario.js";
 import { type Burst, Crowd } from "./crowd.js";
@@ -27,10 +28,18 @@ import { greedyKeys, largeKey, RequestShape, smallKey } from "./draw.js";
 import { dnsPrefix, floods } from "./floods.js";
 import { addUsers, beModest, isLoggedOut, User } from "./users.js";
 
+export type Container = Pick<MemoryGroup, "start">;
+
+/** Needs no rights. The member assumes a container that fits the heap, but nothing kills it beyond that. */
+export function smallHeap(heapMib: number): Container {
+  const env = { NODE_OPTIONS: `--max-old-space-size=${heapMib}` };
+  return { start: (command, args) => new TestProcess(command, args, { env }) };
+}
+
 export interface GreedyOptions {
   readonly seed: number;
-  readonly members: number;
-  readonly heapMib: number;
+  /** One for each member. */
+  readonly containers: readonly Container[];
   readonly smallKeys: number;
   readonly largeKeys: number;
   /** Bursts for each method. Those that work with keys get `keyBursts`. */
@@ -66,32 +75,42 @@ const probeMs = 200;
 export const greedy: Scenario = {
   name: "greedy",
   about:
-    "clients send every method at its limits to members with a small heap: they survive and serve a modest client",
-  run: ({ binary, log, rounds = 3, members = 3, seed = 1 + Math.floor(Math.random() * 1e6) }) => {
+    "clients send every method at its limits to members in a cgroup of 256 MiB: they survive and serve a modest client",
+  run: async ({ binary, log, rounds = 3, members = 3, seed = 1 + Math.floor(Math.random() * 1e6) }) => {
     log(`seed ${seed}`);
-    const data = { heapMib: 153, smallKeys: 40_000, largeKeys: 64 };
+    const data = { smallKeys: 40_000, largeKeys: 64 };
     const sizes = { bursts: rounds, keyBursts: 10 * rounds, burstBytes: 96 * 2 ** 20, burstMs: 1_000 };
-    return runGreedy(binary, { ...data, ...sizes, callsMax: keyCallsMax, seed, members, log });
+    const groups = await Promise.all(Array.from({ length: members }, () => MemoryGroup.create(256)));
+    const containers = groups.map((group) => {
+      if (!("missing" in group)) return group;
+      log(`only the heap is limited: ${group.missing}`);
+      return smallHeap(153);
+    });
+    try {
+      return await runGreedy(binary, { ...data, ...sizes, callsMax: keyCallsMax, seed, containers, log });
+    } finally {
+      for (const group of groups) if (!("missing" in group)) group.remove();
+    }
   },
 };
 
 export async function runGreedy(binary: ServerBinary, options: GreedyOptions): Promise<GreedyReport> {
-  const plan = await planCluster(options.members);
-  const env = { NODE_OPTIONS: `--max-old-space-size=${options.heapMib}` };
+  const { containers } = options;
+  const plan = await planCluster(containers.length);
   const flags = ["--bcrypt-cost=4", "--auth-token-ttl=86400"];
   // A single member needs no election, and its requests may take twice this time: enough on a starved machine.
-  if (options.members === 1) flags.push("--election-timeout=50000");
-  const dnsPorts = await freePorts(options.members);
+  if (containers.length === 1) flags.push("--election-timeout=50000");
+  const dnsPorts = await freePorts(containers.length);
   const start = () =>
     plan.members.map(
       (own, at) =>
         new RunningMember(
           own,
-          new TestProcess(
-            binary.path,
-            [...memberArgs(binary, own, plan.members), ...flags, `--dns-listen=127.0.0.1:${dnsPorts[at]}`],
-            { env },
-          ),
+          containers[at]!.start(binary.path, [
+            ...memberArgs(binary, own, plan.members),
+            ...flags,
+            `--dns-listen=127.0.0.1:${dnsPorts[at]}`,
+          ]),
         ),
     );
   const kill = () => Promise.all(members.map(({ process }) => process.kill()));
