@@ -168,7 +168,7 @@ export class ValueFetch implements Fetch {
     const indexed = isPending(main, sub) ? undefined : blocks.index.holderOf(main, sub);
     if (indexed === undefined || cachedValue(indexed, main, sub) !== undefined) return;
     this.wanted.push({ main, sub, needsBlock: false, value: undefined });
-    const extent = this.isScan && this.fitsInCache ? undefined : pairToRead(indexed, main, sub);
+    const extent = this.readsBlocks ? undefined : pairToRead(indexed, main, sub);
     if (extent === undefined) this.count(indexed);
     else this.bytes += extent.sizeBytes;
   }
@@ -234,6 +234,11 @@ export class ValueFetch implements Fetch {
     return index.sizeBytes <= cache.bytesMax;
   }
 
+  /** Many values of a store that fits into the cache: the others of each block will be wanted too, and cost next to nothing. */
+  private get readsBlocks(): boolean {
+    return (this.isScan || (this.purpose === "client" && this.wanted.length > 1)) && this.fitsInCache;
+  }
+
   private count(indexed: IndexedBlock): void {
     this.counted ??= new Set();
     if (!this.counted.has(indexed)) this.bytes += indexed.sizeBytes;
@@ -284,7 +289,7 @@ export class ValueFetch implements Fetch {
       if (extent !== undefined && 2 * extent.sizeBytes < indexed!.sizeBytes)
         return [{ indexed: indexed!, extent, served: wanted }];
     }
-    const { pairs, whole } = this.plan(wanted, this.isScan && this.fitsInCache ? 0 : 1 / 2);
+    const { pairs, whole } = this.plan(wanted, this.readsBlocks ? 0 : 1 / 2);
     return [
       ...pairs.map(({ indexed, extent, wanted: one }) => ({ indexed, extent, served: [one] })),
       ...[...whole].map(([indexed, served]) => ({ indexed, extent: undefined, served })),
