@@ -174,7 +174,9 @@ async function overload(
         await repeated(isOverload, () => refill(root, options));
       }
       const { token } = needsAdministrator.test(method.name) ? root : greedyUser;
-      const burst = await legalBurst(member, () => drawBurst(random, method, token, options));
+      // How much a burst draws depends on the member's answers. That must not change the later ones.
+      const own = seededRandom(random.below(2 ** 31));
+      const burst = await legalBurst(member, () => drawBurst(own, method, token, options));
       const crowd = new Crowd(member.url(""), burst);
       // The burst before this one still holds its memory.
       if (crowds.push(crowd) > 2) crowds.shift()!.close();
