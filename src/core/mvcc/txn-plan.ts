@@ -88,13 +88,12 @@ function* holds(view: TransactionSource, compare: Compare, isLogged: boolean): S
     result = matches(compare.result, compareField(view.log, compare, revision));
     return result;
   };
+  const purpose = isLogged ? "member" : "client";
+  // The first key may decide, so the fetches begin small.
+  let keysMax = readsPairs(compare) ? 1 : limits.applyStepKeys;
   for (let from: string | undefined = start; from !== undefined && result; ) {
     const fetchedEnd: string | undefined = readsPairs(compare)
-      ? yield* fetchValues(
-          view,
-          { start: from, end },
-          { atMain: view.revision, keysMax: limits.applyStepKeys, purpose: isLogged ? "member" : "client" },
-        )
+      ? yield* fetchValues(view, { start: from, end }, { atMain: view.revision, keysMax, purpose })
       : undefined;
     from =
       view.index.visit(
@@ -103,7 +102,8 @@ function* holds(view: TransactionSource, compare: Compare, isLogged: boolean): S
         limits.applyStepKeys,
         visitor,
       ) ?? fetchedEnd;
-    if (from !== undefined && result) yield;
+    if (keysMax < limits.applyStepKeys) keysMax = Math.min(8 * keysMax, limits.applyStepKeys);
+    else if (from !== undefined && result) yield;
   }
   if (compared) return result;
   // A missing key has zeros in all number fields. It has no value, not even an empty one.

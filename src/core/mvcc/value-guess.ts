@@ -50,7 +50,7 @@ export class ValueGuess {
 
   /** `isAwaited` false: its responses are not read. */
   txn({ compares, success, failure }: TxnRequest, isAwaited: boolean): void {
-    for (const compare of compares) if (readsPairs(compare)) this.keys(intervalOf(compare), true);
+    for (const compare of compares) if (readsPairs(compare)) this.keys(intervalOf(compare), true, 1);
     const fails = compares.some((compare) => failsByIndex(this.source, compare));
     for (const op of fails ? failure : success) {
       if (op.kind === "put") this.put(isAwaited ? op.request : withoutPrevKv(op.request));
@@ -63,10 +63,10 @@ export class ValueGuess {
   }
 
   /** `isRead` false: only for watches. */
-  private keys(interval: KeyInterval, isRead: boolean): void {
+  private keys(interval: KeyInterval, isRead: boolean, keysMax: number = limits.txnKeysAtOnceMax): void {
     const { fetch, source } = this;
     if (this.isFull || !(isRead || source.watches.wantAny)) return;
-    source.index.visit(interval, Number.POSITIVE_INFINITY, limits.txnKeysAtOnceMax, (key, { main, sub }) => {
+    source.index.visit(interval, Number.POSITIVE_INFINITY, keysMax, (key, { main, sub }) => {
       if (isRead || source.watches.wantsPrevious(key)) fetch.add(main, sub);
       this.keysLeft--;
       return !this.isFull;

@@ -236,7 +236,7 @@ export class ValueFetch implements Fetch {
 
   /** Many values of a store that fits into the cache: the others of each block will be wanted too, and cost next to nothing. */
   private get readsBlocks(): boolean {
-    return (this.isScan || (this.purpose === "client" && this.wanted.length > 1)) && this.fitsInCache;
+    return (this.isScan || this.wanted.length > 1) && this.fitsInCache;
   }
 
   private count(indexed: IndexedBlock): void {
