@@ -140,18 +140,18 @@ export class Router {
     const bytes = method.borrowsRequest ? copyBytes(borrowed) : borrowed;
     const request = decoded(method, bytes);
     const router = this.routerOf(entry, call, bytes, request);
+    const mayRepeat = isRepeatable(row, request);
+    // No closure holds `request`: decoded, a transaction can take ten times its bytes, and it may wait for long.
+    const serve = (): unknown => method.handle(decoded(method, bytes), call);
     const run = (): Promise<unknown> =>
       router.run<unknown>({
-        serve: () => router.interruptible(method.handle(request, call)),
+        serve: () => router.interruptible(serve()),
         forward: async (plan) => new Relayed(await onlyResponse((sink) => router.send(plan, sink))),
-        isRepeatable: isRepeatable(row, request),
+        isRepeatable: mayRepeat,
       });
     if (isLongLived(row)) allowQueueing(router);
     if (isLongLived(row) || router.plan() !== undefined) return run();
-    return orElse(
-      () => method.handle(request, call),
-      (error) => (router.isLateRefusal(error) ? run() : Promise.reject(error)),
-    );
+    return orElse(serve, (error) => (router.isLateRefusal(error) ? run() : Promise.reject(error)));
   }
 
   private serverStream(
