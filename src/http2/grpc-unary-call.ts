@@ -60,7 +60,7 @@ export class SingleRequestCall<Request, Response>
     else if (stream.bufferedBytes <= http2Limits.narrowWindowBytes || !account.isFlooded) return;
     else if (account.isRefused && !this.method.essential) this.refuseForMemory();
     // Waiting answers need the client's window updates.
-    else if (sender.waitingBytes === 0) receiving.stall(this.awaitedTurn!);
+    else if (sender.waitingBytes === 0) receiving.stall(stream, this.awaitedTurn!);
   }
 
   /** True while the request waits for its turn. It asks for one only once. */

@@ -84,7 +84,9 @@ export class Receiver {
   }
 
   /** Stops reading until `turn` resolves, or another request is let in: the peer has sent much before its windows were narrow. */
-  stall(turn: Promise<void>): void {
+  stall(stream: Stream, turn: Promise<void>): void {
+    // It was let in before the congestion began.
+    if (this.admitted === stream) this.admitted = undefined;
     if (this.admitted?.remoteClosed === false) return;
     const { reads } = this.connection;
     reads.stall(true);
