@@ -71,6 +71,8 @@ const keyCallsMax = 3_000;
 const attemptsMax = 10;
 /** Invalid requests are refused sooner. */
 const probeMs = 200;
+/** The greedy clients give up when the modest one has waited so long: by then a member that lags has begun to forward their calls. */
+const backlogMsMax = 30_000;
 
 export const greedy: Scenario = {
   name: "greedy",
@@ -185,7 +187,10 @@ async function overload(
       const statuses = Object.fromEntries(crowd.statuses);
       options.log(`${method.name} ${JSON.stringify({ connections, calls, requests, reads, statuses })}`);
       const startedMs = performance.now();
-      await serveModest(modest, greedyUser);
+      await serveModest(modest, greedyUser, () => {
+        // A hundred transactions that take half a minute each would keep the log busy for an hour.
+        if (performance.now() - startedMs > backlogMsMax) for (const each of crowds.splice(0)) each.close();
+      });
       modestMsMax = Math.max(modestMsMax, Math.round(performance.now() - startedMs));
       served += crowd.statuses.get("0") ?? 0;
     }
@@ -271,10 +276,13 @@ function drawBurst(
 }
 
 /** If the modest client had to log in again, so must the greedy one: its calls would all be refused at once. */
-async function serveModest(modest: User, greedyUser: User): Promise<void> {
+async function serveModest(modest: User, greedyUser: User, beforeAttempt = (): void => {}): Promise<void> {
   const { token } = modest;
   const isPassing = (error: unknown): boolean => isTimeout(error) || isBacklog(error) || isLoggedOut(error);
-  await repeated(isPassing, () => beModest(modest));
+  await repeated(isPassing, () => {
+    beforeAttempt();
+    return beModest(modest);
+  });
   if (modest.token !== token) await repeated(isOverload, () => greedyUser.logIn());
 }
 

@@ -161,3 +161,22 @@ test("during congestion, windows narrow: a stream that is read continues, and a 
   receiving.sweep(performance.now() + http2Limits.narrowMsMin + 1);
   expect(windowOf(small)).toBe(streamWindowBytes);
 });
+
+test("a connection is stalled for a request that must wait, unless another request is let in and incomplete", () => {
+  const [first, second] = [1, 3].map((id) => new Stream(id, 0, http2Limits.streamWindowBytes));
+  let isStalled = false;
+  const receiving = new Receiver({
+    windows: new FlowWindows(0, http2Limits.connectionWindowBytes),
+    streams: new Map(),
+    account: new FakeMemory(16 * 2 ** 20).call().account,
+    reads: { stall: (stalls) => (isStalled = stalls) },
+    writeWindowUpdate: () => {},
+    writeSettings: () => {},
+  });
+  const turn = new Promise<void>(() => {});
+  receiving.admit(first!);
+  receiving.stall(second!, turn);
+  expect(isStalled).toBe(false);
+  receiving.stall(first!, turn);
+  expect(isStalled).toBe(true);
+});
