@@ -88,6 +88,16 @@ test("a guess takes bounded memory, although thousands of compares name the same
   expect(added).toHaveBeenCalledTimes(limits.sliceKeysMax);
 });
 
+test("a compare over a range that fails at its first key fetches only that value", async () => {
+  const { store } = await coldStore();
+  const [key, rangeEnd] = [latin1ToBytes("key"), latin1ToBytes("kez")];
+  const operand = { kind: "value", value: key } as const;
+  const compares = [{ key, rangeEnd, target: CompareTarget.Value, result: CompareResult.Equal, operand }];
+  await waitOver(waitIn(store.txnInSteps(txn({ compares })).next().value as never)!);
+  await new Promise(setImmediate);
+  expect(keys.filter((each) => !("isOver" in store.rangeOrWait(range(each))))).toEqual([keys[0]]);
+});
+
 test("a flush waits for the values that its deferred puts keep", async () => {
   const { store, log } = await coldStore();
   changeLimits({ pendingRevisionBytesMax: 0 });
