@@ -42,12 +42,21 @@ export interface PhaseRow extends RowBase {
 const phases = {
   steady: "steady load",
   list: "list in pages of 10,000",
+  unpaged: "three unpaged lists at once",
   compact: "compaction",
   save: "snapshot save",
 } as const;
 
+/** A gRPC message has at most 2 GiB. */
+const unpagedPodsMax = 200_000;
+
+function phasesOf(pods: number): readonly PhaseRow["phase"][] {
+  const all = Object.keys(phases) as PhaseRow["phase"][];
+  return all.filter((phase) => phase !== "unpaged" || pods <= unpagedPodsMax);
+}
+
 export const phaseRows: readonly PhaseRow[] = [30_000, 150_000, 1_500_000].flatMap((pods) =>
-  (Object.keys(phases) as (keyof typeof phases)[]).map((phase) => ({
+  phasesOf(pods).map((phase) => ({
     ...({ kind: "phase", pods, phase } as const),
     id: `pods-${pods / 1_000}k-${phase}`,
     title: `${phases[phase]}, ${pods.toLocaleString("en")} pods of 10 KB`,

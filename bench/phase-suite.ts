@@ -1,7 +1,7 @@
 /** Measures the phases of a large Kubernetes store. The percentiles are those of the writes during a phase. */
 import { setTimeout as delay } from "node:timers/promises";
 import { connect } from "../src/client/index.js";
-import { runLoad, startHolding } from "./generator.js";
+import { type Load, runLoad, startHolding } from "./generator.js";
 import type { PhaseRow } from "./large-rows.js";
 import {
   addFigures,
@@ -82,6 +82,11 @@ function steadyMsOf({ options }: Bench): number {
   return options.quick ? steadyMs.quick : steadyMs.full;
 }
 
+async function listMs({ generator, options }: Bench, { endpoints }: BenchCluster, pages: Partial<Load>) {
+  const walk = { client: "grpc-go", workload: "walk", valueBytes, durationMs: phaseMsMax } as const;
+  return (await runLoad(generator, endpoints, loadOf(options, { ...walk, ...pages }))).seconds * 1_000;
+}
+
 /** Each returns its milliseconds, unless they are fixed. */
 const phases: Readonly<
   Record<
@@ -90,11 +95,15 @@ const phases: Readonly<
   >
 > = {
   steady: (bench) => delay(steadyMsOf(bench), undefined),
-  async list({ generator, options }, { endpoints }, { pods }) {
-    const pages = { keys: pods, valueBytes, limit: pageKeys, requests: pods / pageKeys };
-    const load = loadOf(options, { client: "grpc-go", workload: "walk", ...pages, durationMs: phaseMsMax });
-    return (await runLoad(generator, endpoints, load)).seconds * 1_000;
-  },
+  list: (bench, cluster, { pods }) =>
+    listMs(bench, cluster, { keys: pods, limit: pageKeys, requests: pods / pageKeys }),
+  unpaged: (bench, cluster, { pods }) =>
+    listMs(bench, cluster, {
+      keys: pods,
+      clients: apiServers,
+      connections: apiServers,
+      requests: apiServers,
+    }),
   async compact(_bench, { endpoints }) {
     await using client = connect({ endpoints, timeouts: { callMs: phaseMsMax } });
     const { header } = await client.kv.get("absent");
