@@ -48,10 +48,10 @@ export function bytesToLatin1(bytes: Uint8Array, start = 0, end = bytes.length):
   return latin1Slice.call(bytes, start, end);
 }
 
-/** Node.js keeps a string of a megabyte or more outside the heap. */
-const heapTextBytesMax = 1_000_000;
+/** Node.js keeps a longer result of `bytesToLatin1` outside the heap. */
+export const heapTextBytesMax = 1_031_912;
 
-/** As `bytesToLatin1`, for keys and records that a member keeps. They lie in the heap, whose measurement decides whether more is accepted. */
+/** As `bytesToLatin1`, for records that a member keeps. They lie in the heap, whose measurement decides whether more is accepted. */
 export function keptLatin1(bytes: Uint8Array, start = 0, end = bytes.length): string {
   const split = start + heapTextBytesMax;
   if (end <= split) return bytesToLatin1(bytes, start, end);

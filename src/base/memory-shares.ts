@@ -12,8 +12,13 @@ const undividedBytes = 96 * mib;
 /** With less to divide, the shares would be smaller than one batch. */
 const dividedBytesMin = 64 * mib;
 
+/** What the process itself leaves. */
+export function dividedBytesOf(containerBytes: number): number {
+  return Math.max(containerBytes - undividedBytes, dividedBytesMin);
+}
+
 export function divideMemory(containerBytes: number) {
-  const dividedBytes = Math.max(containerBytes - undividedBytes, dividedBytesMin);
+  const dividedBytes = dividedBytesOf(containerBytes);
   const share = (part: number, mibMax: number): number =>
     Math.floor(Math.min(part * dividedBytes, mibMax * mib));
   return {

@@ -117,6 +117,7 @@ function memberObserver({
       host.heap?.watch({
         keys: () => parts.core.state.mvcc.index.live,
         addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
+        externalKeyBytes: () => parts.core.state.mvcc.index.externalBytes,
         recordBytes: () => recordBytes(parts.core),
         listingBytes: () => parts.core.state.auth.listingBytes,
       });

@@ -14,7 +14,9 @@ function warningsWith(kept: number): string {
     import { DataAdmission } from ${admissionModule};
     const admission = new DataAdmission("member", { info() {}, warn: (_, text) => console.log(text) });
     let turn = 0;
-    admission.watch({ keys: () => 0, addedKeyBytes: () => turn * 2 ** 20, recordBytes: () => 0, listingBytes: () => 0 });
+    const none = () => 0;
+    const addedKeyBytes = () => turn * 2 ** 20;
+    admission.watch({ keys: none, addedKeyBytes, externalKeyBytes: none, recordBytes: none, listingBytes: none });
     const bytes = Buffer.alloc(2 ** 20, "x");
     const texts = [];
     for (; turn < 500 && admission.shortage("keys") === undefined; turn++) {

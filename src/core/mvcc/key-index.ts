@@ -28,6 +28,11 @@ export class KeyIndex {
     return this.tree.live;
   }
 
+  /** Bytes of the keys that lie outside the heap. */
+  get externalBytes(): number {
+    return this.tree.externalBytes;
+  }
+
   /** True if all keys are deleted, and some still take memory. */
   get hasOnlyTombstones(): boolean {
     return this.live === 0 && this.tree.leaf.size > 0;

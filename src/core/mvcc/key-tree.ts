@@ -11,16 +11,23 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { heapTextBytesMax } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { KeyBranch, type Node } from "./key-branch.js";
 import { type Dropped, KeyLeaf, leafKeysMax } from "./key-leaf.js";
 
 const childrenMax = 64;
 
+function externalBytesOf({ length }: string): number {
+  return length > heapTextBytesMax ? length : 0;
+}
+
 export class KeyTree {
   /** The result of the last `seek`: a leaf, and in it the first slot with a key ≥ the sought one. */
   leaf = new KeyLeaf();
   slot = 0;
+  /** Of the keys, alive or deleted, that are too long for the heap. */
+  externalBytes = 0;
   private root: Node = this.leaf;
   /** Number of branch levels above the leaves. */
   private height = 0;
@@ -79,6 +86,7 @@ export class KeyTree {
       this.seek(key);
     }
     this.leaf.insert(this.slot, key);
+    this.externalBytes += externalBytesOf(key);
   }
 
   /** Counts a key that was created (+1) or deleted (−1) at `main`, in all nodes on the path of the last `seek`. */
@@ -157,11 +165,17 @@ export class KeyTree {
     this.seek(from);
     const { leaf } = this;
     const examined = leaf.size;
+    const externalBefore = this.externalBytesIn(leaf);
     leaf.prune(compacted, dropped);
+    this.externalBytes += this.externalBytesIn(leaf) - externalBefore;
     const next = leaf.next?.keys[0];
     if (leaf.size === 0) this.removeLeaf();
     else if (leaf.size < examined) this.joinRight();
     return { next, examined };
+  }
+
+  private externalBytesIn({ keys }: KeyLeaf): number {
+    return this.externalBytes === 0 ? 0 : keys.reduce((sum, key) => sum + externalBytesOf(key), 0);
   }
 
   private splitLeaf(): void {

@@ -7,7 +7,7 @@
  * 0a 01 61 | 10 02 | 18 03 | 20 02 | 2a 01 78
  */
 import type { LeaseId, Revision } from "../../base/brand.js";
-import { allocatePooledBytes, emptyBytes, keptLatin1 } from "../../base/bytes.js";
+import { allocatePooledBytes, bytesToLatin1, emptyBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { field, messageReader } from "../../base/message-reader.js";
 import {
@@ -99,7 +99,7 @@ export function decodeKeyValue(bytes: Uint8Array): KeyValue {
  * is read.
  */
 export function storedKey(bytes: Uint8Array): string {
-  return keptLatin1(storedKeyBytes(bytes));
+  return bytesToLatin1(storedKeyBytes(bytes));
 }
 
 /** Returns the key. It shares memory with `bytes`. */
@@ -199,7 +199,7 @@ export class KeyValueHead {
         this.sizeBytes += number;
       }
       if (at > end || byte >= 0x80) throw new ProtoError("unexpected EOF");
-      if (tag === keyTag) this.key = keptLatin1(bytes, at - number, at);
+      if (tag === keyTag) this.key = bytesToLatin1(bytes, at - number, at);
       else if (tag === createTag) this.createRevision = number;
       else if (tag === versionTag) this.version = number;
       else if (tag === leaseTag) this.lease = new ProtoReader(bytes, numberAt, end).int64Big();

@@ -9,7 +9,7 @@
  */
 
 import type { Revision } from "../../base/brand.js";
-import { emptyBytes, keptLatin1, partsBytes } from "../../base/bytes.js";
+import { bytesToLatin1, emptyBytes, partsBytes } from "../../base/bytes.js";
 import { intervalOf } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
@@ -80,7 +80,7 @@ export class Transaction {
 
   put(request: PutRequest): PutResult {
     const { index, log, leased, watches } = this.source;
-    const key = keptLatin1(request.key);
+    const key = bytesToLatin1(request.key);
     const main = this.baseRevision + 1;
     const sub = this.writes++;
     const sizeBytes = request.ignoreValue ? index.sizeOf(key) : key.length + request.value.length;

@@ -21,6 +21,7 @@ import { getHeapStatistics } from "node:v8";
 import { limits, pressureParts } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { MemoryUse } from "../../base/memory-budget.js";
+import { dividedBytesOf } from "../../base/memory-shares.js";
 import { processMemory } from "../../base/process-memory.js";
 import { collectInSteps } from "../../base/runtime/garbage-collector.js";
 import { sharedInterval } from "../../base/shared-interval.js";
@@ -62,6 +63,8 @@ export interface DataSizes {
   readonly keys: () => number;
   /** Of all keys that were ever added. */
   readonly addedKeyBytes: () => number;
+  /** Of the keys that lie outside the heap. */
+  readonly externalKeyBytes: () => number;
   /** About the memory of leases, users and roles. */
   readonly recordBytes: () => number;
   /** About the memory that a list of the users or roles takes. Nobody can delete them without it. */
@@ -82,6 +85,7 @@ export class DataAdmission {
   private data: DataSizes = {
     keys: () => 0,
     addedKeyBytes: () => 0,
+    externalKeyBytes: () => 0,
     recordBytes: () => 0,
     listingBytes: () => 0,
   };
@@ -178,9 +182,16 @@ export class DataAdmission {
     const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
     // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
-    // A few long names on their way must not pass the limits of all kinds at once.
-    const listingBytes = (1 - lateness / 2) * this.data.listingBytes();
-    return Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys + listingBytes + copiedBytes;
+    // Only records are refused for it: an earlier release may have stored more names.
+    const listingBytes = (1 - lateness) * this.data.listingBytes();
+    const heapBytes = Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
+    return heapBytes + listingBytes + copiedBytes + this.externalPart * this.limitBytes;
+  }
+
+  /** Keys outside the heap have the container for their limit. The part of it that they take is lost to the heap. */
+  private get externalPart(): number {
+    const roomBytes = pressureParts.container[0] * dividedBytesOf(processMemory.containerBytes);
+    return this.data.externalKeyBytes() / roomBytes;
   }
 
   private decide(aliveBytes: number): void {
