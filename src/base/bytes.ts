@@ -5,6 +5,8 @@
  * The functions use Node's Buffer, because its loops are native code. They declare only the parts that they need, so
  * that the pure layers compile without Node's type declarations.
  */
+import { limits } from "./limits.js";
+
 interface NativeBytes extends Uint8Array {
   latin1Slice(start: number, end: number): string;
   equals(other: Uint8Array): boolean;
@@ -48,12 +50,9 @@ export function bytesToLatin1(bytes: Uint8Array, start = 0, end = bytes.length):
   return latin1Slice.call(bytes, start, end);
 }
 
-/** Node.js keeps a longer result of `bytesToLatin1` outside the heap. */
-export const heapTextBytesMax = 1_031_912;
-
 /** As `bytesToLatin1`, for records that a member keeps. They lie in the heap, whose measurement decides whether more is accepted. */
 export function keptLatin1(bytes: Uint8Array, start = 0, end = bytes.length): string {
-  const split = start + heapTextBytesMax;
+  const split = start + limits.heapTextBytesMax;
   if (end <= split) return bytesToLatin1(bytes, start, end);
   return bytesToLatin1(bytes, start, split) + keptLatin1(bytes, split, end);
 }

@@ -26,6 +26,8 @@ export const limits = {
   /** Large work takes turns while more bytes than this are on their way to and from clients, or than this part of the heap's limit. */
   passingBytesMax: 128 * mib,
   passingPart: 1 / 16,
+  /** Node.js keeps a longer string that it makes from bytes outside the heap. */
+  heapTextBytesMax: 1_031_912,
   /** A shorter request never waits for a turn: waiting would take as much memory as serving it. */
   turnBytesMin: 4 * kib,
   /** A turn expires after this time, plus that for its bytes at 10 MB a second. */
