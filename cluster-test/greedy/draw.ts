@@ -28,6 +28,7 @@ export class RequestShape {
   private readonly lengths: readonly number[];
   private readonly filler: Uint8Array;
   private serial: number;
+  private rangesLeft = 0;
 
   constructor(
     private readonly type: DescMessage,
@@ -38,8 +39,9 @@ export class RequestShape {
     this.serial = random.below(100_000);
   }
 
-  /** Each request has the same shape, and other keys and names. */
-  next(): Uint8Array {
+  /** Each request has the same shape, and other keys and names. After `rangesMax` ranges, it names single keys. */
+  next(rangesMax = Number.POSITIVE_INFINITY): Uint8Array {
+    this.rangesLeft = rangesMax;
     return this.message(this.type, 0, fillBytes);
   }
 
@@ -85,8 +87,10 @@ export class RequestShape {
 
   /** No text is a host name or a URL, because each has a space. */
   private text(field: DescField, bytesMax: number): Uint8Array {
-    if (field.name === "range_end")
-      return utf8Bytes(this.form(field, ["", greedyKeys.rangeEnd, greedyKeys.rangeEnd]));
+    if (field.name === "range_end") {
+      const isRange = this.form(field, [false, true, true]) && this.rangesLeft-- > 0;
+      return utf8Bytes(isRange ? greedyKeys.rangeEnd : "");
+    }
     const serial = this.serial++;
     if (field.name !== "key") return this.filled(`g ${serial}`, this.form(field, [0, 0, bytesMax]));
     return this.form(field, [

@@ -271,7 +271,8 @@ function drawBurst(
     calls,
     requests,
     reads: random.below(2) === 0,
-    next: () => shape.next(),
+    // The CPU time of a transaction has no limit, as in etcd. With a range in each operation, one would take minutes.
+    next: () => shape.next(Math.ceil(keyCallsMax / calls)),
   };
 }
 
