@@ -182,8 +182,8 @@ export class DataAdmission {
     const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
     // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
-    // Only records are refused for it: an earlier release may have stored more names.
-    const listingBytes = (1 - lateness) * this.data.listingBytes();
+    // Only a connection that adds much is refused for it: an earlier release may have stored more names.
+    const listingBytes = rank === 0 ? this.data.listingBytes() : 0;
     const heapBytes = Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
     return heapBytes + listingBytes + copiedBytes + this.externalPart * this.limitBytes;
   }
