@@ -30,6 +30,7 @@ export class Receiver {
   private narrowSinceMs: number | undefined;
   /** The request that was last let in. */
   private admitted: Stream | undefined;
+  private readonly urgent = new Set<Stream>();
 
   constructor(private readonly connection: Receiving) {}
 
@@ -83,11 +84,16 @@ export class Receiver {
     this.announce(stream, stream.takeDue(streamWindowBytes - narrowWindowBytes));
   }
 
+  /** The connection is not stalled while this stream is open: a lease would expire behind the other calls of its client. */
+  keepReading(stream: Stream): void {
+    this.urgent.add(stream);
+  }
+
   /** Stops reading until `turn` resolves, or another request is let in: the peer has sent much before its windows were narrow. */
   stall(stream: Stream, turn: Promise<void>): void {
     // It was let in before the congestion began.
     if (this.admitted === stream) this.admitted = undefined;
-    if (this.admitted?.remoteClosed === false) return;
+    if (this.admitted?.remoteClosed === false || this.urgent.size > 0) return;
     const { reads } = this.connection;
     reads.stall(true);
     void turn.then(() => reads.stall(false));
@@ -101,6 +107,7 @@ export class Receiver {
     stream.countedBytes = 0;
     this.bufferedBytes -= stream.bufferedBytes;
     stream.bufferedBytes = 0;
+    if (this.urgent.size > 0) this.urgent.delete(stream);
   }
 
   /** Widens the windows again after a congestion. */

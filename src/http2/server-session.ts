@@ -97,6 +97,7 @@ export class ServerSession implements ConnectionOwner {
       this.connection.resetStream(stream, ErrorCode.RefusedStream);
       return undefined;
     }
+    if (method.kind === "bidi" && method.essential) this.connection.receiving.keepReading(stream);
     meter.started.add();
     const deps = { session: this.session, stream, meter };
     const call =

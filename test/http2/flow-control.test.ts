@@ -162,8 +162,8 @@ test("during congestion, windows narrow: a stream that is read continues, and a 
   expect(windowOf(small)).toBe(streamWindowBytes);
 });
 
-test("a connection is stalled for a request that must wait, unless another request is let in and incomplete", () => {
-  const [first, second] = [1, 3].map((id) => new Stream(id, 0, http2Limits.streamWindowBytes));
+test("a connection is stalled for a request that must wait, unless it has keep-alives, or another request is let in and incomplete", () => {
+  const [first, second, keepAlives] = [1, 3, 5].map((id) => new Stream(id, 0, http2Limits.streamWindowBytes));
   let isStalled = false;
   const receiving = new Receiver({
     windows: new FlowWindows(0, http2Limits.connectionWindowBytes),
@@ -177,6 +177,10 @@ test("a connection is stalled for a request that must wait, unless another reque
   receiving.admit(first!);
   receiving.stall(second!, turn);
   expect(isStalled).toBe(false);
+  receiving.keepReading(keepAlives!);
+  receiving.stall(first!, turn);
+  expect(isStalled).toBe(false);
+  receiving.release(keepAlives!);
   receiving.stall(first!, turn);
   expect(isStalled).toBe(true);
 });
