@@ -4,6 +4,7 @@
  */
 import { expect, test } from "vitest";
 import { allKeys, type KeyInterval } from "../../../src/base/key-interval.js";
+import { limits } from "../../../src/base/limits.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
 
@@ -106,6 +107,17 @@ test("an index whose keys were all deleted and compacted is empty and accepts ne
   }
   expect(keysOf(index, allKeys, everything)).toEqual([...keys].sort());
   expect(index.count({ start: "k1", end: "k2" }, everything)).toBe(1111);
+});
+
+test("a key outside the heap counts once, until a compaction drops it", () => {
+  const index = new KeyIndex();
+  const [kept, dropped] = ["a", "b"].map((name) => name.repeat(limits.heapTextBytesMax + 1));
+  for (const [at, key] of [kept!, dropped!, dropped!, "c".repeat(limits.heapTextBytesMax)].entries())
+    index.put(key, at + 2, 0);
+  index.tombstone(dropped!, 6, 0);
+  expect(index.externalBytes).toBe(2 * kept!.length);
+  index.prune("", 7, everything);
+  expect(index.externalBytes).toBe(kept!.length);
 });
 
 test("order and counts stay right while keys are created and deleted between prunings", () => {
