@@ -2,6 +2,7 @@
  * For work on a disk that may hang. Each hung call keeps a thread of the pool, which DNS and password hashing need too. So a task
  * runs once at a time, however often it is asked for.
  */
+import { InOrder } from "./in-order.js";
 import { setTimeout } from "./timers.js";
 
 /** A connection or request waits this long for a certificate file or the size of a disk. */
@@ -9,15 +10,13 @@ export const fileWaitMsMax = 500;
 
 /** The result of the function is that of a run which began after the call. Calls during a run share the next one. */
 export function oneAtATime<Result>(task: () => Promise<Result>): () => Promise<Result> {
-  let last: Promise<unknown> = Promise.resolve();
+  const runs = new InOrder();
   let next: Promise<Result> | undefined;
   return () => {
-    if (next !== undefined) return next;
-    next = last.then(() => {
+    next ??= runs.run(() => {
       next = undefined;
       return task();
     });
-    last = next.catch(() => {});
     return next;
   };
 }

@@ -12,6 +12,7 @@
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
+import { InOrder } from "../base/in-order.js";
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { oneAtATime } from "../base/one-at-a-time.js";
@@ -65,8 +66,8 @@ export class ReservedHeadroom implements DiskHeadroom {
   private checksToRest = 0;
   /** The free space at the last check; undefined if the member has written since, or the reserve may still grow. */
   private settledBytes: number | undefined;
-  /** The end of the queue of `inTurn`. */
-  private queue: Promise<unknown> = Promise.resolve();
+  /** Changes of the reserve and measurements of the free space run one after the other, so that they add up. */
+  private readonly tasks = new InOrder();
 
   constructor(
     private readonly disk: ReserveDisk,
@@ -83,7 +84,7 @@ export class ReservedHeadroom implements DiskHeadroom {
   readonly check = oneAtATime(async () => {
     if (await this.isAsBefore()) return;
     await this.measureFiles();
-    await this.inTurn(async () => {
+    await this.tasks.run(async () => {
       await this.look();
       if (--this.checksToRest >= 0 || this.loans > 0) return;
       if (await this.growReserve()) await this.look();
@@ -131,7 +132,7 @@ export class ReservedHeadroom implements DiskHeadroom {
     this.settledBytes = undefined;
     try {
       await this.measure();
-      if (this.isTight) await this.inTurn(() => this.release(this.disk.reservedBytes));
+      if (this.isTight) await this.tasks.run(() => this.release(this.disk.reservedBytes));
       return await work();
     } finally {
       this.loans--;
@@ -149,7 +150,7 @@ export class ReservedHeadroom implements DiskHeadroom {
   }
 
   giveUp(): Promise<boolean> {
-    return this.inTurn(async () => {
+    return this.tasks.run(async () => {
       const { reservedBytes } = this.disk;
       if (reservedBytes === 0) return false;
       await this.release(Math.max(Math.ceil(reservedBytes * givenPart), mib));
@@ -157,13 +158,6 @@ export class ReservedHeadroom implements DiskHeadroom {
       this.logger.warn(caller, "the disk is full; a part of the reserve was freed for a write", fields);
       return this.disk.reservedBytes < reservedBytes;
     });
-  }
-
-  /** Changes of the reserve and measurements of the free space run one after the other, so that they add up. */
-  private inTurn<Result>(task: () => Promise<Result>): Promise<Result> {
-    const result = this.queue.then(task);
-    this.queue = result.catch(() => {});
-    return result;
   }
 
   private async release(bytes: number): Promise<void> {
@@ -175,7 +169,7 @@ export class ReservedHeadroom implements DiskHeadroom {
     await this.look();
   }
 
-  private readonly measureSpace = oneAtATime(() => this.inTurn(() => this.look()));
+  private readonly measureSpace = oneAtATime(() => this.tasks.run(() => this.look()));
 
   /** Takes a look at each file of the store, so the free space does not wait for it. */
   private readonly measureFiles = oneAtATime(async () => {

@@ -7,6 +7,7 @@
 import type { MemberId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { isStoreError, storeError } from "../../base/etcd/errors.js";
+import { InOrder } from "../../base/in-order.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { type Caller, otherMember, ownServer } from "../../core/auth/caller.js";
 import {
@@ -48,8 +49,7 @@ export class ChangeDecisions {
   /** Learners that got their vote here. */
   promotions = 0;
   private waiting = 0;
-  /** Resolves when all changes that came before are decided. */
-  private decided: Promise<unknown> = Promise.resolve();
+  private readonly decisions = new InOrder();
 
   constructor(
     private readonly options: Settings<"memberId" | "learnersMax" | "strictChanges">,
@@ -120,9 +120,7 @@ export class ChangeDecisions {
     if (this.waiting >= changesWaitingMax) throw storeError("RequestTooManyRequests");
     const caller = { ...otherMember, untilMs: this.deps.clock.monotonicMs() + timeoutMs };
     this.waiting++;
-    const answer = this.decided.then(() => act(caller));
-    this.decided = answer.catch(() => {}).finally(() => this.waiting--);
-    return answer;
+    return this.decisions.run(() => act(caller)).finally(() => this.waiting--);
   }
 
   /**

@@ -4,6 +4,7 @@ import type { Revision } from "../../base/brand.js";
 import { latin1ToBytes, utf8Bytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { isStoreError, storeError } from "../../base/etcd/errors.js";
+import { InOrder } from "../../base/in-order.js";
 import { limits } from "../../base/limits.js";
 import { inParts, inSteps, nextTurn } from "../../base/next-turn.js";
 import { sortInSteps } from "../../base/step-sort.js";
@@ -20,7 +21,7 @@ import type { StoreKeeper } from "../store-keeper.js";
  * other, and a pass ends when its client has left.
  */
 export class Hashes {
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly hashes = new InOrder();
 
   constructor(
     private readonly deps: PartContext<"core"> & {
@@ -94,9 +95,7 @@ export class Hashes {
     asker.onCancel(() => {
       isWanted = false;
     });
-    const result = this.last.then(() => make(() => isWanted));
-    this.last = result.catch(() => {});
-    return result;
+    return this.hashes.run(() => make(() => isWanted));
   }
 }
 

@@ -8,6 +8,7 @@
 
 import { utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
+import { InOrder } from "../../base/in-order.js";
 import { limits } from "../../base/limits.js";
 import { MemoryUse, Tally } from "../../base/memory-budget.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
@@ -80,7 +81,7 @@ interface OpenFile {
 class OpenFiles {
   private newest: OpenFile | undefined;
   private forgetting: NodeJS.Timeout | undefined;
-  private opening = Promise.resolve();
+  private readonly openings = new InOrder();
 
   constructor(private readonly member: Member) {}
 
@@ -94,12 +95,7 @@ class OpenFiles {
 
   /** One after the other: the pass that finds the layout does not notice that its client has gone, and holds all users and roles. */
   open(name: string, call: Wanted): Promise<OpenFile> {
-    const opened = this.opening.then(() => this.openNow(name, call));
-    this.opening = opened.then(
-      () => {},
-      () => {},
-    );
-    return opened;
+    return this.openings.run(() => this.openNow(name, call));
   }
 
   private async openNow(name: string, call: Wanted): Promise<OpenFile> {

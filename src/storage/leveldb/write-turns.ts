@@ -1,8 +1,9 @@
 /** Lets one writer run at a time, in the order of the calls. After a failed write no writer runs again. */
 import { storeError } from "../../base/etcd/errors.js";
+import { InOrder } from "../../base/in-order.js";
 
 export class WriteTurns {
-  private last: Promise<unknown> = Promise.resolve();
+  private readonly writers = new InOrder();
   private failure: unknown;
 
   /**
@@ -10,12 +11,10 @@ export class WriteTurns {
    * after `stop`.
    */
   run<Result>(task: () => Promise<Result>): Promise<Result> {
-    const turn = this.last.then(() => {
+    return this.writers.run(() => {
       this.check();
       return task();
     });
-    this.last = turn.catch(() => undefined);
-    return turn;
   }
 
   /** As `run`. After a failure of `task` no other runs, because neither LevelDB nor the page cache can be trusted. */
@@ -43,6 +42,6 @@ export class WriteTurns {
   /** Refuses new writers, and resolves when the running one has ended. */
   async stop(): Promise<void> {
     this.failure ??= storeError("Stopped");
-    await this.last;
+    await this.writers.idle;
   }
 }
