@@ -10,6 +10,7 @@ import type {
   SourceRead,
   SourceWatch,
 } from "../../src/client/live/live-source.js";
+import { advanceAlone } from "../support/advance-alone.js";
 
 /** A member with one key, `k/a`, whose value is its last revision. The test decides when events and notifications come. */
 class FakeMember implements LiveSource {
@@ -152,12 +153,12 @@ test("a closed copy ends its wait for the newest revision, and leaves no timer t
   const member = new FakeMember();
   member.version = "3.5.7";
   const copy = await open(member);
-  await vi.advanceTimersByTimeAsync(1);
+  await advanceAlone(1);
   member.revision = 11n;
   const fresh = copy.fresh().catch((error) => error.code);
-  await vi.advanceTimersByTimeAsync(1);
+  await advanceAlone(1);
   copy.close();
-  await vi.advanceTimersByTimeAsync(0);
+  await advanceAlone(0);
   expect(vi.getTimerCount()).toBe(0);
   expect(await fresh).toBe(GrpcCode.Canceled);
 });

@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { pause } from "../../src/base/timers.js";
 import type { EndpointChannel } from "../../src/client/endpoint-channel.js";
 import { SilenceMonitor } from "../../src/client/silence-monitor.js";
+import { advanceAlone } from "../support/advance-alone.js";
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -55,6 +56,6 @@ test("nobody moves if all members are equally slow", async () => {
 test("a long call at a healthy member costs a probe a second, and no timer stays after it", async () => {
   const { seen, monitor, channel } = monitorOf(1, 1, 1);
   void monitor.track(channel, pause(5_000), undefined);
-  await vi.advanceTimersByTimeAsync(5_200);
+  await advanceAlone(5_200);
   expect([seen.probes, vi.getTimerCount()]).toEqual([[0, 0, 0, 0, 0], 0]);
 });
