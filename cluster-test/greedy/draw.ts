@@ -18,6 +18,8 @@ const extremes = [1n, 2n, 1_000n, 2n ** 31n, 2n ** 53n, 2n ** 63n - 1n, -1n, -(2
 /** Lengths of the lists at each depth. Each sum is within --max-txn-ops. */
 const listLengths = [[1], [3, 3], [128], [60, 60], [40, 40, 40]];
 export const fillBytes = limits.requestBytesMax - 64 * 1024;
+/** After so many ranges, a request names single keys. With thousands, a transaction would take minutes. */
+const rangesMax = 16;
 /** Keys are in the heap for good, so there are few long ones. */
 const longKeys = 4;
 /** What long texts are filled with. All but the first grow when they are quoted or escaped. The last is no UTF-8. */
@@ -39,8 +41,8 @@ export class RequestShape {
     this.serial = random.below(100_000);
   }
 
-  /** Each request has the same shape, and other keys and names. After `rangesMax` ranges, it names single keys. */
-  next(rangesMax = Number.POSITIVE_INFINITY): Uint8Array {
+  /** Each request has the same shape, and other keys and names. */
+  next(): Uint8Array {
     this.rangesLeft = rangesMax;
     return this.message(this.type, 0, fillBytes);
   }

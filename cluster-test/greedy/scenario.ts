@@ -12,7 +12,7 @@ import { utf8Bytes } from "../../src/base/bytes.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { type Random, seededRandom } from "../../src/base/prng.js";
 import * as pb from "../../src/gen/etcdserver.js";
-import { RpcStatus } from "../../src/http2/rpc.js";
+import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { passingShortage } from "../../src/member/context.js";
 import { until } from "../../test/net/api/raw-client.js";
 import { TestProcess } from "../../test/support/child-process.js";
@@ -71,7 +71,7 @@ const keyCallsMax = 3_000;
 const attemptsMax = 10;
 /** Invalid requests are refused sooner. */
 const probeMs = 200;
-/** The greedy clients give up when the modest one has waited so long: by then a member that lags has begun to forward their calls. */
+/** The transactions of a burst take about so long together: enough that a member that lags begins to forward calls. */
 const backlogMsMax = 30_000;
 
 export const greedy: Scenario = {
@@ -187,10 +187,7 @@ async function overload(
       const statuses = Object.fromEntries(crowd.statuses);
       options.log(`${method.name} ${JSON.stringify({ connections, calls, requests, reads, statuses })}`);
       const startedMs = performance.now();
-      await serveModest(modest, greedyUser, () => {
-        // A hundred transactions that take half a minute each would keep the log busy for an hour.
-        if (performance.now() - startedMs > backlogMsMax) for (const each of crowds.splice(0)) each.close();
-      });
+      await serveModest(modest, greedyUser);
       modestMsMax = Math.max(modestMsMax, Math.round(performance.now() - startedMs));
       served += crowd.statuses.get("0") ?? 0;
     }
@@ -239,15 +236,24 @@ async function addRecords(root: User): Promise<void> {
   }
 }
 
-/** A drawn request may contradict itself, as a put with a value and `ignore_value`. So one is tried first, a few times. */
+/**
+ * A drawn request may contradict itself, as a put with a value and `ignore_value`. So one is tried first, a few times. The CPU time of a
+ * transaction has no limit, as in etcd, so the time of that one decides how many follow.
+ */
 async function legalBurst(member: RunningMember, draw: () => Burst): Promise<Burst> {
   for (let attempt = 1; ; attempt++) {
     const burst = draw();
-    if (attempt === attemptsMax || !worksWithKeys.test(burst.method.parent.typeName)) return burst;
+    if (!worksWithKeys.test(burst.method.parent.typeName)) return burst;
+    const isTxn = burst.method.name === "Txn";
+    const startedMs = performance.now();
     const probe = new Crowd(member.url(""), { ...burst, connections: 1, calls: 1, requests: 1, reads: true });
-    await Promise.race([probe.ended, sleep(probeMs)]);
+    await (isTxn ? probe.ended : Promise.race([probe.ended, sleep(probeMs)]));
     probe.close();
-    if (probe.statuses.size === 0 || probe.statuses.has("0")) return burst;
+    const fitting = isTxn ? Math.ceil(backlogMsMax / (performance.now() - startedMs)) : burst.calls;
+    const isLegal =
+      probe.statuses.size === 0 ||
+      [StatusCode.Ok, StatusCode.Unavailable].some((code) => probe.statuses.has(String(code)));
+    if (isLegal || attempt === attemptsMax) return { ...burst, calls: Math.min(burst.calls, fitting) };
   }
 }
 
@@ -271,19 +277,15 @@ function drawBurst(
     calls,
     requests,
     reads: random.below(2) === 0,
-    // The CPU time of a transaction has no limit, as in etcd. With a range in each operation, one would take minutes.
-    next: () => shape.next(Math.ceil(keyCallsMax / calls)),
+    next: () => shape.next(),
   };
 }
 
 /** If the modest client had to log in again, so must the greedy one: its calls would all be refused at once. */
-async function serveModest(modest: User, greedyUser: User, beforeAttempt = (): void => {}): Promise<void> {
+async function serveModest(modest: User, greedyUser: User): Promise<void> {
   const { token } = modest;
   const isPassing = (error: unknown): boolean => isTimeout(error) || isBacklog(error) || isLoggedOut(error);
-  await repeated(isPassing, () => {
-    beforeAttempt();
-    return beModest(modest);
-  });
+  await repeated(isPassing, () => beModest(modest));
   if (modest.token !== token) await repeated(isOverload, () => greedyUser.logIn());
 }
 
