@@ -147,6 +147,17 @@ const longestBytes = 1_400_000;
 const roleNames = async (user: User): Promise<readonly string[]> =>
   (await user.call(pb.AuthDefinition, "roleList", {})).roles;
 
+/** Each key gets its lease with a second put. */
+const longestLeasedKeys: Workload = {
+  ...keys(longestBytes, 1),
+  write: async (user, step) => {
+    const key = utf8Bytes(numbered(step, longestBytes));
+    const { ID: lease } = await user.call(pb.LeaseDefinition, "leaseGrant", { TTL: 86_400n });
+    await user.call(pb.KVDefinition, "put", { key });
+    await user.call(pb.KVDefinition, "put", { key, lease });
+  },
+};
+
 const longestNames: Workload = {
   unit: "roles",
   itemsPerStep: 1,
@@ -170,6 +181,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
   "tiny-keys": keys(8, putsPerTxn),
   "long-keys": keys(4_000, 32),
   "longest-keys": keys(longestBytes, 1),
+  "longest-leased-keys": longestLeasedKeys,
   "long-histories": longHistories,
   "large-values": { ...keys(8, 1, new Uint8Array(1_500_000).fill(1)), itemsPerMibMax: 1 },
   leases,

@@ -50,6 +50,11 @@ export function bytesToLatin1(bytes: Uint8Array, start = 0, end = bytes.length):
   return latin1Slice.call(bytes, start, end);
 }
 
+/** True if such a string lies outside the heap. */
+export function isExternal({ length }: string): boolean {
+  return length > limits.heapTextBytesMax;
+}
+
 /** As `bytesToLatin1`, for records that a member keeps. They lie in the heap, whose measurement decides whether more is accepted. */
 export function keptLatin1(bytes: Uint8Array, start = 0, end = bytes.length): string {
   const split = start + limits.heapTextBytesMax;

@@ -8,6 +8,7 @@ test.for([
   ["long-keys", 100],
   ["large-values", 100],
   ["longest-keys", 56],
+  ["longest-leased-keys", 48],
   ["longest-names", 10],
 ] as const)(
   "a member in 256 MiB that is filled with %s restarts, deletes them and compacts",

@@ -4,6 +4,7 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { isExternal } from "../../base/bytes.js";
 import type { KeyInterval } from "../../base/key-interval.js";
 import type { RevisionRecord } from "./contract.js";
 import { type Dropped, type KeyRevision, KeyUse } from "./key-leaf.js";
@@ -31,6 +32,12 @@ export class KeyIndex {
   /** Bytes of the keys that lie outside the heap. */
   get externalBytes(): number {
     return this.tree.externalBytes;
+  }
+
+  /** The string under which others may keep `key`. A second copy outside the heap would count nowhere. */
+  shared(key: string): string {
+    const { tree } = this;
+    return isExternal(key) && tree.seek(key) ? tree.leaf.keys[tree.slot]! : key;
   }
 
   /** True if all keys are deleted, and some still take memory. */

@@ -11,15 +11,15 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { isExternal } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
-import { limits } from "../../base/limits.js";
 import { KeyBranch, type Node } from "./key-branch.js";
 import { type Dropped, KeyLeaf, leafKeysMax } from "./key-leaf.js";
 
 const childrenMax = 64;
 
-function externalBytesOf({ length }: string): number {
-  return length > limits.heapTextBytesMax ? length : 0;
+function externalBytesOf(key: string): number {
+  return isExternal(key) ? key.length : 0;
 }
 
 export class KeyTree {

@@ -6,6 +6,7 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { isExternal } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { finish, type Steps } from "../../base/steps.js";
@@ -47,7 +48,7 @@ export class Restore {
 
   /** Takes the next revisions, which must be in ascending order. */
   take(slice: RevisionSlice): void {
-    const { head, leased } = this;
+    const { head, index, leased } = this;
     const { count, bytes } = slice;
     let start = slice.valueStart(0);
     for (let position = 0; position < count; position++) {
@@ -61,7 +62,8 @@ export class Restore {
       // Etcd's `snapshot restore --bump-revision` has written a record without key and version, which counts as a key.
       if (slice.isTombstone(position)) this.add(head.key, main, sub, 0, 0, 0);
       else this.add(head.key, main, sub, head.createRevision, Math.max(1, head.version), head.sizeBytes);
-      leased.restore(head.key, head.lease);
+      if (head.lease !== 0n && isExternal(head.key)) finish(this.moveToIndex());
+      leased.restore(index.shared(head.key), head.lease);
     }
   }
 

@@ -290,7 +290,7 @@ export class MvccStore {
     if (tombstone) index.restore(key, main, sub, 0, 0, 0);
     else index.restore(key, main, sub, createRevision, Math.max(1, version), sizeBytes);
     log.append(main, sub, tombstone, keyValue);
-    leased.move(key, leased.exists(lease) ? lease : 0n);
+    leased.move(index.shared(key), leased.exists(lease) ? lease : 0n);
   }
 
   /** Makes `revision` the newest one after `copy`. */

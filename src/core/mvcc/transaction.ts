@@ -102,7 +102,7 @@ export class Transaction {
     };
     if (request.ignoreValue) log.append(main, sub, false, encodeKeyValue(pair), previous);
     else log.append(main, sub, false, encodeKeyValue(pair, log));
-    leased.move(key, lease);
+    leased.move(index.shared(key), lease);
     this.operations++;
     this.source.counts.puts++;
     this.source.counts.putBytes += request.key.length + request.value.length;
