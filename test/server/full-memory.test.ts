@@ -104,6 +104,21 @@ test("leaked leases are refused before they fill the heap, and then users too, b
   expect(await fill("a")).toBeGreaterThan(5_000);
 });
 
+test("long names are refused also over short connections, while they can still be listed and leases are granted", async () => {
+  await start();
+  const addRole = async (number: number): Promise<void> => {
+    const user = await User.connect(member.endpoint);
+    const name = String(number).padEnd(24_000);
+    await user.call(pb.AuthDefinition, "roleAdd", { name }).finally(() => user.close());
+  };
+  await expect(inParallel(5_000, 1, addRole)).rejects.toThrow("nearly full");
+  const modest = await User.connect(member.endpoint);
+  await modest.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n });
+  const { roles } = await modest.call(pb.AuthDefinition, "roleList", {});
+  modest.close();
+  expect(roles.length).toBeGreaterThan(100);
+});
+
 test("a role whose holders fill much of the heap is taken from them in several entries, and another role in one", async () => {
   await start();
   const root = await User.connect(member.endpoint);

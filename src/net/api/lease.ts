@@ -76,7 +76,7 @@ function grantMethod(member: Member, options: LeaseOptions): ServiceMethod {
     effect: "write",
     logged: "each",
     handle: async ({ ID, TTL }, caller, call) => {
-      refuseWithoutMemory(member, call);
+      refuseWithoutMemory(member, call, "records");
       const wanted = { id: ID, ttlSeconds: clampedNumber(TTL) };
       const lease = await grantLease(member, wanted, options, caller);
       return { header: generatedHeader(member), ID: lease.id, TTL: BigInt(lease.ttlSeconds), error: "" };

@@ -54,14 +54,19 @@ const lateRecordBytes = new WeakMap<object, number>();
 const lateRecordBytesMax = 100 * overheadBytes;
 
 /** For a lease, a user or a role. The connection that keeps adding them is refused before the others. */
-export function refuseWithoutMemory(member: Member, call: CallContext, requestBytes = 0): void {
+export function refuseWithoutMemory(
+  member: Member,
+  call: CallContext,
+  kind: "records" | "names",
+  requestBytes = 0,
+): void {
   const { account } = call;
   if (member.upkeep.memoryShortage("manyRecords") === undefined) {
     lateRecordBytes.delete(account);
     return;
   }
   const bytes = (lateRecordBytes.get(account) ?? 0) + requestBytes + overheadBytes;
-  const shortage = member.upkeep.memoryShortage(bytes > lateRecordBytesMax ? "manyRecords" : "records");
+  const shortage = member.upkeep.memoryShortage(bytes > lateRecordBytesMax ? "manyRecords" : kind);
   if (shortage !== undefined) throw shortageError(shortage, call);
   lateRecordBytes.set(account, bytes);
 }

@@ -105,7 +105,7 @@ export class DataAdmission {
       this.look();
     }
     if (kind !== "keys" && !this.hasManyRecords) return undefined;
-    return dataKinds.indexOf(kind) < this.refusedKinds ? this.reason : containerShortage();
+    return this.rankOf(kind) < this.refusedKinds ? this.reason : containerShortage();
   }
 
   /** Looks at the heap now, and then every second while the member exists. */
@@ -119,6 +119,12 @@ export class DataAdmission {
       if (existing === undefined) stop();
       else existing.look();
     });
+  }
+
+  /** The position in `dataKinds`. Only the first keeps room for a list, so that is where names belong once their list is long. */
+  private rankOf(kind: DataKind): number {
+    if (kind !== "names") return dataKinds.indexOf(kind);
+    return this.data.listingBytes() > smallestPart * this.limitBytes ? 0 : dataKinds.indexOf("records");
   }
 
   /** In keys. A key may have a megabyte, and then counts as many. */
@@ -182,7 +188,7 @@ export class DataAdmission {
     const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
     // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
-    // Only a connection that adds much is refused for it: an earlier release may have stored more names.
+    // Keys and the leases of others are not refused for it: an earlier release may have stored more names.
     const listingBytes = rank === 0 ? this.data.listingBytes() : 0;
     const heapBytes = Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
     return heapBytes + listingBytes + copiedBytes + this.externalPart * this.limitBytes;

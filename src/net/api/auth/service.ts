@@ -77,7 +77,7 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
         if (method.adds?.(prepared)) {
           // It is kept encoded and decoded, and counts only when it is applied.
           if (body.length >= limits.turnBytesMin) await turnOf(call, 3 * body.length);
-          refuseWithoutMemory(member, call, body.length);
+          refuseWithoutMemory(member, call, "names", body.length);
         }
         const { listingBytes } = member.access.auth;
         if (method.lists && listingBytes >= limits.turnBytesMin) await turnOf(call, listingBytes);
