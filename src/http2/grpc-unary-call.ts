@@ -154,7 +154,7 @@ export class SingleRequestCall<Request, Response>
     const { method } = this;
     if (method.kind === "serverStream") {
       this.armDeadline();
-      void this.run(method, message);
+      this.run(method, message);
       return;
     }
     try {
@@ -172,11 +172,14 @@ export class SingleRequestCall<Request, Response>
     }
   }
 
-  private async run(method: ServerStreamMethod<Request, Response>, message: Uint8Array): Promise<void> {
+  /** Not an async function, which would keep the message until the stream ends. */
+  private run(method: ServerStreamMethod<Request, Response>, message: Uint8Array): void {
     try {
       const request = this.decode(message, "grpc: failed to unmarshal the received message");
-      await method.handle(request, this, this);
-      this.finish();
+      method
+        .handle(request, this, this)
+        .then(() => this.finish())
+        .catch((error: unknown) => this.fail(error));
     } catch (error) {
       this.fail(error);
     }
