@@ -47,6 +47,8 @@ export const limits = {
   lateConnectionsMax: 64,
   /** A watch waits this long for memory, ms. Then its stream ends, which frees its other watches. */
   watchWaitMsMax: 5_000,
+  /** If the snapshots that fill their room do not end, another one begins after this time, unless memory is tight. */
+  snapshotWaitMs: 5_000,
   /** What a watch counts for in the account of its connection, beside its keys. */
   watchBytes: 500,
   /** What an operation of a transaction takes at most: it is decoded twice, and has a result, or a cursor to read it later. */

@@ -7,10 +7,12 @@
  */
 
 import { utf8Bytes } from "../../base/bytes.js";
+import { StoreError } from "../../base/etcd/errors.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { InOrder } from "../../base/in-order.js";
 import { limits } from "../../base/limits.js";
 import { MemoryUse, Tally } from "../../base/memory-budget.js";
+import { processMemory } from "../../base/process-memory.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import { setTimeout } from "../../base/timers.js";
@@ -21,11 +23,14 @@ import type { ResponseSink } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
 import type { Member } from "../../member/contract.js";
 import { openSnapshot, type Snapshot } from "../../storage/etcd/snapshot.js";
-import { turnOf, type Wanted } from "./long-work.js";
+import { turnOf } from "./long-work.js";
 import type { ServerStreamService } from "./service.js";
+import { SnapshotRoom } from "./snapshot-room.js";
 
 /** A client continues within seconds, or a person sees the failure and runs the command again. */
 const keptMsMax = 600_000;
+/** Each call that waits holds its name. The longest path of a file fits. */
+const nameLengthMax = 4_096;
 
 interface Chunk {
   readonly blob: Uint8Array;
@@ -40,6 +45,9 @@ const sendingBytes = 4 * limits.blockReadBytesMax;
 
 export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequest, Chunk> {
   const files = new OpenFiles(member);
+  const room = new SnapshotRoom(limits.passingPart * processMemory.heapLimitBytes);
+  // The pass that finds the layout does not notice that its client has gone, and holds all users and roles.
+  const starts = new InOrder();
   let sending = 0;
   return {
     kind: "serverStream",
@@ -51,17 +59,29 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     logged: "each",
     decode: generatedCodec(SnapshotRequest, SnapshotResponse).decode,
     encode: encodeResponse,
+    checkShape: ({ name }) => {
+      if (name.length <= nameLengthMax) return;
+      const text = `the name of a snapshot has at most ${nameLengthMax} characters`;
+      throw new StoreError({ code: "Other", status: "InvalidArgument", text });
+    },
     handle: async ({ name, receivedBytes }, _caller, call, sink) => {
       await turnOf(call, sendingBytes);
-      const known = receivedBytes === 0n ? undefined : files.known(name);
-      const file = known ?? (await files.open(name, call));
+      const { file, from, giveBack } = await starts.run(async () => {
+        await room.wait(call);
+        if (call.cancelled) throw cancelledStatus();
+        const known = receivedBytes === 0n ? undefined : files.known(name);
+        const file = known ?? (await files.open(name));
+        const giveBack = room.take(sendingBytes + file.snapshot.sortedBytes);
+        return { file, from: known === undefined ? 0 : Number(receivedBytes), giveBack };
+      });
       const sorted = new Tally(call.account, MemoryUse.Reads);
       // One backup must succeed also while memory is short. The connections of the others may be closed.
       if (++sending > 1) sorted.set(file.snapshot.sortedBytes);
       try {
-        await send(file, known === undefined ? 0 : Number(receivedBytes), sink);
+        await send(file, from, sink);
       } finally {
         sending--;
+        giveBack();
         sorted.set(0);
         await files.leave(file, { isBroken: call.cancelled });
       }
@@ -81,7 +101,6 @@ interface OpenFile {
 class OpenFiles {
   private newest: OpenFile | undefined;
   private forgetting: NodeJS.Timeout | undefined;
-  private readonly openings = new InOrder();
 
   constructor(private readonly member: Member) {}
 
@@ -93,13 +112,7 @@ class OpenFiles {
     return this.newest;
   }
 
-  /** One after the other: the pass that finds the layout does not notice that its client has gone, and holds all users and roles. */
-  open(name: string, call: Wanted): Promise<OpenFile> {
-    return this.openings.run(() => this.openNow(name, call));
-  }
-
-  private async openNow(name: string, call: Wanted): Promise<OpenFile> {
-    if (call.cancelled) throw cancelledStatus();
+  async open(name: string): Promise<OpenFile> {
     const view = await this.member.upkeep.openStore();
     try {
       const file = { name, view, snapshot: await openSnapshot(view), calls: 1 };
