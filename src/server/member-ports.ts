@@ -119,7 +119,7 @@ function memberObserver({
         addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
         externalKeyBytes: () => parts.core.state.mvcc.index.externalBytes,
         recordBytes: () => recordBytes(parts.core),
-        listingBytes: () => parts.core.state.auth.listingBytes,
+        authBytes: () => parts.core.state.auth.encodedBytes,
       });
       showMemory(registry, parts.core);
     },

@@ -98,9 +98,9 @@ export class AuthStore {
     return this.users.memoryBytes + this.roles.memoryBytes;
   }
 
-  /** An estimate of the memory for the longer list: that of the users, or that of the roles. */
-  get listingBytes(): number {
-    return Math.max(this.users.listingBytes, this.roles.listingBytes);
+  /** Of the users and roles as they are stored. */
+  get encodedBytes(): number {
+    return this.users.encodedBytes + this.roles.encodedBytes;
   }
 
   user(name: string): User | undefined {

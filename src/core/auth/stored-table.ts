@@ -1,13 +1,13 @@
 /** Users or roles by name, each with its record in the store. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { compareBytes, utf8Bytes } from "../../base/bytes.js";
 import type { StateRecords } from "../../base/state-records.js";
 
 interface Row<Item> {
   readonly item: Item;
   readonly recordKey: string;
   readonly memoryBytes: number;
+  readonly encodedBytes: number;
 }
 
 export interface RecordCodec<Item> {
@@ -30,8 +30,8 @@ export class StoredTable<Item extends { readonly name: string }> {
   private sorted: readonly string[] | undefined;
   /** Of all items, for the metrics, and to know when to measure the heap again. */
   memoryBytes = 0;
-  /** Of all names. */
-  private nameCharacters = 0;
+  /** Of all items as they are stored. */
+  encodedBytes = 0;
 
   constructor(
     private readonly prefix: string,
@@ -50,11 +50,6 @@ export class StoredTable<Item extends { readonly name: string }> {
   names(): readonly string[] {
     this.sorted ??= sortedNames([...this.rows.keys()]);
     return this.sorted;
-  }
-
-  /** About what the answer to a listing takes for a moment: the names are copied to sort them, to encode each, and to join them. */
-  get listingBytes(): number {
-    return 3 * this.nameCharacters;
   }
 
   memoryBytesOf(name: string): number {
@@ -82,24 +77,26 @@ export class StoredTable<Item extends { readonly name: string }> {
     this.rows.delete(name);
     this.sorted = undefined;
     this.memoryBytes -= row.memoryBytes;
-    this.nameCharacters -= name.length;
+    this.encodedBytes -= row.encodedBytes;
     assert(this.rows.size > 0 || this.memoryBytes === 0, "the memory of a table is that of its rows");
     this.records.setState(row.recordKey, undefined);
   }
 
   private keep(item: Item, recordKey: string, encoded: Uint8Array): void {
     const memoryBytes = authMemoryBytes(1 + this.codec.listed(item), encoded.length);
-    this.memoryBytes += memoryBytes - (this.rows.get(item.name)?.memoryBytes ?? 0);
-    if (!this.rows.has(item.name)) {
-      this.sorted = undefined;
-      this.nameCharacters += item.name.length;
-    }
-    this.rows.set(item.name, { item, recordKey, memoryBytes });
+    const before = this.rows.get(item.name);
+    this.memoryBytes += memoryBytes - (before?.memoryBytes ?? 0);
+    this.encodedBytes += encoded.length - (before?.encodedBytes ?? 0);
+    if (before === undefined) this.sorted = undefined;
+    this.rows.set(item.name, { item, recordKey, memoryBytes, encodedBytes: encoded.length });
   }
 }
 
-/** In the order of their UTF-8 bytes, as in etcd. */
+/** In the order of their UTF-8 bytes, as in etcd. That is the order of their code points, so no name is copied. */
 export function sortedNames(names: readonly string[]): readonly string[] {
-  const encoded = names.map((name) => ({ name, bytes: utf8Bytes(name) }));
-  return encoded.sort((a, b) => compareBytes(a.bytes, b.bytes)).map(({ name }) => name);
+  return [...names].sort((a, b) => {
+    let at = 0;
+    while (at < a.length && a.charCodeAt(at) === b.charCodeAt(at)) at++;
+    return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+  });
 }

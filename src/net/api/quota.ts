@@ -57,7 +57,7 @@ const lateRecordBytesMax = 100 * overheadBytes;
 export function refuseWithoutMemory(
   member: Member,
   call: CallContext,
-  kind: "records" | "names",
+  kind: "records" | "auth",
   requestBytes = 0,
 ): void {
   const { account } = call;

@@ -67,8 +67,8 @@ export interface DataSizes {
   readonly externalKeyBytes: () => number;
   /** About the memory of leases, users and roles. */
   readonly recordBytes: () => number;
-  /** About the memory that a list of the users or roles takes. Nobody can delete them without it. */
-  readonly listingBytes: () => number;
+  /** Of the users and roles as they are stored. A snapshot needs room for a copy. */
+  readonly authBytes: () => number;
 }
 
 export class DataAdmission {
@@ -87,7 +87,7 @@ export class DataAdmission {
     addedKeyBytes: () => 0,
     externalKeyBytes: () => 0,
     recordBytes: () => 0,
-    listingBytes: () => 0,
+    authBytes: () => 0,
   };
   /** With so much `growth`, the heap is looked at before its next second. */
   private keysAtNextLook = Number.POSITIVE_INFINITY;
@@ -121,10 +121,10 @@ export class DataAdmission {
     });
   }
 
-  /** The position in `dataKinds`. Only the first keeps room for a list, so that is where names belong once their list is long. */
+  /** The position in `dataKinds`. Only the first keeps room for a snapshot, so that is where users and roles belong once they are large. */
   private rankOf(kind: DataKind): number {
-    if (kind !== "names") return dataKinds.indexOf(kind);
-    return this.data.listingBytes() > smallestPart * this.limitBytes ? 0 : dataKinds.indexOf("records");
+    if (kind !== "auth") return dataKinds.indexOf(kind);
+    return this.data.authBytes() > smallestPart * this.limitBytes ? 0 : dataKinds.indexOf("records");
   }
 
   /** In keys. A key may have a megabyte, and then counts as many. */
@@ -188,10 +188,10 @@ export class DataAdmission {
     const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
     // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
-    // Keys and the leases of others are not refused for it: an earlier release may have stored more names.
-    const listingBytes = rank === 0 ? this.data.listingBytes() : 0;
+    // Keys and the leases of others are not refused for it: an earlier release may have stored more.
+    const snapshotBytes = rank === 0 ? this.data.authBytes() : 0;
     const heapBytes = Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
-    return heapBytes + listingBytes + copiedBytes + this.externalPart * this.limitBytes;
+    return heapBytes + snapshotBytes + copiedBytes + this.externalPart * this.limitBytes;
   }
 
   /** Keys outside the heap have the container for their limit. The part of it that they take is lost to the heap. */

@@ -16,13 +16,14 @@ import type { User } from "../../../core/auth/records.js";
 import { Permission_Type } from "../../../gen/auth.js";
 import { AuthDefinition, InternalAuthenticateRequest, type ResponseHeader } from "../../../gen/etcdserver.js";
 import type { CallName, GeneratedMessage, RequestOf, ResponseOf } from "../../../http2/generated-codec.js";
-import type { CallContext } from "../../../http2/rpc.js";
+import type { Answered, CallContext } from "../../../http2/rpc.js";
 import type { Member } from "../../../member/contract.js";
 import type { CallRow, Permission } from "../call-row.js";
 import { generatedHeader } from "../header.js";
 import { turnOf } from "../long-work.js";
 import { refuseWithoutMemory } from "../quota.js";
 import { type ServiceMethod, unary } from "../service.js";
+import { longNameList } from "./name-list.js";
 import type { Passwords } from "./passwords.js";
 import { revokeFromMany } from "./role-deletion.js";
 import type { Tokens } from "./tokens.js";
@@ -44,13 +45,11 @@ interface LoggedMethod<Field extends RequestField, Request, Response>
   readonly field: Field;
   /** True if a request adds to the memory that users and roles take. */
   readonly adds?: (request: Request) => boolean;
-  /** True if the answer has the names of all users, or of all roles. */
-  readonly lists?: true;
   /** Encodes the request for the log; undefined: as its client did. */
   readonly entry?: GeneratedMessage<Request>;
   /** Makes the request that goes into the log; undefined: it goes as it came. */
   readonly prepare?: (request: Request, call: CallContext, caller: Caller) => Promise<Request>;
-  readonly answer: (result: ResultOf<Field>, header: ResponseHeader) => Response;
+  readonly answer: (result: ResultOf<Field>, header: ResponseHeader) => Answered<Response>;
   /** Of a change: etcd's message for the log of the server, and its fields. Never a secret. */
   readonly says?: string;
   readonly fields?: (request: Request) => LogFields;
@@ -77,10 +76,8 @@ export function authMethods(deps: AuthDeps): readonly ServiceMethod[] {
         if (method.adds?.(prepared)) {
           // It is kept encoded and decoded, and counts only when it is applied.
           if (body.length >= limits.turnBytesMin) await turnOf(call, 3 * body.length);
-          refuseWithoutMemory(member, call, "names", body.length);
+          refuseWithoutMemory(member, call, "auth", body.length);
         }
-        const { listingBytes } = member.access.auth;
-        if (method.lists && listingBytes >= limits.turnBytesMin) await turnOf(call, listingBytes);
         const result = await member.requests.propose(method.field, body, caller);
         if (method.says !== undefined)
           logger.info(logCaller, method.says, { ...method.fields?.(request), by: nameOf(caller) });
@@ -177,8 +174,7 @@ function userMethods(logged: Logged, { member, passwords }: AuthDeps): readonly 
     logged("userList", {
       json: ["auth/user/list"],
       field: RequestField.AuthUserList,
-      lists: true,
-      answer: (result, header) => ({ header, users: [...result.names] }),
+      answer: ({ names }, header) => longNameList(header, names) ?? { header, users: [...names] },
     }),
     logged("userDelete", {
       json: ["auth/user/delete"],
@@ -224,8 +220,7 @@ function roleMethods(logged: Logged, { member }: AuthDeps): readonly ServiceMeth
     logged("roleList", {
       json: ["auth/role/list"],
       field: RequestField.AuthRoleList,
-      lists: true,
-      answer: (result, header) => ({ header, roles: [...result.names] }),
+      answer: ({ names }, header) => longNameList(header, names) ?? { header, roles: [...names] },
     }),
     logged("roleDelete", {
       json: ["auth/role/delete"],
