@@ -11,6 +11,8 @@ import { pick } from "../effects/draw.js";
 
 /** All keys of the greedy clients lie in this range. */
 export const greedyKeys = { key: "g", rangeEnd: "h" } as const;
+/** All other texts begin so. */
+export const greedyName = "g ";
 export const smallKey = (number: number): string => `g/small/${number}`;
 export const largeKey = (number: number): string => `g/large/${number}`;
 
@@ -94,7 +96,7 @@ export class RequestShape {
       return utf8Bytes(isRange ? greedyKeys.rangeEnd : "");
     }
     const serial = this.serial++;
-    if (field.name !== "key") return this.filled(`g ${serial}`, this.form(field, [0, 0, bytesMax]));
+    if (field.name !== "key") return this.filled(greedyName + serial, this.form(field, [0, 0, bytesMax]));
     return this.form(field, [
       () => utf8Bytes(smallKey(serial % 40_000)),
       () => utf8Bytes(largeKey(serial % 64)),

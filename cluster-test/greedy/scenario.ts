@@ -26,7 +26,7 @@ import type { Scenario } from "../scenario.js";
 import { type Burst, Crowd } from "./crowd.js";
 import { greedyKeys, largeKey, RequestShape, smallKey } from "./draw.js";
 import { dnsPrefix, floods } from "./floods.js";
-import { addUsers, beModest, isLoggedOut, User } from "./users.js";
+import { addUsers, beModest, deleteGreedyNames, isLoggedOut, User } from "./users.js";
 
 export type Container = Pick<MemoryGroup, "start">;
 
@@ -173,7 +173,7 @@ async function overload(
     for (const method of order) {
       if (await needsRefill(root, options)) {
         for (const crowd of crowds.splice(0)) crowd.close();
-        await repeated(isOverload, () => refill(root, options));
+        await withRoom(root, () => repeated(isOverload, () => refill(root, options)));
       }
       const { token } = needsAdministrator.test(method.name) ? root : greedyUser;
       // How much a burst draws depends on the member's answers. That must not change the later ones.
@@ -187,7 +187,7 @@ async function overload(
       const statuses = Object.fromEntries(crowd.statuses);
       options.log(`${method.name} ${JSON.stringify({ connections, calls, requests, reads, statuses })}`);
       const startedMs = performance.now();
-      await serveModest(modest, greedyUser);
+      await withRoom(root, () => serveModest(modest, greedyUser));
       modestMsMax = Math.max(modestMsMax, Math.round(performance.now() - startedMs));
       served += crowd.statuses.get("0") ?? 0;
     }
@@ -209,14 +209,15 @@ async function flood(member: RunningMember, dnsPort: number, options: GreedyOpti
   };
   const ends: (() => void)[] = [];
   try {
-    if (await needsRefill(root, options)) await repeated(isOverload, () => refill(root, options));
-    await addRecords(root);
+    if (await needsRefill(root, options))
+      await withRoom(root, () => repeated(isOverload, () => refill(root, options)));
+    await withRoom(root, () => addRecords(root));
     const rounds = Array.from({ length: options.bursts }, () => Object.entries(floods));
     for (const [name, begin] of shuffled(random, rounds.flat())) {
       options.log(name);
       if (ends.push(begin({ ...target, token: greedyUser.token })) > 2) ends.shift()!();
       await sleep(options.burstMs);
-      await serveModest(modest, greedyUser);
+      await withRoom(root, () => serveModest(modest, greedyUser));
     }
   } finally {
     for (const end of ends) end();
@@ -289,6 +290,18 @@ async function serveModest(modest: User, greedyUser: User): Promise<void> {
   if (modest.token !== token) await repeated(isOverload, () => greedyUser.logIn());
 }
 
+/** The greedy users and roles stay until they leave no room for other data. Any other shortage of that kind is a failure. */
+async function withRoom(root: User, work: () => Promise<unknown>): Promise<void> {
+  const isFull = (error: unknown): boolean =>
+    error instanceof RpcStatus && error.message.includes("space exceeded");
+  try {
+    await work();
+  } catch (error) {
+    if (!isFull(error) || (await deleteGreedyNames(root)) === 0) throw error;
+    await repeated(isFull, work);
+  }
+}
+
 /** Entries are applied in the order of the log, so a write can time out behind long transactions. */
 function isTimeout(error: unknown): boolean {
   return error instanceof RpcStatus && error.message.includes("request timed out");
@@ -304,7 +317,7 @@ function isOverload(error: unknown): boolean {
 }
 
 /** Repeats `work` after the errors that `isPassing` accepts, for a limited time. */
-function repeated(isPassing: (error: unknown) => boolean, work: () => Promise<void>): Promise<unknown> {
+function repeated(isPassing: (error: unknown) => boolean, work: () => Promise<unknown>): Promise<unknown> {
   return until(() =>
     work().then(
       () => true,

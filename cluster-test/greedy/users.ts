@@ -15,7 +15,7 @@ import {
 import { RpcStatus } from "../../src/http2/rpc.js";
 import { openChannel } from "../../test/support/open-channel.js";
 import { patienceMs } from "../../test/support/patience.js";
-import { greedyKeys } from "./draw.js";
+import { greedyKeys, greedyName } from "./draw.js";
 
 const password = "secret";
 
@@ -121,4 +121,14 @@ export async function beModest(user: User): Promise<void> {
   if (kvs[0]?.modRevision !== header!.revision) throw new Error("the modest client did not read its write");
   await user.firstEvent(key, header!.revision);
   await user.call(pb.LeaseDefinition, "leaseRevoke", { ID: lease });
+}
+
+/** Deletes the users and roles that the greedy clients have added. Returns their number. */
+export async function deleteGreedyNames(root: User): Promise<number> {
+  const isGreedy = (name: string): boolean => name.startsWith(greedyName);
+  const users = (await root.call(pb.AuthDefinition, "userList", {})).users.filter(isGreedy);
+  for (const name of users) await root.call(pb.AuthDefinition, "userDelete", { name });
+  const roles = (await root.call(pb.AuthDefinition, "roleList", {})).roles.filter(isGreedy);
+  for (const role of roles) await root.call(pb.AuthDefinition, "roleDelete", { role });
+  return users.length + roles.length;
 }
