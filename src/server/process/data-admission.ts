@@ -50,6 +50,8 @@ const [tightPart, fullPart, safePart] = pressureParts.heap;
 const fewRecordsPart = 3 / 16;
 /** Their estimate may be too high, so it counts up to this part. */
 const recordsPartMax = 0.3;
+/** Of the users and roles while a snapshot is saved: one for each of its two passes, and the pages. Nothing frees them in between. */
+const snapshotCopies = 3;
 /** What a program must have free, as a part of the limit. */
 const programPart = 1 / 4;
 /** After a shortage, the heap must fill no more than this part of the limit before the member accepts data again. */
@@ -67,7 +69,7 @@ export interface DataSizes {
   readonly externalKeyBytes: () => number;
   /** About the memory of leases, users and roles. */
   readonly recordBytes: () => number;
-  /** Of the users and roles as they are stored. A snapshot needs room for a copy. */
+  /** Of the users and roles as they are stored. A snapshot holds them all at once. */
   readonly authBytes: () => number;
 }
 
@@ -189,7 +191,7 @@ export class DataAdmission {
     // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
     // Keys and the leases of others are not refused for it: an earlier release may have stored more.
-    const snapshotBytes = rank === 0 ? this.data.authBytes() : 0;
+    const snapshotBytes = rank === 0 ? snapshotCopies * this.data.authBytes() : 0;
     const heapBytes = Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
     return heapBytes + snapshotBytes + copiedBytes + this.externalPart * this.limitBytes;
   }
