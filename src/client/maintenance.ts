@@ -57,7 +57,7 @@ const snapshotMethod = clientMethod(`${service}/Snapshot`, "read", SnapshotReque
 
 /** Where a snapshot continues. */
 export interface SnapshotResumePoint {
-  /** Chosen by the client, for each file another one. */
+  /** Chosen by the client, for each file another one. At most 4,096 characters. */
   readonly name?: string;
   readonly receivedBytes?: number;
 }

@@ -12,6 +12,7 @@ import { storageVersion } from "../../base/etcd/version.js";
 import { InOrder } from "../../base/in-order.js";
 import { limits } from "../../base/limits.js";
 import { MemoryUse, Tally } from "../../base/memory-budget.js";
+import { Pressure } from "../../base/memory-gauge.js";
 import { processMemory } from "../../base/process-memory.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
 import { reusedMemory } from "../../base/reused-memory.js";
@@ -71,11 +72,13 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
         if (call.cancelled) throw cancelledStatus();
         const known = receivedBytes === 0n ? undefined : files.known(name);
         const file = known ?? (await files.open(name));
-        const giveBack = room.take(sendingBytes + file.snapshot.sortedBytes);
+        // While memory is free, more may run: a few that nobody reads must not delay a backup.
+        const slicesBytes = call.account.pressure === Pressure.None ? sendingBytes / 4 : sendingBytes;
+        const giveBack = room.take(slicesBytes + file.snapshot.sortedBytes);
         return { file, from: known === undefined ? 0 : Number(receivedBytes), giveBack };
       });
       const sorted = new Tally(call.account, MemoryUse.Reads);
-      // One backup must succeed also while memory is short. The connections of the others may be closed.
+      // While memory is short, the connections of all but the first may be closed.
       if (++sending > 1) sorted.set(file.snapshot.sortedBytes);
       try {
         await send(file, from, sink);
