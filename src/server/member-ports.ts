@@ -119,7 +119,7 @@ function memberObserver({
         addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
         externalKeyBytes: () => parts.core.state.mvcc.index.externalBytes,
         recordBytes: () => recordBytes(parts.core),
-        authBytes: () => parts.core.state.auth.encodedBytes,
+        nameBytes: () => parts.core.state.auth.nameCharacters,
       });
       showMemory(registry, parts.core);
     },

@@ -263,7 +263,7 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
 - Leases with their keys, users and roles while a member loads a snapshot, and DNS records while it reads them all again. The old ones
   stay in memory until then. A full member may exit at that point, and starts again with the new data.
 - The same records during the full resync of a standby, and in a snapshot from an etcd member. The heap needs room for the old and the new ones.
-- The users and roles while a snapshot is saved. A member refuses new ones early enough to leave room for three copies.
+- The users and roles while a snapshot is saved. A member refuses new ones early enough to leave room for three copies of their names.
 - The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
   "ineffective mark-compacts", but only when its heap is full.
 

@@ -98,9 +98,9 @@ export class AuthStore {
     return this.users.memoryBytes + this.roles.memoryBytes;
   }
 
-  /** Of the users and roles as they are stored. */
-  get encodedBytes(): number {
-    return this.users.encodedBytes + this.roles.encodedBytes;
+  /** Of the users and roles together. */
+  get nameCharacters(): number {
+    return this.users.nameCharacters + this.roles.nameCharacters;
   }
 
   user(name: string): User | undefined {

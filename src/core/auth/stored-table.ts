@@ -7,7 +7,6 @@ interface Row<Item> {
   readonly item: Item;
   readonly recordKey: string;
   readonly memoryBytes: number;
-  readonly encodedBytes: number;
 }
 
 export interface RecordCodec<Item> {
@@ -30,8 +29,8 @@ export class StoredTable<Item extends { readonly name: string }> {
   private sorted: readonly string[] | undefined;
   /** Of all items, for the metrics, and to know when to measure the heap again. */
   memoryBytes = 0;
-  /** Of all items as they are stored. */
-  encodedBytes = 0;
+  /** Of all names. */
+  nameCharacters = 0;
 
   constructor(
     private readonly prefix: string,
@@ -77,7 +76,7 @@ export class StoredTable<Item extends { readonly name: string }> {
     this.rows.delete(name);
     this.sorted = undefined;
     this.memoryBytes -= row.memoryBytes;
-    this.encodedBytes -= row.encodedBytes;
+    this.nameCharacters -= name.length;
     assert(this.rows.size > 0 || this.memoryBytes === 0, "the memory of a table is that of its rows");
     this.records.setState(row.recordKey, undefined);
   }
@@ -86,9 +85,11 @@ export class StoredTable<Item extends { readonly name: string }> {
     const memoryBytes = authMemoryBytes(1 + this.codec.listed(item), encoded.length);
     const before = this.rows.get(item.name);
     this.memoryBytes += memoryBytes - (before?.memoryBytes ?? 0);
-    this.encodedBytes += encoded.length - (before?.encodedBytes ?? 0);
-    if (before === undefined) this.sorted = undefined;
-    this.rows.set(item.name, { item, recordKey, memoryBytes, encodedBytes: encoded.length });
+    if (before === undefined) {
+      this.sorted = undefined;
+      this.nameCharacters += item.name.length;
+    }
+    this.rows.set(item.name, { item, recordKey, memoryBytes });
   }
 }
 

@@ -69,8 +69,8 @@ export interface DataSizes {
   readonly externalKeyBytes: () => number;
   /** About the memory of leases, users and roles. */
   readonly recordBytes: () => number;
-  /** Of the users and roles as they are stored. A snapshot holds them all at once. */
-  readonly authBytes: () => number;
+  /** Of the names of users and roles. A snapshot holds them all at once. */
+  readonly nameBytes: () => number;
 }
 
 export class DataAdmission {
@@ -89,7 +89,7 @@ export class DataAdmission {
     addedKeyBytes: () => 0,
     externalKeyBytes: () => 0,
     recordBytes: () => 0,
-    authBytes: () => 0,
+    nameBytes: () => 0,
   };
   /** With so much `growth`, the heap is looked at before its next second. */
   private keysAtNextLook = Number.POSITIVE_INFINITY;
@@ -126,7 +126,7 @@ export class DataAdmission {
   /** The position in `dataKinds`. Only the first keeps room for a snapshot, so that is where users and roles belong once they are large. */
   private rankOf(kind: DataKind): number {
     if (kind !== "auth") return dataKinds.indexOf(kind);
-    return this.data.authBytes() > smallestPart * this.limitBytes ? 0 : dataKinds.indexOf("records");
+    return this.data.nameBytes() > smallestPart * this.limitBytes ? 0 : dataKinds.indexOf("records");
   }
 
   /** In keys. A key may have a megabyte, and then counts as many. */
@@ -191,7 +191,7 @@ export class DataAdmission {
     // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
     // Keys and the leases of others are not refused for it: an earlier release may have stored more.
-    const snapshotBytes = rank === 0 ? snapshotCopies * this.data.authBytes() : 0;
+    const snapshotBytes = rank === 0 ? snapshotCopies * this.data.nameBytes() : 0;
     const heapBytes = Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
     return heapBytes + snapshotBytes + copiedBytes + this.externalPart * this.limitBytes;
   }
