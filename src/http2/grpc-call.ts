@@ -184,14 +184,21 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
       this.sendHead();
       this.countSent(response.bytes);
       let head = copyBytes(messagePrefix(response.bytes, false));
-      for (let left = response.bytes; left > 0; ) {
-        while (sender.isBackedUp && !this.over) await sender.pause(this.stream);
-        if (this.over) return;
+      let left = response.bytes;
+      // A variable of the async function would keep the parts after they were sent, and thousands of calls may wait for their next step.
+      const sendStep = (): boolean => {
         const parts = response.next();
         const bytes = partsBytes(parts);
+        if (bytes === 0) return true;
         left -= bytes;
-        const keepsUp = bytes === 0 || sender.data(this.stream, head, parts, head.length + bytes);
-        if (bytes > 0) head = emptyBytes;
+        const keepsUp = sender.data(this.stream, head, parts, head.length + bytes);
+        head = emptyBytes;
+        return keepsUp;
+      };
+      while (left > 0) {
+        while (sender.isBackedUp && !this.over) await sender.pause(this.stream);
+        if (this.over) return;
+        const keepsUp = sendStep();
         sender.resumeNext();
         if (!keepsUp) await this.room();
         if (response.waitsFor !== undefined) await waitOver(response.waitsFor);

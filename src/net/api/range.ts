@@ -248,8 +248,9 @@ export function rangeStreamMethod(
       const { message } = received;
       if (!message.serializable) await member.requests.linearize(caller);
       await sleepAt("beforeRangeStreamChunk");
-      if (call.account.isSaturated && message.sortTarget !== SortTarget.Key)
-        await turnOf(call, limits.listingBytes);
+      const isListed = message.sortTarget !== SortTarget.Key;
+      if (call.account.isSaturated)
+        await turnOf(call, isListed ? limits.listingBytes : limits.answerStepBytes);
       await streamRange(member, message, { caller: renew(received, caller, call), call, sink, times });
     },
   };
@@ -265,25 +266,27 @@ async function streamRange(
     times,
   }: RangeBy & { readonly sink: ResponseSink<Encoded>; readonly times: ReadTimes },
 ): Promise<void> {
+  const cursor = member.keys.openRange(request, caller);
   const encoder = new RangeEncoder(undefined, pairFields.range);
   let keysMax: number = limits.streamFirstChunkKeys;
-  const first = times.local("Range", () => {
-    const cursor = member.keys.openRange(request, caller);
-    return { cursor, done: cursor.nextInto(encoder, keysMax) };
-  });
-  const { cursor } = first;
+  const readChunk = (): boolean =>
+    cursor.nextInto(encoder, keysMax, call.account.isCongested ? limits.answerStepBytes : undefined);
+  // A variable of the async function would keep the chunk until the next turn of the call, long after it was sent.
+  const sendChunk = (): boolean => {
+    const parts = encoder.takeParts();
+    if (parts.length > 0 || cursor.waitsFor === undefined)
+      keysMax = Math.min(2 * keysMax, limits.sliceKeysMax);
+    // A slice that found only deleted keys has no pairs.
+    return parts.length === 0 || sink.write(wrap(parts));
+  };
   // A sort target without an order is accepted, as in etcd, and sorts.
   const list = new Tally(call.account, MemoryUse.Reads);
   cursor.hold();
   try {
-    for (let { done } = first; !done; done = times.local("Range", () => cursor.nextInto(encoder, keysMax))) {
+    while (!times.local("Range", readChunk)) {
       list.set(cursor.listBytes);
-      const parts = encoder.takeParts();
-      const isWaiting = cursor.waitsFor !== undefined;
-      // A slice that found only deleted keys has no pairs.
-      if (parts.length > 0 && !sink.write(wrap(parts))) await sink.drained();
+      if (!sendChunk()) await sink.drained();
       await nextTurnOf(call, cursor.waitsFor, cursor.listBytes);
-      if (parts.length > 0 || !isWaiting) keysMax = Math.min(2 * keysMax, limits.sliceKeysMax);
       await sleepAt("beforeRangeStreamChunk");
     }
   } finally {

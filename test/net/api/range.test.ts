@@ -7,6 +7,8 @@ import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
 import { LongMessage } from "../../../src/base/long-message.js";
 import { MemoryUse } from "../../../src/base/memory-budget.js";
+import { nextTurn } from "../../../src/base/next-turn.js";
+import { collectNow } from "../../../src/base/runtime/garbage-collector.js";
 import { encodeRangeResponse, encodeTxnResponse } from "../../../src/core/mvcc/codec.js";
 import {
   CompareResult,
@@ -352,4 +354,22 @@ test("streams that sort take turns too", async () => {
   await Promise.all(streams);
   expect(writers).toEqual(writers.toSorted((a, b) => writers.indexOf(a) - writers.indexOf(b)));
   expect([new Set(writers).size, budget.usedBytes]).toEqual([3, 0]);
+});
+
+test("a stream that waits for its turn does not keep the chunk that it has sent", async () => {
+  const times = new ReadTimes({ clock: nodeClock, times: rangeDurations(new MetricRegistry()) });
+  const chunks: WeakRef<Uint8Array>[] = [];
+  const write = (parts: readonly Uint8Array[]): boolean => chunks.push(new WeakRef(parts.at(-1)!)) > 0;
+  const kept: boolean[] = [];
+  const turn = async (): Promise<void> => {
+    await nextTurn();
+    collectNow();
+    kept.push(chunks.at(-1)!.deref() !== undefined);
+  };
+  const account = Object.create(patientCall.account, { isCongested: { value: true } });
+  const request = { message: range("k", "l", { serializable: true, limit: 50 }), body: new Uint8Array() };
+  const sink = { write, drained: async () => {} };
+  const method = rangeStreamMethod(memberOf(storeOfSlices(1)), times);
+  await method.handle(request, patientClient, { ...patientCall, account, turn }, sink, sameCaller);
+  expect(kept).toEqual([false, false]);
 });
