@@ -43,8 +43,9 @@ export class MemoryBudget {
   readonly turns: MemoryTurns;
   /** By `MemoryUse`. An event that waits for many watchers counts for each. */
   readonly bytesByUse = new Float64Array(Object.keys(MemoryUse).length);
+  /** With more `passingBytes`, large work takes turns. */
+  readonly passingBytesMax: number;
   private readonly limitBytes: number;
-  private readonly passingBytesMax: number;
   private readonly accounts = new Set<MemoryAccount>();
   /** Opened while the pressure was critical, the oldest first. */
   private readonly late = new Set<MemoryAccount>();

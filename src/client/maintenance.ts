@@ -57,7 +57,7 @@ const snapshotMethod = clientMethod(`${service}/Snapshot`, "read", SnapshotReque
 
 /** Where a snapshot continues. */
 export interface SnapshotResumePoint {
-  /** Chosen by the client, for each file another one. At most 4,096 characters. */
+  /** Chosen by the client, for each file another one. */
   readonly name?: string;
   readonly receivedBytes?: number;
 }

@@ -6,19 +6,19 @@
  * the newest file is kept.
  */
 
+import { createHash } from "node:crypto";
 import { utf8Bytes } from "../../base/bytes.js";
-import { StoreError } from "../../base/etcd/errors.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { InOrder } from "../../base/in-order.js";
 import { limits } from "../../base/limits.js";
 import { MemoryUse, Tally } from "../../base/memory-budget.js";
 import { Pressure } from "../../base/memory-gauge.js";
-import { processMemory } from "../../base/process-memory.js";
 import { ProtoWriter, wireBytes } from "../../base/protowire.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import { setTimeout } from "../../base/timers.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import { SnapshotRequest, SnapshotResponse } from "../../gen/etcdserver.js";
+import { clientMemory } from "../../http2/client-memory.js";
 import { generatedCodec } from "../../http2/generated-codec.js";
 import type { ResponseSink } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
@@ -30,8 +30,6 @@ import { SnapshotRoom } from "./snapshot-room.js";
 
 /** A client continues within seconds, or a person sees the failure and runs the command again. */
 const keptMsMax = 600_000;
-/** Each call that waits holds its name. The longest path of a file fits. */
-const nameLengthMax = 4_096;
 
 interface Chunk {
   readonly blob: Uint8Array;
@@ -46,7 +44,7 @@ const sendingBytes = 4 * limits.blockReadBytesMax;
 
 export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequest, Chunk> {
   const files = new OpenFiles(member);
-  const room = new SnapshotRoom(limits.passingPart * processMemory.heapLimitBytes);
+  const room = new SnapshotRoom(clientMemory.passingBytesMax);
   // The pass that finds the layout does not notice that its client has gone, and holds all users and roles.
   const starts = new InOrder();
   let sending = 0;
@@ -58,13 +56,8 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
     // It changes nothing, but the client gets everything, also the hashes of the passwords.
     effect: "read",
     logged: "each",
-    decode: generatedCodec(SnapshotRequest, SnapshotResponse).decode,
+    decode: decodeRequest,
     encode: encodeResponse,
-    checkShape: ({ name }) => {
-      if (name.length <= nameLengthMax) return;
-      const text = `the name of a snapshot has at most ${nameLengthMax} characters`;
-      throw new StoreError({ code: "Other", status: "InvalidArgument", text });
-    },
     handle: async ({ name, receivedBytes }, _caller, call, sink) => {
       await turnOf(call, sendingBytes);
       const { file, from, giveBack } = await starts.run(async () => {
@@ -90,6 +83,14 @@ export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequ
       }
     },
   };
+}
+
+const codec = generatedCodec(SnapshotRequest, SnapshotResponse);
+
+/** A name may have a megabyte, and each call that waits would hold it. Its hash names the file as well. */
+function decodeRequest(bytes: Uint8Array): SnapshotRequest {
+  const { name, receivedBytes } = codec.decode(bytes);
+  return { name: name && createHash("sha256").update(name).digest("base64"), receivedBytes };
 }
 
 interface OpenFile {
