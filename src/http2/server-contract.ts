@@ -21,6 +21,11 @@ export interface HttpRequest extends Readable {
    * was malformed and is answered. A longer message than `messageBytesMax` closes the WebSocket with code 1009.
    */
   readonly openWebSocket?: (messageBytesMax: number) => HttpExchange | undefined;
+  /**
+   * Of a WebSocket, whose messages cannot be read in parts. If a handler sets it, it gets the bytes of an incomplete message, and the rest
+   * stays in the socket until its promise resolves.
+   */
+  holdMessage?: (bytes: number) => Promise<void> | undefined;
 }
 
 /** The part of a response that an HTTP handler may use. node:http's ServerResponse implements it. */

@@ -42,10 +42,11 @@ export function acceptWebSocket(
   server.handleUpgrade(asked, socket, Buffer.alloc(0), (webSocket) => {
     const request = new WebSocketRequest(webSocket, socket, asked.url, authorizationOf(asked.headers));
     const response = new WebSocketResponse(webSocket, socket);
-    countIncompleteMessages(webSocket, socket);
+    countIncompleteMessages(webSocket, socket, (bytes) => request.incomplete(bytes));
     // The client has broken the protocol or a limit, and ws has told it which.
     webSocket.on("error", () => socket.end());
-    socket.once("finish", () => lingerThenDestroy(socket));
+    // What still arrives is dropped: ws would collect it as a message.
+    socket.once("finish", () => lingerThenDestroy(socket.removeAllListeners("data")));
     webSocket.once("close", () => {
       request.destroy(new Error("aborted"));
       response.destroy();
@@ -64,7 +65,11 @@ function authorizationOf(headers: IncomingHttpHeaders): IncomingHttpHeaders {
 }
 
 /** ws holds a message until it is complete, and does not tell how much it holds. So this counts what was read since the last one. */
-function countIncompleteMessages(webSocket: WebSocket, socket: Socket): void {
+function countIncompleteMessages(
+  webSocket: WebSocket,
+  socket: Socket,
+  counted: (bytes: number) => void,
+): void {
   const tally = new Tally(accountOf(socket), MemoryUse.Requests);
   let bytes = 0;
   const ended = (): void => {
@@ -77,13 +82,19 @@ function countIncompleteMessages(webSocket: WebSocket, socket: Socket): void {
   webSocket.on("message", ended).once("close", ended).on("ping", skip).on("pong", skip);
   // ws reads the chunk between these two listeners.
   socket.prependListener("data", (chunk: Buffer) => (bytes += chunk.length));
-  socket.on("data", () => webSocket.readyState === webSocket.OPEN && tally.set(bytes));
+  socket.on("data", () => {
+    if (webSocket.readyState !== webSocket.OPEN) return;
+    tally.set(bytes);
+    counted(bytes);
+  });
 }
 
 class WebSocketRequest extends Readable implements HttpRequest {
   readonly method = "POST";
   /** Messages that the handler has not read. */
   private readonly unread: Tally;
+  holdMessage?: NonNullable<HttpRequest["holdMessage"]>;
+  private isHeld = false;
 
   constructor(
     private readonly webSocket: WebSocket,
@@ -109,7 +120,19 @@ class WebSocketRequest extends Readable implements HttpRequest {
   }
 
   override _read(): void {
-    this.webSocket.resume();
+    if (!this.isHeld) this.webSocket.resume();
+  }
+
+  /** So many bytes of a message have arrived. */
+  incomplete(bytes: number): void {
+    const held = this.holdMessage?.(bytes);
+    if (held === undefined) return;
+    this.isHeld = true;
+    this.webSocket.pause();
+    void held.then(() => {
+      this.isHeld = false;
+      if (this.readableLength < this.readableHighWaterMark) this.webSocket.resume();
+    });
   }
 }
 

@@ -127,6 +127,20 @@ describe("a WebSocket", () => {
     expect(countedBytes()).toBe(before);
   });
 
+  test("leaves the rest of a message in the socket while its handler holds it", async () => {
+    const socket = await open();
+    const { request } = served;
+    const turn = new AbortController();
+    const held = once(turn.signal, "abort").then(() => {});
+    request.holdMessage = () => (turn.signal.aborted ? undefined : held);
+    const line = "x".repeat(1_000_000);
+    socket.send(`${line}\n`);
+    await expect.poll(() => (request.socket as Socket).isPaused()).toBe(true);
+    expect((request.socket as Socket).bytesRead).toBeLessThan(line.length / 2);
+    turn.abort();
+    expect((await socket.messages().next()).value!.text).toHaveLength(line.length);
+  });
+
   test("makes its handler wait while the client does not read", async () => {
     const socket = await open();
     const { response } = served;

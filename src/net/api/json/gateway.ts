@@ -87,12 +87,16 @@ async function serve(
   const body = new Tally(account, MemoryUse.Requests);
   let hasAsked = false;
   // While a long body waits for its turn, the rest stays in the socket.
-  const hold = (bytes: number): Promise<void> | undefined => {
-    body.set(bytes);
+  const turnOfBody = (bytes: number, wholeBytes: number): Promise<void> | undefined => {
     if (hasAsked || bytes < limits.turnBytesMin || !account.isCongested) return undefined;
     hasAsked = true;
-    return call.turn(copiesOfText * Math.max(bytes, Number(request.headers["content-length"]) || 0));
+    return call.turn(copiesOfText * Math.max(bytes, wholeBytes));
   };
+  const hold = (bytes: number): Promise<void> | undefined => {
+    body.set(bytes);
+    return turnOfBody(bytes, Number(request.headers["content-length"]) || 0);
+  };
+  request.holdMessage = (bytes) => turnOfBody(bytes, receiveBytesMax);
   const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax, hold);
   meter.started.add();
   try {
