@@ -9,9 +9,12 @@ const mib = 1024 * kib;
 export const pressureParts = {
   /** Keys fill at most two thirds. Above four fifths, V8 spends most of the time on collections. */
   heap: [0.72, 0.8, 0.88],
-  /** The rest is for the pages of the program, the kernel's buffers, and what comes between two measurements. */
-  container: [0.75, 0.85, 0.92],
+  /** The rest is for the kernel and for what comes between two measurements: one JSON request of 2 MB can take 10 MB. */
+  container: [0.75, 0.85, 0.89],
 } as const;
+
+/** The part of a container that the process can fill. Of 256 MiB, the kernel takes 12 for page tables, stacks and sockets. */
+export const usableContainerPart = 0.95;
 
 export const limits = {
   /** Largest client request: 1.5 MiB, the default of etcd's --max-request-bytes. */

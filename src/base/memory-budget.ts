@@ -28,7 +28,7 @@ export const MemoryUse = {
 } as const;
 export type MemoryUse = (typeof MemoryUse)[keyof typeof MemoryUse];
 
-/** While work waits or memory is full, it is measured this often. Nothing tells of a collection or of a freed page. */
+/** While large work runs or waits in tight memory, it is measured this often. Nothing tells of garbage, a collection or a freed page. */
 const lookIntervalMs = 25;
 /** As parts of the limit: clients that hold less together are not the cause of a shortage; so much is given up at once. */
 const causePart = 1 / 32;
@@ -125,7 +125,8 @@ export class MemoryBudget {
 
   lookSoon(): void {
     const isShort = this.gauge.bytesBelow(Pressure.Full) === 0 && this.areClientsTheCause;
-    if (this.isLooking || !(isShort || this.turns.hasWaiting)) return;
+    const isBusy = this.gauge.pressure !== Pressure.None && this.passingBytes > limits.largeAccountBytes;
+    if (this.isLooking || !(isShort || isBusy || this.turns.hasWaiting)) return;
     this.isLooking = true;
     setTimeout(() => {
       this.isLooking = false;

@@ -6,7 +6,7 @@
  *
  * Both figures contain garbage. That is reason enough to slow work down, but nothing is refused before a collection has confirmed it.
  */
-import { pressureParts } from "./limits.js";
+import { pressureParts, usableContainerPart } from "./limits.js";
 
 /** `Tight`: large work takes turns. `Full`: large connections are refused. `Critical`: they are closed. */
 export const Pressure = { None: 0, Tight: 1, Full: 2, Critical: 3 } as const;
@@ -42,6 +42,7 @@ class Figure {
     private readonly limitBytes: () => number,
     /** The parts of the limit at which the pressure becomes `Tight`, `Full` and `Critical`. */
     private readonly parts: readonly [number, number, number],
+    private readonly usablePart = 1,
   ) {}
 
   set(bytes: number, isCollected: boolean): void {
@@ -56,7 +57,8 @@ class Figure {
   /** True if a third of what the last collection left free is gone. */
   get hasGrown(): boolean {
     const grownBytes = this.bytes - this.lowestBytes;
-    return grownBytes > Math.max((this.limitBytes() - this.lowestBytes) / 3, this.limitBytes() / 64);
+    const freeBytes = this.usablePart * this.limitBytes() - this.lowestBytes;
+    return grownBytes > Math.max(freeBytes / 3, this.limitBytes() / 64);
   }
 
   bytesBelow(pressure: Exclude<Pressure, 0>): number {
@@ -81,7 +83,7 @@ export class MemoryGauge {
     private readonly needsProof: () => boolean,
   ) {
     this.heap = new Figure(() => source.heapLimitBytes, pressureParts.heap);
-    this.resident = new Figure(() => source.containerBytes, pressureParts.container);
+    this.resident = new Figure(() => source.containerBytes, pressureParts.container, usableContainerPart);
   }
 
   /** So many bytes were received, or wait to be sent. Returns true if it has measured. */

@@ -65,6 +65,25 @@ test("dead buffers are collected before they fill the container", () => {
   expect([budget.pressure, memory.collections]).toEqual([Pressure.None, 1]);
 });
 
+test("near the end of the container, garbage is collected before it reaches what the kernel needs", () => {
+  const { memory, budget } = heapOf100();
+  memory.live.outside = 176 * mib;
+  budget.look();
+  memory.garbageBytes = 6 * mib;
+  budget.look();
+  expect(memory.collections).toBe(2);
+});
+
+test("the garbage of a long request in tight memory is found although nothing more is counted", async () => {
+  const { memory, open } = heapOf100();
+  memory.live.outside = 155 * mib;
+  const account = open();
+  account.count(MemoryUse.Requests, mib);
+  memory.garbageBytes = 20 * mib;
+  await expect.poll(() => memory.garbageBytes).toBe(0);
+  account.count(MemoryUse.Requests, -mib);
+});
+
 test("memory that no client holds refuses nobody and closes nothing, and a full heap is then not collected", async () => {
   const { memory, budget, open, hold } = heapOf100();
   memory.live.heap = 95 * mib;
