@@ -56,7 +56,7 @@ export class MemoryBudget {
     this.passingBytesMax = Math.min(limits.passingBytesMax, this.limitBytes * limits.passingPart);
     this.gauge = new MemoryGauge(source, () => this.areClientsTheCause);
     const roomBytes = (): number => Math.min(this.spareBytes, this.passingBytesMax);
-    this.turns = new MemoryTurns({ roomBytes, nowMs: source.nowMs });
+    this.turns = new MemoryTurns({ roomBytes, nowMs: source.nowMs, began: (bytes) => this.note(bytes) });
   }
 
   get usedBytes(): number {

@@ -12,6 +12,13 @@ export interface TurnTaker {
   readonly isBackedUp: boolean;
 }
 
+interface MemoryTurnsDeps {
+  readonly roomBytes: () => number;
+  readonly nowMs: () => number;
+  /** A job that has waited begins. One that ends at once passes its turn on, so any number may run before the next timer. */
+  readonly began: (bytes: number) => void;
+}
+
 interface Waiting {
   readonly bytes: number;
   readonly turn: Promise<void>;
@@ -34,7 +41,7 @@ export class MemoryTurns {
   private readonly takers = new Map<object, TurnTaker>();
   private backedUpFromMs = 0;
 
-  constructor(private readonly deps: { readonly roomBytes: () => number; readonly nowMs: () => number }) {}
+  constructor(private readonly deps: MemoryTurnsDeps) {}
 
   get hasWaiting(): boolean {
     return this.queues.size > 0;
@@ -84,6 +91,7 @@ export class MemoryTurns {
       this.sharedBytes += bytes / this.queues.size;
       this.dequeue(taker, job);
       queue.dueBytes += queue.jobs.values().next().value?.bytes ?? 0;
+      this.deps.began(bytes);
     }
   }
 

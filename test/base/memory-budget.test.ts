@@ -141,6 +141,21 @@ function jobs(memory: FakeMemory) {
   return { begun, ask, end: (name: string) => memory.budget.turns.end(byName.get(name)!) };
 }
 
+test("the garbage of jobs that pass their turns on at once is collected between them", async () => {
+  const { memory, budget, open } = heapOf100();
+  const account = open();
+  let garbageBytesMax = 0;
+  const run = async (job: object): Promise<void> => {
+    await account.turn(job, 5 * mib);
+    memory.garbageBytes += 5 * mib;
+    garbageBytesMax = Math.max(garbageBytesMax, memory.garbageBytes);
+    budget.turns.end(job);
+  };
+  memory.live.outside = 140 * mib;
+  await Promise.all(Array.from({ length: 40 }, () => run({})));
+  expect(memory.live.outside + garbageBytesMax).toBeLessThan(0.85 * memory.containerBytes);
+});
+
 test("large work takes turns by connection, and a job that hangs holds up the others only for a while", async () => {
   const { memory, budget, open } = heapOf100();
   const { begun, ask, end } = jobs(memory);
