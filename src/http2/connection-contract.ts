@@ -1,4 +1,5 @@
 /** What a connection says to its owner, and what it offers to the code that handles its received frames. */
+import type { MemoryAccount } from "../base/memory-budget.js";
 import type { FloodGuard } from "./flood-guard.js";
 import type { FlowWindows } from "./flow-control.js";
 import type { Keepalive, KeepaliveOptions } from "./keepalive.js";
@@ -31,6 +32,7 @@ export interface ConnectionOwner {
 
 /** The part of `Connection` that received frames act on. */
 export interface ReceivingEnd {
+  readonly account: MemoryAccount;
   readonly options: ConnectionOptions;
   readonly owner: ConnectionOwner;
   readonly streams: ReadonlyMap<number, Stream>;

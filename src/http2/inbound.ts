@@ -52,6 +52,8 @@ export class Inbound implements FrameSink {
   }
 
   frame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): void {
+    // An evicted connection closes after this read, which may complete a hundred long requests.
+    if (this.connection.account.isClosed) return;
     if (!this.settingsSeen && type !== FrameType.Settings) {
       throw new ConnectionError(ErrorCode.ProtocolError, "no SETTINGS at the beginning");
     }
