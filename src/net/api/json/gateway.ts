@@ -96,7 +96,9 @@ async function serve(
     body.set(bytes);
     return turnOfBody(bytes, Number(request.headers["content-length"]) || 0);
   };
-  request.holdMessage = (bytes) => turnOfBody(bytes, receiveBytesMax);
+  // Its length is unknown, so it takes the turn of the longest request. A short one would hold up others for nothing.
+  request.holdMessage = (bytes) =>
+    bytes > limits.largeAccountBytes ? turnOfBody(bytes, receiveBytesMax) : undefined;
   const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax, hold);
   meter.started.add();
   try {
