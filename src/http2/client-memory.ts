@@ -1,13 +1,18 @@
 /** The one memory budget of this process. Members that share a process share it. */
 import { limits, pressureParts } from "../base/limits.js";
-import { MemoryBudget } from "../base/memory-budget.js";
+import { MemoryBudget, MemoryUse } from "../base/memory-budget.js";
 import { processMemory } from "../base/process-memory.js";
 import { collectInSteps, collectNow } from "../base/runtime/garbage-collector.js";
+import { http2Limits } from "./limits.js";
 
-export const clientMemory = new MemoryBudget({
+export const clientMemory: MemoryBudget = new MemoryBudget({
   ...processMemory,
   get containerBytes() {
     return processMemory.containerBytes;
+  },
+  residentBytes() {
+    const connections = clientMemory.bytesByUse[MemoryUse.Connections]! / http2Limits.connectionBytes;
+    return processMemory.residentBytes() + connections * http2Limits.socketKernelBytes;
   },
   collect(done) {
     const startedMs = performance.now();
