@@ -19,7 +19,7 @@ import type { Driver } from "./driver.js";
 
 /** In the order in which a member with little memory refuses them. Records are leases, users and roles; many are those of a connection that keeps adding them. */
 export const dataKinds = ["manyRecords", "records", "keys"] as const;
-/** "auth": users and roles. They are records that a snapshot holds all at once. */
+/** "auth": users and roles. They are records whose names a snapshot holds all at once. */
 export type DataKind = (typeof dataKinds)[number] | "auth";
 /** The one shortage that ends without a deletion: the data fits, but work in progress fills the container. */
 export const passingShortage =

@@ -313,12 +313,15 @@ function reportedByFlush(): void {}
  * and the member that needs one would never get it.
  */
 function stopOnDamage(snapshot: StoreSnapshot, fail: (error: unknown) => void): StoreSnapshot {
+  function failed(error: unknown): never {
+    if (error instanceof DamageError) fail(error);
+    throw error;
+  }
   async function* guarded<Item>(items: AsyncIterable<Item>): AsyncGenerator<Item> {
     try {
       yield* items;
     } catch (error) {
-      if (error instanceof DamageError) fail(error);
-      throw error;
+      failed(error);
     }
   }
   return {
@@ -330,6 +333,7 @@ function stopOnDamage(snapshot: StoreSnapshot, fail: (error: unknown) => void): 
     revisions: (options) => guarded(snapshot.revisions(options)),
     heads: () => guarded(snapshot.heads()),
     state: () => guarded(snapshot.state()),
+    stateAgain: (key) => snapshot.stateAgain(key).catch(failed),
     close: () => snapshot.close(),
   };
 }

@@ -217,7 +217,7 @@ container, down to 256 MiB. An embedded member measures the whole program. Work 
 
 | Memory is | Container | Heap | What happens |
 |---|---|---|---|
-| tight | ${pressureCells(0)} | Large work takes turns, with equal shares for all connections: requests from ${size(member.turnBytesMin)}, HTTP/1.1 headers from ${size(http2.narrowWindowBytes)}, long ranges, sorts, WebSocket messages. HTTP/2 windows narrow to ${size(http2.narrowWindowBytes)}. A connection that had already sent much is not read until its turn, so its small calls wait too. One with a keep-alive stream is always read. Ranges are read as fast as each client takes them. |
+| tight | ${pressureCells(0)} | Large work takes turns, with equal shares for all connections: requests from ${size(member.turnBytesMin)}, HTTP/1.1 headers from ${size(http2.narrowWindowBytes)}, WebSocket messages from ${size(member.largeAccountBytes)}, long ranges, sorts. HTTP/2 windows narrow to ${size(http2.narrowWindowBytes)}. A connection that had already sent much is not read until its turn, so its small calls wait too. One with a keep-alive stream is always read. Ranges are read as fast as each client takes them. |
 | full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call. Its new watches wait; after ${member.watchWaitMsMax / 1_000} s, or beyond ${size(http2.earlyMessageBytesMax)} of requests, their stream ends. |
 | critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The connections that hold most are closed, and the member logs their addresses. Of new connections, the newest ${member.lateConnectionsMax} stay open. |
 
@@ -246,7 +246,7 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
 | keys, leases, users and roles | see Data above. A connection that keeps adding leases, users or roles is refused first, then other connections that add them, and keys last. DNS records count with their values |
 | the deletion of a role | if its holders take more than a quarter of the heap, the role is first revoked from them one by one. After a failure, delete it again |
 | the values of all reboot groups | 10 MiB in a container of 256 MiB, up to 256 MiB; beyond it, their metrics and the warnings about overdue machines are missing |
-| snapshots that are sent at once, each with the users and roles plus 512 KiB, or 2 MiB if it began while memory was tight | as for requests and answers on their way; further ones wait. While memory is not tight, one more begins every ${member.snapshotWaitMs / 1_000} s |
+| snapshots that are sent at once, each with the names of the users and roles plus 512 KiB, or 2 MiB if it began while memory was tight | as for requests and answers on their way; further ones wait. While memory is not tight, one more begins every ${member.snapshotWaitMs / 1_000} s |
 | the log in memory | ${smallest("lateFollowerBytesMax")} in a container of 256 MiB, up to ${largest("lateFollowerBytesMax")}; beyond it, a lagging follower gets a snapshot |
 | entries that are not applied | ${smallest("uncommittedBytesMax")} there, up to ${largest("uncommittedBytesMax")}; proposals wait |
 | revisions that are not flushed | ${smallest("pendingRevisionBytesMax")} there, up to ${largest("pendingRevisionBytesMax")}; applying waits |
@@ -257,13 +257,13 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
 
 - What arrives between two measurements, and TLS handshakes until they end.
 - What Node.js has read ahead on an HTTP/1.1 connection that waits: up to 192 KiB each.
-- The socket buffers of the kernel, which cgroup v2 counts for the container.
+- The socket buffers of the kernel, which cgroup v2 counts for the container. Only the socket itself counts here, as ${size(http2.socketKernelBytes)}.
 - The CPU time of a transaction, as in etcd. Nested ones can compare thousands of ranges, and later writes wait for them.
 - Data that another member with more memory has accepted. Give all members the same.
 - Leases with their keys, users and roles while a member loads a snapshot, and DNS records while it reads them all again. The old ones
   stay in memory until then. A full member may exit at that point, and starts again with the new data.
 - The same records during the full resync of a standby, and in a snapshot from an etcd member. The heap needs room for the old and the new ones.
-- The users and roles while a snapshot is saved. A member refuses new ones early enough to leave room for three copies of their names.
+- The names of users and roles while a snapshot is saved. A member refuses new ones early enough to leave room for three copies.
 - The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
   "ineffective mark-compacts", but only when its heap is full.
 

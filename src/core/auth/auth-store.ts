@@ -103,6 +103,11 @@ export class AuthStore {
     return this.users.nameCharacters + this.roles.nameCharacters;
   }
 
+  /** About those of the keys in all permissions, which lie outside the heap. */
+  get permissionBytes(): number {
+    return this.roles.bodyBytes;
+  }
+
   user(name: string): User | undefined {
     return this.users.get(name);
   }

@@ -7,6 +7,7 @@ interface Row<Item> {
   readonly item: Item;
   readonly recordKey: string;
   readonly memoryBytes: number;
+  readonly bodyBytes: number;
 }
 
 export interface RecordCodec<Item> {
@@ -31,6 +32,8 @@ export class StoredTable<Item extends { readonly name: string }> {
   memoryBytes = 0;
   /** Of all names. */
   nameCharacters = 0;
+  /** Of all records, without the names. */
+  bodyBytes = 0;
 
   constructor(
     private readonly prefix: string,
@@ -77,6 +80,7 @@ export class StoredTable<Item extends { readonly name: string }> {
     this.sorted = undefined;
     this.memoryBytes -= row.memoryBytes;
     this.nameCharacters -= name.length;
+    this.bodyBytes -= row.bodyBytes;
     assert(this.rows.size > 0 || this.memoryBytes === 0, "the memory of a table is that of its rows");
     this.records.setState(row.recordKey, undefined);
   }
@@ -85,11 +89,13 @@ export class StoredTable<Item extends { readonly name: string }> {
     const memoryBytes = authMemoryBytes(1 + this.codec.listed(item), encoded.length);
     const before = this.rows.get(item.name);
     this.memoryBytes += memoryBytes - (before?.memoryBytes ?? 0);
+    const bodyBytes = encoded.length - item.name.length;
+    this.bodyBytes += bodyBytes - (before?.bodyBytes ?? 0);
     if (before === undefined) {
       this.sorted = undefined;
       this.nameCharacters += item.name.length;
     }
-    this.rows.set(item.name, { item, recordKey, memoryBytes });
+    this.rows.set(item.name, { item, recordKey, memoryBytes, bodyBytes });
   }
 }
 

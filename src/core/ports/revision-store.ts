@@ -27,6 +27,8 @@ export interface StoreView {
   heads(): AsyncIterable<RevisionSlice>;
   /** All state records in the order of their keys, in slices. Errors: DamageError. */
   state(): AsyncIterable<readonly (readonly [key: string, value: Uint8Array])[]>;
+  /** The value of a record that `state` has returned. Errors: DamageError. */
+  stateAgain(key: string): Promise<Uint8Array>;
   /** Releases what later changes would otherwise delete. May be called twice. */
   close(): Promise<void>;
 }

@@ -45,7 +45,7 @@ const sendingBytes = 4 * limits.blockReadBytesMax;
 export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequest, Chunk> {
   const files = new OpenFiles(member);
   const room = new SnapshotRoom(clientMemory.passingBytesMax);
-  // The pass that finds the layout does not notice that its client has gone, and holds all users and roles.
+  // The pass that finds the layout does not notice that its client has gone, and holds the names of all users and roles.
   const starts = new InOrder();
   let sending = 0;
   return {

@@ -50,7 +50,7 @@ const [tightPart, fullPart, safePart] = pressureParts.heap;
 const fewRecordsPart = 3 / 16;
 /** Their estimate may be too high, so it counts up to this part. */
 const recordsPartMax = 0.3;
-/** Of the users and roles while a snapshot is saved: one for each of its two passes, and the pages. Nothing frees them in between. */
+/** Of the names of users and roles while a snapshot is saved: one for each of its two passes, and the pages. Nothing frees them in between. */
 const snapshotCopies = 3;
 /** What a program must have free, as a part of the limit. */
 const programPart = 1 / 4;
@@ -65,7 +65,7 @@ export interface DataSizes {
   readonly keys: () => number;
   /** Of all keys that were ever added. */
   readonly addedKeyBytes: () => number;
-  /** Of the keys that lie outside the heap. */
+  /** Of the keys that lie outside the heap: the longest ones, and those of permissions. */
   readonly externalKeyBytes: () => number;
   /** About the memory of leases, users and roles. */
   readonly recordBytes: () => number;

@@ -1,12 +1,12 @@
 /**
  * A store as etcd's database file, which `etcdutl snapshot restore` and a real etcd read. The store is read twice, because
  * the first pages of the file name the last ones: once to find the layout, for which the heads of long pairs are enough, and once to
- * write. Only a few pages are in memory, and for a while the users and roles.
+ * write. Only a few pages are in memory, and for a while the names of users and roles.
  */
 
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { bytesToLatin1, compareBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
+import { bytesToLatin1, compareBytes, copyBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import { nextTurn } from "../../base/next-turn.js";
@@ -32,13 +32,21 @@ import { type BucketPair, metaPair, pairOfState } from "./save-state.js";
 export interface Snapshot {
   /** Without the hash. */
   readonly sizeBytes: number;
-  /** Of the records that each pass holds at once, mostly users and roles. */
+  /** Of the records that each pass holds at once, mostly the names of users and roles. */
   readonly sortedBytes: number;
   /** The file in chunks of limits.backupChunkBytes. Errors: DamageError. */
   pages(): AsyncIterable<Uint8Array>;
   /** The same, and then its SHA-256. */
   chunks(): AsyncIterable<Uint8Array>;
 }
+
+/** With `recordKey`, its value was dropped, and is read again when it is written. */
+interface WaitingPair extends BucketPair {
+  readonly recordKey?: string;
+}
+
+/** A user or role with more than this beside its name does not wait in memory. */
+const waitingBytesMax = 256;
 
 /** Earlier files name no version, and etcd does not start with a file that names an earlier one. */
 const firstStorageVersion = "3.6.0";
@@ -80,7 +88,7 @@ async function* fill(
   versionIfNone: string,
 ): AsyncGenerator<void, Layout & Pick<Snapshot, "sortedBytes">> {
   for (const name of etcdBuckets) database.bucket(name);
-  const rest: BucketPair[] = [
+  const rest: WaitingPair[] = [
     metaPair(metaKeys.index, encodeUint64(view.applied.index)),
     metaPair(metaKeys.term, encodeUint64(view.applied.term)),
   ];
@@ -93,26 +101,36 @@ async function* fill(
       if (key === scheduledCompactionKey) compacted = decodeNumber(value, 1);
       const pair = pairOfState(key, value);
       if (pair?.bucket === "lease") leases.add(pair.key, pair.value);
-      else if (pair !== undefined) rest.push(pair);
+      else if (pair !== undefined) rest.push(waiting(pair, key, value));
     }
     yield;
     await nextTurn();
   }
   rest.push(...missingPairs(rest, versionIfNone));
-  const sortedBytes = rest.reduce((sum, { value }) => sum + value.length, 0);
-  yield* fillSorted(database, rest);
+  const sortedBytes = rest.reduce((sum, { key, value }) => sum + Math.max(key.length, value.length), 0);
+  yield* fillSorted(database, view, rest);
   const newest = yield* fillKeys(database, revisions);
   if (revision > Math.max(newest, compacted)) addEmptyRecord(database, revision);
   return { ...database.finish(), sortedBytes };
 }
 
+function waiting(pair: BucketPair, recordKey: string, record: Uint8Array): WaitingPair {
+  if (pair.value !== record || record.length - pair.key.length <= waitingBytesMax) return pair;
+  return { bucket: pair.bucket, key: copyBytes(pair.key), value: emptyBytes, recordKey };
+}
+
 /** etcd's order is not ours. Empties `pairs`, because users and roles may be many, and the keys that follow take long. */
-async function* fillSorted(database: DatabaseWriter, pairs: BucketPair[]): AsyncGenerator<void> {
+async function* fillSorted(
+  database: DatabaseWriter,
+  view: StoreView,
+  pairs: WaitingPair[],
+): AsyncGenerator<void> {
   pairs.sort((a, b) => compareBytes(b.key, a.key));
   let bytes = 0;
   for (let pair = pairs.pop(); pair !== undefined; pair = pairs.pop()) {
-    database.bucket(pair.bucket).add(pair.key, pair.value);
-    bytes += pair.value.length;
+    const value = pair.recordKey === undefined ? pair.value : await view.stateAgain(pair.recordKey);
+    database.bucket(pair.bucket).add(pair.key, value);
+    bytes += value.length;
     if (bytes < limits.answerStepBytes) continue;
     bytes = 0;
     yield;

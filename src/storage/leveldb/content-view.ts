@@ -1,9 +1,10 @@
 /** The durable content at one moment, decoded. A snapshot has the same content as LevelDB records. */
+import { keyAfter } from "../../base/key-interval.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
 import { damagedStore } from "./damage.js";
 import type { DurableContent, HeldView } from "./durable-content.js";
-import { allBlocks, allState, decodeStoredKey } from "./keys.js";
+import { allBlocks, allState, decodeStoredKey, encodeStateKey } from "./keys.js";
 import type { StoreMark } from "./mark.js";
 import { stateRecords } from "./state-table.js";
 import { blocksWithoutHeads, everyBlock, type Pass } from "./stored-entries.js";
@@ -64,6 +65,14 @@ export class ContentView implements StoreView {
     const { stateCount } = this.mark.content;
     if (seen !== stateCount)
       throw damagedStore(location, `a pass over ${stateCount} state records found ${seen}`);
+  }
+
+  async stateAgain(key: string): Promise<Uint8Array> {
+    const { location } = this.content.ordered;
+    const range = { from: encodeStateKey(key), to: encodeStateKey(keyAfter(key)) };
+    for await (const [record] of stateRecords(location, this.view.entries(range, { needs: everyBlock })))
+      if (record !== undefined) return record.value;
+    throw damagedStore(location, `the state record ${JSON.stringify(key)} is missing`);
   }
 
   close(): Promise<void> {

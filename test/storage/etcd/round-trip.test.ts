@@ -6,7 +6,7 @@ import { bytesToLatin1, emptyBytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { alarmKey } from "../../../src/core/apply/alarms.js";
 import { usageLimitsKey } from "../../../src/core/apply/usage-limits.js";
-import { authRecords, decodeUser, encodeUser } from "../../../src/core/auth/records.js";
+import { authRecords, decodeUser, encodeRole, encodeUser } from "../../../src/core/auth/records.js";
 import { encodeLease, Lease } from "../../../src/core/lease/lease.js";
 import { leaseRecordKey } from "../../../src/core/lease/lease-table.js";
 import {
@@ -16,6 +16,7 @@ import {
 } from "../../../src/core/member/replicated-state.js";
 import { encodeMember } from "../../../src/core/membership/member-record.js";
 import { encodeKeyValue, encodeTombstone } from "../../../src/core/mvcc/key-value.js";
+import { Permission } from "../../../src/gen/auth.js";
 import { UsageLimit, UsageLimits } from "../../../src/gen/quorate.js";
 import { sha256Bytes } from "../../../src/storage/etcd/etcd-file.js";
 import { restoreStore } from "../../../src/storage/etcd/restore-store.js";
@@ -119,4 +120,29 @@ test("a store restored from a snapshot has the same content", async () => {
     },
   );
   await fc.assert(property, { numRuns: runs(60) });
+});
+
+test("roles with long permissions do not wait in memory, and are saved as they were when the view was opened", async () => {
+  const store = await openOn(new MemoryOrderedStore());
+  const restored = await openOn(new MemoryOrderedStore());
+  const roles = ["c", "a", "b"].map((name, at) => {
+    const permission = newMessage(Permission, { key: Buffer.alloc(at === 1 ? 1 : 100_000, name) });
+    return encodeRole({ name, permissions: [permission] });
+  });
+  // The key of one record begins with that of another.
+  const keys = [1, 10, 11].map((revision) => authRecords.roles + revision);
+  for (const [at, role] of roles.entries()) store.setState(keys[at]!, role);
+  await fill(store, [], []);
+  const view = await store.openView();
+  store.setState(keys[0]!, undefined);
+  store.seal({ index: 78, term: 3 });
+  await store.flush();
+  const snapshot = await openSnapshot(view);
+  expect(snapshot.sortedBytes).toBeLessThan(1_000);
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of snapshot.chunks()) chunks.push(chunk);
+  await view.close();
+  await restoreStore(fileBytes(Buffer.concat(chunks)), restored, [member]);
+  const found = [...restored.listState(authRecords.roles)].map(([, value]) => bytesToLatin1(value));
+  expect(found.toSorted()).toEqual(roles.map((role) => bytesToLatin1(role)).toSorted());
 });
