@@ -1,6 +1,6 @@
 /**
- * A member in a real container is filled until it refuses, and is then killed and started, emptied, compacted, and started again. It must
- * survive all of that. Other programs run beside it for comparison, and it must accept what they accepted and kept.
+ * A member in a real container is filled until it refuses, and is then killed and started, backed up, emptied, compacted, and started again.
+ * It must survive all of that. Other programs run beside it for comparison, and it must accept what they accepted and kept.
  */
 
 import { NOTFOUND, Resolver } from "node:dns/promises";
@@ -112,6 +112,7 @@ class MemberLife {
       fill: () => this.restart().then(() => this.fill(itemsMax)),
       restart: () => this.restart().then(() => this.expectItems((count) => count >= this.items)),
       put: () => this.putBeside(),
+      snapshot: () => this.user.snapshot(),
       delete: () => this.workload.deleteAll(this.user),
       // The store may not have the deletion yet, so this start replays it.
       replay: () => this.restart().then(() => this.expectItems((count) => count === 0)),

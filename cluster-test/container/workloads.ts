@@ -168,6 +168,17 @@ const longestNames: Workload = {
   deleteAll: deleteRoles,
 };
 
+const longPermissions: Workload = {
+  ...longestNames,
+  write: async (user, step) => {
+    const name = `role-${step}`;
+    const key = utf8Bytes(numbered(step, 100_000));
+    const perm = { permType: Permission_Type.READ, key, rangeEnd: new Uint8Array(0) };
+    await user.call(pb.AuthDefinition, "roleAdd", { name });
+    await user.call(pb.AuthDefinition, "roleGrantPermission", { name, perm });
+  },
+};
+
 async function deleteRoles(user: User): Promise<void> {
   for (const role of await roleNames(user)) await user.call(pb.AuthDefinition, "roleDelete", { role });
 }
@@ -188,6 +199,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
   "leaked-leases": leakedLeases,
   "users-with-roles": usersWithRoles,
   "longest-names": longestNames,
+  "long-permissions": longPermissions,
   "dns-records": dnsRecords(10, putsPerTxn),
   "long-dns-records": dnsRecords(10_000, 8),
 };

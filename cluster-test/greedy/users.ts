@@ -12,7 +12,7 @@ import {
   type RequestOf,
   type ResponseOf,
 } from "../../src/http2/generated-codec.js";
-import { RpcStatus } from "../../src/http2/rpc.js";
+import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { openChannel } from "../../test/support/open-channel.js";
 import { patienceMs } from "../../test/support/patience.js";
 import { greedyKeys, greedyName } from "./draw.js";
@@ -89,6 +89,24 @@ export class User {
       );
       const value = newMessage(pb.WatchCreateRequest, { key, startRevision });
       stream.write(pb.WatchRequest.encode({ requestUnion: { $case: "createRequest", value } }).finish());
+    });
+  }
+
+  /** Reads a snapshot to its end, and drops it. */
+  snapshot(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const stream = this.channel.openStream(
+        pathOf(pb.MaintenanceDefinition, "snapshot"),
+        this.token === "" ? {} : { token: this.token },
+        {
+          onMessage: () => {},
+          onDrain: () => {},
+          onEnd: (status) => (status.code === StatusCode.Ok ? resolve() : reject(status)),
+        },
+        patienceMs,
+      );
+      stream.write(new Uint8Array());
+      stream.end();
     });
   }
 

@@ -10,8 +10,9 @@ test.for([
   ["longest-keys", 56],
   ["longest-leased-keys", 48],
   ["longest-names", 10],
+  ["long-permissions", 300],
 ] as const)(
-  "a member in 256 MiB that is filled with %s restarts, deletes them and compacts",
+  "a member in 256 MiB that is filled with %s restarts, saves a snapshot, deletes them and compacts",
   async ([name, itemsMin], { skip }) => {
     const run = await runInContainer(requireOurBinary(), workloads[name]!, 256);
     if ("missing" in run) return skip(run.missing);
