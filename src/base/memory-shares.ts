@@ -66,6 +66,8 @@ export function divideMemory(containerBytes: number) {
     restoreRunBytes: share(1 / 16, 256),
     /** The values of all reboot groups, which are read together: a thousand groups with a full history in 256 MiB. */
     rebootGroupBytesMax: share(1 / 16, 256),
+    /** Users and roles that wait in a snapshot for their place in the file: 12,000 ordinary roles in 256 MiB. Others are read twice. */
+    snapshotRecordBytesMax: share(1 / 32, 128),
     /** The merged permissions of the users who have made requests. Above this, they are computed again. */
     grantsCacheBytesMax: share(1 / 64, 64),
     /** Free buffers (reused-memory.ts): at most what a log compaction frees, so that the next entries take it. */

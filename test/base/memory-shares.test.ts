@@ -24,6 +24,8 @@ const copies: Record<keyof ReturnType<typeof divideMemory>, number> = {
   restoreRunBytes: 0,
   // They stay in the heap, and count as data there.
   rebootGroupBytesMax: 0,
+  // They count among the answers on their way.
+  snapshotRecordBytesMax: 0,
   grantsCacheBytesMax: 1,
   reusedBytesMax: 1,
   logBacklogBytesMax: 1,

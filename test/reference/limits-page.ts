@@ -246,7 +246,7 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
 | keys, leases, users and roles | see Data above. A connection that keeps adding leases, users or roles is refused first, then other connections that add them, and keys last. DNS records count with their values |
 | the deletion of a role | if its holders take more than a quarter of the heap, the role is first revoked from them one by one. After a failure, delete it again |
 | the values of all reboot groups | 10 MiB in a container of 256 MiB, up to 256 MiB; beyond it, their metrics and the warnings about overdue machines are missing |
-| snapshots that are sent at once, each with the names of the users and roles plus 512 KiB, or 2 MiB if it began while memory was tight | as for requests and answers on their way; further ones wait. While memory is not tight, one more begins every ${member.snapshotWaitMs / 1_000} s |
+| snapshots that are sent at once, each with the names of the users and roles, ${smallest("snapshotRecordBytesMax")} to ${largest("snapshotRecordBytesMax")} of their content at most, and 512 KiB, or 2 MiB if it began while memory was tight | as for requests and answers on their way; further ones wait. While memory is not tight, one more begins every ${member.snapshotWaitMs / 1_000} s |
 | the log in memory | ${smallest("lateFollowerBytesMax")} in a container of 256 MiB, up to ${largest("lateFollowerBytesMax")}; beyond it, a lagging follower gets a snapshot |
 | entries that are not applied | ${smallest("uncommittedBytesMax")} there, up to ${largest("uncommittedBytesMax")}; proposals wait |
 | revisions that are not flushed | ${smallest("pendingRevisionBytesMax")} there, up to ${largest("pendingRevisionBytesMax")}; applying waits |

@@ -1,7 +1,7 @@
 /**
  * A store as etcd's database file, which `etcdutl snapshot restore` and a real etcd read. The store is read twice, because
  * the first pages of the file name the last ones: once to find the layout, for which the heads of long pairs are enough, and once to
- * write. Only a few pages are in memory, and for a while the names of users and roles.
+ * write. Only a few pages are in memory, and for a while the users and roles, or beyond a limit their names.
  */
 
 import { assert } from "../../base/assert.js";
@@ -9,6 +9,7 @@ import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, compareBytes, copyBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
+import { memoryShares } from "../../base/memory-shares.js";
 import { nextTurn } from "../../base/next-turn.js";
 import { decodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
 import { isVersionAbove } from "../../core/membership/cluster-version.js";
@@ -32,7 +33,7 @@ import { type BucketPair, metaPair, pairOfState } from "./save-state.js";
 export interface Snapshot {
   /** Without the hash. */
   readonly sizeBytes: number;
-  /** Of the records that each pass holds at once, mostly the names of users and roles. */
+  /** Of the records that each pass holds at once, mostly users and roles. */
   readonly sortedBytes: number;
   /** The file in chunks of limits.backupChunkBytes. Errors: DamageError. */
   pages(): AsyncIterable<Uint8Array>;
@@ -45,8 +46,8 @@ interface WaitingPair extends BucketPair {
   readonly recordKey?: string;
 }
 
-/** A user or role with more than this beside its name does not wait in memory. */
-const waitingBytesMax = 256;
+/** A user or role with no more than this beside its name always waits in memory: reading it again would save nothing. */
+const shortBodyBytes = 256;
 
 /** Earlier files name no version, and etcd does not start with a file that names an earlier one. */
 const firstStorageVersion = "3.6.0";
@@ -95,13 +96,19 @@ async function* fill(
   const leases = database.bucket("lease");
   let revision = 1;
   let compacted = 1;
+  let roomBytes = memoryShares.snapshotRecordBytesMax;
   for await (const slice of view.state()) {
     for (const [key, value] of slice) {
       if (key === revisionKey) revision = decodeNumber(value, 1);
       if (key === scheduledCompactionKey) compacted = decodeNumber(value, 1);
       const pair = pairOfState(key, value);
       if (pair?.bucket === "lease") leases.add(pair.key, pair.value);
-      else if (pair !== undefined) rest.push(waiting(pair, key, value));
+      else if (pair !== undefined) {
+        const bodyBytes = pair.value === value ? value.length - pair.key.length : 0;
+        const isKept = bodyBytes <= Math.max(roomBytes, shortBodyBytes);
+        if (isKept) roomBytes -= bodyBytes;
+        rest.push(isKept ? pair : { ...pair, key: copyBytes(pair.key), value: emptyBytes, recordKey: key });
+      }
     }
     yield;
     await nextTurn();
@@ -112,11 +119,6 @@ async function* fill(
   const newest = yield* fillKeys(database, revisions);
   if (revision > Math.max(newest, compacted)) addEmptyRecord(database, revision);
   return { ...database.finish(), sortedBytes };
-}
-
-function waiting(pair: BucketPair, recordKey: string, record: Uint8Array): WaitingPair {
-  if (pair.value !== record || record.length - pair.key.length <= waitingBytesMax) return pair;
-  return { bucket: pair.bucket, key: copyBytes(pair.key), value: emptyBytes, recordKey };
 }
 
 /** etcd's order is not ours. Empties `pairs`, because users and roles may be many, and the keys that follow take long. */

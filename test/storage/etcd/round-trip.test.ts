@@ -1,8 +1,9 @@
 /** Whatever a store holds, the store that is restored from its snapshot has the same revisions, leases and alarms. */
 
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { bytesToLatin1, emptyBytes } from "../../../src/base/bytes.js";
+import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { alarmKey } from "../../../src/core/apply/alarms.js";
 import { usageLimitsKey } from "../../../src/core/apply/usage-limits.js";
@@ -122,11 +123,13 @@ test("a store restored from a snapshot has the same content", async () => {
   await fc.assert(property, { numRuns: runs(60) });
 });
 
-test("roles with long permissions do not wait in memory, and are saved as they were when the view was opened", async () => {
+test("roles beyond their share do not wait in memory, and are saved as they were when the view was opened", async () => {
+  memoryShares.snapshotRecordBytesMax = 150_000;
+  onTestFinished(() => fitShares(Number.POSITIVE_INFINITY));
   const store = await openOn(new MemoryOrderedStore());
   const restored = await openOn(new MemoryOrderedStore());
   const roles = ["c", "a", "b"].map((name, at) => {
-    const permission = newMessage(Permission, { key: Buffer.alloc(at === 1 ? 1 : 100_000, name) });
+    const permission = newMessage(Permission, { key: Buffer.alloc(at === 1 ? 100_000 : 200_000, name) });
     return encodeRole({ name, permissions: [permission] });
   });
   // The key of one record begins with that of another.
@@ -138,7 +141,7 @@ test("roles with long permissions do not wait in memory, and are saved as they w
   store.seal({ index: 78, term: 3 });
   await store.flush();
   const snapshot = await openSnapshot(view);
-  expect(snapshot.sortedBytes).toBeLessThan(1_000);
+  expect(Math.floor(snapshot.sortedBytes / 1_000)).toBe(100);
   const chunks: Uint8Array[] = [];
   for await (const chunk of snapshot.chunks()) chunks.push(chunk);
   await view.close();
