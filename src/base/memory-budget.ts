@@ -114,7 +114,7 @@ export class MemoryBudget {
     this.lookSoon();
   }
 
-  // The methods from here on are for accounts.
+  // The methods from here on are for accounts, and `note` for work that has none.
 
   note(bytes: number): void {
     if (!this.gauge.note(bytes)) return;

@@ -18,7 +18,7 @@ import { urlTexts } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { hashAtOnce } from "./password-hasher.js";
-import { recordBytes, showMemory } from "./process/member-memory.js";
+import { appliedNotes, recordBytes, showMemory } from "./process/member-memory.js";
 import { promotionFailureText, showMember } from "./show-metrics.js";
 
 export interface MemberPortsDeps {
@@ -98,6 +98,7 @@ function memberObserver({
   };
   const listeners = instances.filter(({ turned }) => turned !== undefined);
   let state: () => TurnState;
+  let noteApplied: () => void;
   return {
     apply: applyObserver,
     requestTimes,
@@ -123,9 +124,11 @@ function memberObserver({
         nameBytes: () => parts.core.state.auth.nameCharacters,
       });
       showMemory(registry, parts.core);
+      noteApplied = appliedNotes(parts.core);
     },
     turned: (effects) => {
       host.turned();
+      noteApplied();
       for (const instance of listeners) instance.turned!(effects, state);
     },
     hashed: (what, durationMs) => hashes[what].observe(durationMs / 1_000),

@@ -11,6 +11,7 @@ test.for([
   ["longest-leased-keys", 48],
   ["longest-names", 10],
   ["long-permissions", 300],
+  ["users-with-roles", 1_700],
 ] as const)(
   "a member in 256 MiB that is filled with %s restarts, saves a snapshot, deletes them and compacts",
   async ([name, itemsMin], { skip }) => {

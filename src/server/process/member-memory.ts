@@ -1,4 +1,4 @@
-/** The metrics of the memory that clients hold. */
+/** What connects a member to the memory budget: the metrics of what clients hold, and the measurements that apply causes. */
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import { MemoryUse } from "../../base/memory-budget.js";
 import { Pressure } from "../../base/memory-gauge.js";
@@ -11,6 +11,19 @@ const leaseBytes = 450;
 /** About the memory of leases, users and roles. */
 export function recordBytes({ state }: Pick<MemberCore, "state">): number {
   return state.leases.count * leaseBytes + state.auth.memoryBytes;
+}
+
+/**
+ * Returns a function to call after each turn. What a member applies leaves garbage of several times its bytes, however short the requests
+ * were, and a follower has no requests. So it brings the next measurement nearer.
+ */
+export function appliedNotes(core: Pick<MemberCore, "state">): () => void {
+  let bytesBefore = 0;
+  return () => {
+    const { pendingBytes } = core.state.records;
+    if (pendingBytes > bytesBefore) clientMemory.note(pendingBytes - bytesBefore);
+    bytesBefore = pendingBytes;
+  };
 }
 
 const usesByLabel = {
