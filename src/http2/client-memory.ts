@@ -28,3 +28,5 @@ export const clientMemory: MemoryBudget = new MemoryBudget({
   },
   nowMs: () => performance.now(),
 });
+
+processMemory.noteGarbage = (bytes) => clientMemory.note(bytes);

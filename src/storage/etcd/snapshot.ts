@@ -11,6 +11,7 @@ import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { nextTurn } from "../../base/next-turn.js";
+import { processMemory } from "../../base/process-memory.js";
 import { decodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
 import { isVersionAbove } from "../../core/membership/cluster-version.js";
 import type { RevisionSlice } from "../../core/mvcc/contract.js";
@@ -59,7 +60,7 @@ const firstStorageVersion = "3.6.0";
 export async function openSnapshot(view: StoreView, versionIfNone = storageVersion): Promise<Snapshot> {
   const counting = fill(new DatabaseWriter(), view, view.heads(), versionIfNone);
   let step = await counting.next();
-  while (step.done !== true) step = await counting.next();
+  for (; step.done !== true; step = await counting.next()) noteStep();
   const layout = step.value;
   const pages = () => pagesOf(view, layout, versionIfNone);
   return {
@@ -76,9 +77,17 @@ async function* pagesOf(view: StoreView, layout: Layout, versionIfNone: string):
   const database = new DatabaseWriter((pages) => chunks.add(pages));
   const filling = fill(database, view, view.revisions({ borrows: true }), versionIfNone);
   let step = await filling.next();
-  for (; step.done !== true; step = await filling.next()) yield* chunks.takeFull();
+  for (; step.done !== true; step = await filling.next()) {
+    noteStep();
+    yield* chunks.takeFull();
+  }
   assert(step.value.rootPage === layout.rootPage, "both passes over a view find the same content");
   yield* chunks.takeAll();
+}
+
+/** What a step has read is garbage now, also while nothing is sent. */
+function noteStep(): void {
+  processMemory.noteGarbage?.(limits.answerStepBytes);
 }
 
 /** Fills all buckets, and yields after some slices of the view. Heads are enough for a database that is not written. */
