@@ -124,7 +124,7 @@ test("a store restored from a snapshot has the same content", async () => {
 });
 
 test("roles beyond their share do not wait in memory, and are saved as they were when the view was opened", async () => {
-  memoryShares.snapshotRecordBytesMax = 150_000;
+  Object.assign(memoryShares, { snapshotRecordBytesMax: 150_000 });
   onTestFinished(() => fitShares(Number.POSITIVE_INFINITY));
   const store = await openOn(new MemoryOrderedStore());
   const restored = await openOn(new MemoryOrderedStore());
