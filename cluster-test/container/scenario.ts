@@ -69,13 +69,10 @@ export const container: Scenario = {
   },
 };
 
-/**
- * Data with which a program dies, or cannot start or save a snapshot, was not served.
- * Etcd keeps users and old revisions on disk, so it is only shown.
- */
+/** Data with which a program dies or cannot start was not served. Etcd keeps users and old revisions on disk, so it is only shown. */
 function problemOf(program: string, { items, failure }: ContainerRun, itemsMax: number): string | undefined {
   if (program === ours) return failure;
-  const isServed = !/^(fill|restart|snapshot):/.test(failure ?? "");
+  const isServed = !/^(fill|restart):/.test(failure ?? "");
   if (program === "etcd" || !isServed || items < itemsMax) return undefined;
   return `${program} served ${items}, which is more than ${ours} accepted`;
 }
