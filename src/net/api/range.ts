@@ -266,11 +266,15 @@ async function streamRange(
     times,
   }: RangeBy & { readonly sink: ResponseSink<Encoded>; readonly times: ReadTimes },
 ): Promise<void> {
-  const cursor = member.keys.openRange(request, caller);
   const encoder = new RangeEncoder(undefined, pairFields.range);
   let keysMax: number = limits.streamFirstChunkKeys;
-  const readChunk = (): boolean =>
-    cursor.nextInto(encoder, keysMax, call.account.isCongested ? limits.answerStepBytes : undefined);
+  const readChunk = (from: RangeCursor): boolean =>
+    from.nextInto(encoder, keysMax, call.account.isCongested ? limits.answerStepBytes : undefined);
+  const first = times.local("Range", () => {
+    const cursor = member.keys.openRange(request, caller);
+    return { cursor, done: readChunk(cursor) };
+  });
+  const { cursor } = first;
   // A variable of the async function would keep the chunk until the next turn of the call, long after it was sent.
   const sendChunk = (): boolean => {
     const parts = encoder.takeParts();
@@ -283,7 +287,7 @@ async function streamRange(
   const list = new Tally(call.account, MemoryUse.Reads);
   cursor.hold();
   try {
-    while (!times.local("Range", readChunk)) {
+    for (let { done } = first; !done; done = times.local("Range", () => readChunk(cursor))) {
       list.set(cursor.listBytes);
       if (!sendChunk()) await sink.drained();
       await nextTurnOf(call, cursor.waitsFor, cursor.listBytes);
