@@ -6,6 +6,7 @@
  * that the pure layers compile without Node's type declarations.
  */
 import { limits } from "./limits.js";
+import { noteAllocation } from "./memory-notes.js";
 
 interface NativeBytes extends Uint8Array {
   latin1Slice(start: number, end: number): string;
@@ -47,6 +48,7 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 
 /** The bytes from `start` to `end` as a latin1 string: each character code is one byte. */
 export function bytesToLatin1(bytes: Uint8Array, start = 0, end = bytes.length): string {
+  noteAllocation(end - start);
   return latin1Slice.call(bytes, start, end);
 }
 
@@ -64,6 +66,7 @@ export function keptLatin1(bytes: Uint8Array, start = 0, end = bytes.length): st
 
 /** The bytes of a latin1 string (see `bytesToLatin1`). */
 export function latin1ToBytes(text: string): Uint8Array {
+  noteAllocation(text.length);
   return native.from(text, "latin1");
 }
 
@@ -93,7 +96,9 @@ export function base64Text(bytes: Uint8Array): string {
 
 /** The concatenation of all parts, in a new buffer. */
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
-  return native.concat(parts);
+  const sizeBytes = partsBytes(parts);
+  noteAllocation(sizeBytes);
+  return native.concat(parts, sizeBytes);
 }
 
 /** Size of an encoded message, which has one part or several. */
@@ -119,24 +124,26 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
  * (`Buffer.poolSize`, raised in server/run-server.ts), because a separate ArrayBuffer costs more than filling it.
  */
 export function allocatePooledBytes(sizeBytes: number): Uint8Array {
+  noteAllocation(sizeBytes);
   return native.allocUnsafe(sizeBytes);
 }
 
 /** Memory with undefined content in a separate ArrayBuffer, not in the shared pool. */
 export function allocateBytes(sizeBytes: number): Uint8Array {
+  noteAllocation(sizeBytes);
   return native.allocUnsafeSlow(sizeBytes);
 }
 
 /** A copy in the shared pool, for bytes that are freed soon. */
 export function copyPooledBytes(bytes: Uint8Array): Uint8Array {
-  const copy = native.allocUnsafe(bytes.length);
+  const copy = allocatePooledBytes(bytes.length);
   copy.set(bytes);
   return copy;
 }
 
 /** A copy in a separate ArrayBuffer. It does not keep the original memory alive. */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
-  const copy = native.allocUnsafeSlow(bytes.length);
+  const copy = allocateBytes(bytes.length);
   copy.set(bytes);
   return copy;
 }

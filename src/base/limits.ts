@@ -29,6 +29,9 @@ export const limits = {
   /** Large work takes turns while more bytes than this are on their way to and from clients, or than this part of the heap's limit. */
   passingBytesMax: 128 * mib,
   passingPart: 1 / 16,
+  /** An allocation from this size counts toward the next measurement, but less than a request does: it takes only its own bytes. */
+  notedAllocationBytesMin: 32 * kib,
+  allocatedBytesPerNoted: 32,
   /** Node.js keeps a longer string that it makes from bytes outside the heap. */
   heapTextBytesMax: 1_031_912,
   /** A shorter request never waits for a turn: waiting would take as much memory as serving it. */

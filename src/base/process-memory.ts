@@ -57,8 +57,8 @@ export const processMemory = {
     return bytes;
   },
   residentBytes: anonymousBytes,
-  /** For work that no connection counts, and that leaves so much garbage. The memory budget sets it (http2/client-memory.ts). */
-  noteGarbage: undefined as ((bytes: number) => void) | undefined,
+  /** Set by a member that has the process to itself. */
+  emptyCache: undefined as (() => void) | undefined,
   /** A member sets it (server/process/free-pages.ts). */
   returnFreePages: undefined as (() => void) | undefined,
 };

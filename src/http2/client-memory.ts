@@ -1,6 +1,7 @@
 /** The one memory budget of this process. Members that share a process share it. */
 import { limits, pressureParts } from "../base/limits.js";
 import { MemoryBudget, MemoryUse } from "../base/memory-budget.js";
+import { hearMemoryNotes } from "../base/memory-notes.js";
 import { processMemory } from "../base/process-memory.js";
 import { collectInSteps, collectNow } from "../base/runtime/garbage-collector.js";
 import { http2Limits } from "./limits.js";
@@ -16,10 +17,13 @@ export const clientMemory: MemoryBudget = new MemoryBudget({
   },
   collect(done) {
     const startedMs = performance.now();
+    const [tightPart, fullPart] = pressureParts.container;
+    const fills = (part: number): boolean =>
+      processMemory.residentBytes() >= part * processMemory.containerBytes;
+    // Values can be read again, so they go before any client is refused.
+    if (fills(fullPart)) processMemory.emptyCache?.();
     const ended = (): void => {
-      const [tightPart] = pressureParts.container;
-      if (processMemory.residentBytes() >= tightPart * processMemory.containerBytes)
-        processMemory.returnFreePages?.();
+      if (fills(tightPart)) processMemory.returnFreePages?.();
       done(performance.now() - startedMs);
     };
     if (processMemory.heapBytes() > limits.collectedHeapBytesMax) return collectInSteps(ended);
@@ -29,4 +33,4 @@ export const clientMemory: MemoryBudget = new MemoryBudget({
   nowMs: () => performance.now(),
 });
 
-processMemory.noteGarbage = (bytes) => clientMemory.note(bytes);
+hearMemoryNotes((bytes) => clientMemory.note(bytes));

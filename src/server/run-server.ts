@@ -6,6 +6,7 @@ import { DamageError } from "../base/etcd/errors.js";
 import { quorateCommit } from "../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../base/etcd/version.js";
 import { shadowedMessage } from "../base/go/flags.js";
+import { processMemory } from "../base/process-memory.js";
 import { setOptimization } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { letHeapDouble } from "../base/runtime/heap-growth.js";
@@ -97,6 +98,7 @@ async function runMember(
     const host = processHost(life, log);
     let server: RunningServer | undefined;
     startIdleCollector(garbageCollector(), () => server?.member.parts.keeper.store.cachedBytes ?? 0);
+    processMemory.emptyCache = () => server?.member.parts.keeper.store.emptyCache();
     startEarlyOptimization(setOptimization, new CpuWait());
     letHeapDouble();
     let successor: MemberIdentity | undefined;

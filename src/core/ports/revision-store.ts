@@ -120,6 +120,8 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   check(): Promise<void>;
   /** Frees cached revisions that were not read since the last call. */
   dropUnread(): void;
+  /** Frees all cached revisions. It may be called at any moment, also during a read. */
+  emptyCache(): void;
 
   /** A snapshot of everything that is durable now. Flush first to include newer revisions. */
   openSnapshot(): Promise<StoreSnapshot>;

@@ -2,6 +2,7 @@
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import { MemoryUse } from "../../base/memory-budget.js";
 import { Pressure } from "../../base/memory-gauge.js";
+import { noteGarbage } from "../../base/memory-notes.js";
 import type { MemberCore } from "../../core/member/core.js";
 import { clientMemory } from "../../http2/client-memory.js";
 
@@ -21,7 +22,7 @@ export function appliedNotes(core: Pick<MemberCore, "state">): () => void {
   let bytesBefore = 0;
   return () => {
     const { pendingBytes } = core.state.records;
-    if (pendingBytes > bytesBefore) clientMemory.note(pendingBytes - bytesBefore);
+    if (pendingBytes > bytesBefore) noteGarbage(pendingBytes - bytesBefore);
     bytesBefore = pendingBytes;
   };
 }

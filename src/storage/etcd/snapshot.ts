@@ -9,9 +9,9 @@ import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, compareBytes, copyBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
+import { noteGarbage } from "../../base/memory-notes.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { nextTurn } from "../../base/next-turn.js";
-import { processMemory } from "../../base/process-memory.js";
 import { decodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
 import { isVersionAbove } from "../../core/membership/cluster-version.js";
 import type { RevisionSlice } from "../../core/mvcc/contract.js";
@@ -87,7 +87,7 @@ async function* pagesOf(view: StoreView, layout: Layout, versionIfNone: string):
 
 /** What a step has read is garbage now, also while nothing is sent. */
 function noteStep(): void {
-  processMemory.noteGarbage?.(limits.answerStepBytes);
+  noteGarbage(limits.answerStepBytes);
 }
 
 /** Fills all buckets, and yields after some slices of the view. Heads are enough for a database that is not written. */

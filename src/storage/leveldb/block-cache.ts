@@ -75,6 +75,11 @@ export class BlockCache {
     }
   }
 
+  empty(): void {
+    this.hand = undefined;
+    for (const indexed of this.blocks) this.remove(indexed);
+  }
+
   /** Ends after at most two rounds, because the first one clears all flags. */
   private evictNext(): void {
     this.hand ??= this.blocks.values();

@@ -286,6 +286,10 @@ export class LevelRevisionStore implements RevisionStore {
     await this.rewriter.reclaimSome();
   }
 
+  emptyCache(): void {
+    this.content.blocks.cache.empty();
+  }
+
   dropUnread(): void {
     this.content.blocks.cache.dropUnread();
     this.fetches.dropUnused();

@@ -43,6 +43,16 @@ describe("the block cache", () => {
     expect(cached()).not.toContain(50);
   });
 
+  it("can be emptied, and then filled again", () => {
+    const { cache, add, read, cached } = cacheOf(2 * blockBytes, 6);
+    for (const main of [0, 1, 2]) add(main);
+    read(1);
+    cache.empty();
+    expect([cached(), cache.sizeBytes]).toEqual([[], 0]);
+    for (const main of [3, 4, 5]) add(main);
+    expect(cached()).toEqual([4, 5]);
+  });
+
   it("drops blocks that were not read since the last time", () => {
     const { cache, add, read, cached } = cacheOf(10 * blockBytes, 3);
     for (const main of [0, 1, 2]) add(main);

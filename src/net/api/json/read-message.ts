@@ -11,7 +11,7 @@ import {
   type DescOneof,
   ScalarType,
 } from "@bufbuild/protobuf";
-import { concatBytes, partsBytes, utf8Bytes } from "../../../base/bytes.js";
+import { concatBytes, partsBytes, utf8Bytes, withoutBlock } from "../../../base/bytes.js";
 import { limits } from "../../../base/limits.js";
 import { ProtoWriter, wireBytes, wireFixed32, wireFixed64, wireVarint } from "../../../base/protowire.js";
 import type { Steps } from "../../../base/steps.js";
@@ -100,7 +100,9 @@ class MessageReader {
     let joined = message.length;
     do {
       if (this.isDue()) yield;
-      if (message.length - joined > partsMax) joined = message.push(concatBytes(message.splice(joined)));
+      // In the pool, the joined bytes would keep all their parts in memory.
+      if (message.length - joined > partsMax)
+        joined = message.push(withoutBlock(concatBytes(message.splice(joined))));
       if (isList) json.next();
       if (isList && json.is("]")) return;
       const value = field.message === undefined ? this.value(field) : yield* this.message(field.message);

@@ -2,12 +2,16 @@
 import { isAscii, isUtf8 } from "node:buffer";
 import type { DescMessage } from "@bufbuild/protobuf";
 import { limits } from "../../../base/limits.js";
+import { noteGarbage } from "../../../base/memory-notes.js";
 import { nextShare } from "../../../base/next-turn.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import type { HttpRequest } from "../../../http2/server-contract.js";
 import { invalid } from "./json-tokens.js";
 import { readMessage } from "./read-message.js";
+
+/** About the text of one step of `readMessage`, where it is all brackets. */
+const stepTextBytes = 4 * 1024;
 
 /**
  * Yields each request as an encoded message as soon as it is complete. If the caller stops early, the rest of the body stays
@@ -30,6 +34,7 @@ export async function* readRequests(
       const reading = readMessage(type, text);
       for (let step = reading.next(); ; step = reading.next()) {
         if (step.done === true) yield step.value;
+        else noteGarbage(stepTextBytes);
         if (performance.now() > untilMs) {
           await nextShare();
           untilMs = performance.now() + limits.jsonTurnMs;
