@@ -51,7 +51,7 @@ export function divideMemory(containerBytes: number) {
      * Revisions in one batch of the store, where the code can choose. Each batch syncs the disk twice, so a store that lags
      * catches up in large ones.
      */
-    storeBatchBytesMax: share(1 / 128, 8),
+    storeBatchBytesMax: share(3 / 128, 8),
     /** LevelDB's memtable and log. Up to two memtables are in memory. A larger size means fewer table files that overlap. */
     storeWriteBufferBytes: share(1 / 64, 4),
     /** Blocks read from disk: at most a million pairs of 256 bytes. A block unread for 24 s is dropped. Read-ahead adds an eighth. */
