@@ -9,7 +9,7 @@ test.for([
   ["large-values", 100],
   ["longest-keys", 56],
   ["longest-leased-keys", 48],
-  ["longest-names", 10],
+  ["longest-names", 20],
   ["long-permissions", 300],
   ["users-with-roles", 1_700],
 ] as const)(

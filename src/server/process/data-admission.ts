@@ -50,8 +50,8 @@ const [tightPart, fullPart, safePart] = pressureParts.heap;
 const fewRecordsPart = 3 / 16;
 /** Their estimate may be too high, so it counts up to this part. */
 const recordsPartMax = 0.3;
-/** Of the names of users and roles while a snapshot is saved: one for each of its two passes, and the pages. Nothing frees them in between. */
-const snapshotCopies = 3;
+/** Of the names of users and roles while a snapshot is saved: one to sort them, and one in its pages. */
+const snapshotCopies = 2;
 /** What a program must have free, as a part of the limit. */
 const programPart = 1 / 4;
 /** After a shortage, the heap must fill no more than this part of the limit before the member accepts data again. */

@@ -6,12 +6,11 @@
 
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { bytesToLatin1, compareBytes, copyBytes, emptyBytes, utf8Bytes } from "../../base/bytes.js";
+import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import { noteGarbage } from "../../base/memory-notes.js";
-import { memoryShares } from "../../base/memory-shares.js";
-import { nextTurn } from "../../base/next-turn.js";
+import { inSteps, nextTurn } from "../../base/next-turn.js";
 import { decodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
 import { isVersionAbove } from "../../core/membership/cluster-version.js";
 import type { RevisionSlice } from "../../core/mvcc/contract.js";
@@ -30,6 +29,7 @@ import {
   metaKeys,
 } from "./etcd-schema.js";
 import { type BucketPair, metaPair, pairOfState } from "./save-state.js";
+import { WaitingPairs } from "./waiting-pairs.js";
 
 export interface Snapshot {
   /** Without the hash. */
@@ -41,14 +41,6 @@ export interface Snapshot {
   /** The same, and then its SHA-256. */
   chunks(): AsyncIterable<Uint8Array>;
 }
-
-/** With `recordKey`, its value was dropped, and is read again when it is written. */
-interface WaitingPair extends BucketPair {
-  readonly recordKey?: string;
-}
-
-/** A user or role with no more than this beside its name always waits in memory: reading it again would save nothing. */
-const shortBodyBytes = 256;
 
 /** Earlier files name no version, and etcd does not start with a file that names an earlier one. */
 const firstStorageVersion = "3.6.0";
@@ -98,47 +90,40 @@ async function* fill(
   versionIfNone: string,
 ): AsyncGenerator<void, Layout & Pick<Snapshot, "sortedBytes">> {
   for (const name of etcdBuckets) database.bucket(name);
-  const rest: WaitingPair[] = [
-    metaPair(metaKeys.index, encodeUint64(view.applied.index)),
-    metaPair(metaKeys.term, encodeUint64(view.applied.term)),
-  ];
+  const rest = new WaitingPairs();
+  rest.add(metaPair(metaKeys.index, encodeUint64(view.applied.index)));
+  rest.add(metaPair(metaKeys.term, encodeUint64(view.applied.term)));
   const leases = database.bucket("lease");
+  const settings: BucketPair[] = [];
   let revision = 1;
   let compacted = 1;
-  let roomBytes = memoryShares.snapshotRecordBytesMax;
   for await (const slice of view.state()) {
     for (const [key, value] of slice) {
       if (key === revisionKey) revision = decodeNumber(value, 1);
       if (key === scheduledCompactionKey) compacted = decodeNumber(value, 1);
       const pair = pairOfState(key, value);
+      if (pair?.bucket === "auth" || pair?.bucket === "cluster") settings.push(pair);
       if (pair?.bucket === "lease") leases.add(pair.key, pair.value);
-      else if (pair !== undefined) {
-        const bodyBytes = pair.value === value ? value.length - pair.key.length : 0;
-        const isKept = bodyBytes <= Math.max(roomBytes, shortBodyBytes);
-        if (isKept) roomBytes -= bodyBytes;
-        rest.push(isKept ? pair : { ...pair, key: copyBytes(pair.key), value: emptyBytes, recordKey: key });
-      }
+      else if (pair !== undefined) rest.add(pair, pair.value === value ? key : undefined);
     }
     yield;
     await nextTurn();
   }
-  rest.push(...missingPairs(rest, versionIfNone));
-  const sortedBytes = rest.reduce((sum, { key, value }) => sum + Math.max(key.length, value.length), 0);
+  for (const pair of missingPairs(settings, versionIfNone)) rest.add(pair);
   yield* fillSorted(database, view, rest);
   const newest = yield* fillKeys(database, revisions);
   if (revision > Math.max(newest, compacted)) addEmptyRecord(database, revision);
-  return { ...database.finish(), sortedBytes };
+  return { ...database.finish(), sortedBytes: rest.bytes };
 }
 
-/** etcd's order is not ours. Empties `pairs`, because users and roles may be many, and the keys that follow take long. */
 async function* fillSorted(
   database: DatabaseWriter,
   view: StoreView,
-  pairs: WaitingPair[],
+  pairs: WaitingPairs,
 ): AsyncGenerator<void> {
-  pairs.sort((a, b) => compareBytes(b.key, a.key));
+  await inSteps(pairs.sort());
   let bytes = 0;
-  for (let pair = pairs.pop(); pair !== undefined; pair = pairs.pop()) {
+  for (const pair of pairs.take()) {
     const value = pair.recordKey === undefined ? pair.value : await view.stateAgain(pair.recordKey);
     database.bucket(pair.bucket).add(pair.key, value);
     bytes += value.length;

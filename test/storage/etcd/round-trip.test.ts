@@ -141,7 +141,8 @@ test("roles beyond their share do not wait in memory, and are saved as they were
   store.seal({ index: 78, term: 3 });
   await store.flush();
   const snapshot = await openSnapshot(view);
-  expect(Math.floor(snapshot.sortedBytes / 1_000)).toBe(100);
+  // The second role, and a kilobyte for the other records and their order.
+  expect(Math.floor(snapshot.sortedBytes / 1_000)).toBe(101);
   const chunks: Uint8Array[] = [];
   for await (const chunk of snapshot.chunks()) chunks.push(chunk);
   await view.close();
