@@ -57,7 +57,7 @@ export const container: Scenario = {
             if ("missing" in run) return run.missing;
             log(`${program}, ${title}: ${run.items} ${workloads[name]!.unit}, ${JSON.stringify(run)}`);
             if (program === ours) ownItems.set(title, run.items);
-            const problem = problemOf(program, run, itemsMax);
+            const problem = problemOf(program, workloads[name]!, run, itemsMax);
             if (problem !== undefined) problems.push(`${title}: ${problem}`);
           }
       } finally {
@@ -70,9 +70,15 @@ export const container: Scenario = {
 };
 
 /** Data with which a program dies or cannot start was not served. Etcd keeps users and old revisions on disk, so it is only shown. */
-function problemOf(program: string, { items, failure }: ContainerRun, itemsMax: number): string | undefined {
+function problemOf(
+  program: string,
+  workload: Workload,
+  { items, failure }: ContainerRun,
+  itemsMax: number,
+): string | undefined {
   if (program === ours) return failure;
-  const isServed = !/^(fill|restart):/.test(failure ?? "");
+  const fatal = workload.keepsRoomForSnapshot ? /^(fill|restart|snapshot):/ : /^(fill|restart):/;
+  const isServed = !fatal.test(failure ?? "");
   if (program === "etcd" || !isServed || items < itemsMax) return undefined;
   return `${program} served ${items}, which is more than ${ours} accepted`;
 }

@@ -15,6 +15,8 @@ export interface Workload {
   readonly itemsPerMibMax?: number;
   /** When these items are refused, a put must still be accepted. */
   readonly leavesRoomForKeys?: true;
+  /** These items are refused early to keep room for a snapshot. So a control has not served them if it dies in its snapshot. */
+  readonly keepsRoomForSnapshot?: true;
   /** The member answers DNS, and so keeps a copy of the records. */
   readonly hasDns?: true;
   write(user: User, step: number): Promise<unknown>;
@@ -168,6 +170,12 @@ const longestNames: Workload = {
   deleteAll: deleteRoles,
 };
 
+const shortNames: Workload = {
+  ...longestNames,
+  writers: 256,
+  write: (user, step) => user.call(pb.AuthDefinition, "roleAdd", { name: numbered(step, 20) }),
+};
+
 const longPermissions: Workload = {
   ...longestNames,
   write: async (user, step) => {
@@ -180,7 +188,7 @@ const longPermissions: Workload = {
 };
 
 async function deleteRoles(user: User): Promise<void> {
-  for (const role of await roleNames(user)) await user.call(pb.AuthDefinition, "roleDelete", { role });
+  await inParallel(await roleNames(user), (role) => user.call(pb.AuthDefinition, "roleDelete", { role }));
 }
 
 function dnsRecords(textBytes: number, perStep: number): Workload {
@@ -198,7 +206,8 @@ export const workloads: Readonly<Record<string, Workload>> = {
   leases,
   "leaked-leases": leakedLeases,
   "users-with-roles": usersWithRoles,
-  "longest-names": longestNames,
+  "short-names": { ...shortNames, keepsRoomForSnapshot: true },
+  "longest-names": { ...longestNames, keepsRoomForSnapshot: true },
   "long-permissions": longPermissions,
   "dns-records": dnsRecords(10, putsPerTxn),
   "long-dns-records": dnsRecords(10_000, 8),

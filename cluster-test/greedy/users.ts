@@ -35,7 +35,7 @@ export class User {
 
   /** Without a name, it does not log in. */
   static async connect(endpoint: string, name?: string): Promise<User> {
-    const user = new User(await openChannel(endpoint), name);
+    const user = new User(await openChannel(endpoint, { receiveBytesMax: 2 ** 30 }), name);
     await user.logIn();
     return user;
   }
