@@ -71,10 +71,12 @@ export function latin1ToBytes(text: string): Uint8Array {
 }
 
 export function utf8Bytes(text: string): Uint8Array {
+  noteAllocation(text.length);
   return native.from(text, "utf8");
 }
 
 export function utf8Text(bytes: Uint8Array): string {
+  noteAllocation(bytes.length);
   return native.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("utf8");
 }
 

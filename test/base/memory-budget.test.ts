@@ -120,6 +120,19 @@ test("memory that cannot be refused closes the largest holder, and no second one
   expect([evicted, large.isRefused, other.isRefused]).toEqual([["large"], true, false]);
 });
 
+test.each([
+  [2, []],
+  [10, ["large"]],
+])("a full container with %i MiB of garbage closes %j", async (garbageMib, expected) => {
+  const { memory, budget, open, evicted } = heapOf100();
+  open("large").count(MemoryUse.Answers, 50 * mib);
+  memory.live.outside = 172 * mib;
+  memory.garbageBytes = garbageMib * mib;
+  budget.look();
+  await Promise.resolve();
+  expect(evicted).toEqual(expected);
+});
+
 test("while memory is critical, a new connection is accepted, and closes one that came as late", async () => {
   const { memory, budget, open, evicted } = heapOf100();
   memory.live.heap = 90 * mib;

@@ -222,8 +222,9 @@ container, down to 256 MiB. An embedded member measures the whole program. Work 
 | critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The connections that hold most are closed, and the member logs their addresses. Of new connections, the newest ${member.lateConnectionsMax} stay open. |
 
 Work also takes turns while requests and answers on their way exceed ${percent(member.passingPart)} of the heap's limit, or ${size(member.passingBytesMax)}. Memory is full or
-critical only if a garbage collection confirms it, and if clients hold at least a 32nd of that limit. After such a collection, the member
-returns the free pages of glibc to the system. That needs the optional package \`ffi-rs\`: do not install with \`--omit=optional\`.
+critical only if a garbage collection confirms it, and if clients hold at least a 32nd of that limit. A container that garbage has made
+critical counts as critical if it is still full without it. After such a collection, the member returns the free pages of glibc to the system. That needs
+the optional package \`ffi-rs\`: do not install with \`--omit=optional\`.
 
 A refused call had no effect. It gets Unavailable (JSON: status 503), after which Go's clients repeat reads and open watches again. Python's pass the error on:
 

@@ -6,6 +6,8 @@ import {
   concatBytes,
   copyPooledBytes,
   latin1ToBytes,
+  utf8Bytes,
+  utf8Text,
 } from "../../src/base/bytes.js";
 import { processMemory } from "../../src/base/process-memory.js";
 import { clientMemory } from "../../src/http2/client-memory.js";
@@ -32,6 +34,8 @@ test.each([
   ["concatBytes", () => concatBytes([key])],
   ["copyPooledBytes", () => copyPooledBytes(key)],
   ["latin1ToBytes", () => latin1ToBytes(text)],
+  ["utf8Bytes", () => utf8Bytes(text)],
+  ["utf8Text", () => utf8Text(key)],
 ])("with little memory left, it is measured before %s copies a long key", (_name, copy) => {
   const measured = fill(0.8);
   clientMemory.gauge.measure();
