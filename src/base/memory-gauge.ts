@@ -129,12 +129,13 @@ export class MemoryGauge {
   private collect(): void {
     if (this.isCollecting) return;
     this.isCollecting = true;
-    const wasCritical = this.resident.pressure === Pressure.Critical;
+    const before = this.resident.pressure;
     this.source.collect((pauseMs) => {
       this.isCollecting = false;
       this.read(true);
       // The work that has left this garbage goes on, and a container that overflows gets no second chance.
-      if (wasCritical && this.resident.pressure === Pressure.Full) this.pressure = Pressure.Critical;
+      if (before === Pressure.Critical && this.resident.pressure === Pressure.Full)
+        this.pressure = Pressure.Critical;
       this.collection = { endedMs: this.source.nowMs(), pauseMs, heapBytes: this.heap.bytes };
     });
   }

@@ -218,13 +218,14 @@ container, down to 256 MiB. An embedded member measures the whole program. Work 
 | Memory is | Container | Heap | What happens |
 |---|---|---|---|
 | tight | ${pressureCells(0)} | Large work takes turns, with equal shares for all connections: requests from ${size(member.turnBytesMin)}, HTTP/1.1 headers from ${size(http2.narrowWindowBytes)}, WebSocket messages from ${size(member.largeAccountBytes)}, long ranges, sorts. HTTP/2 windows narrow to ${size(http2.narrowWindowBytes)}. A connection that had already sent much is not read until its turn, so its small calls wait too. One with a keep-alive stream is always read. Ranges are read as fast as each client takes them. |
-| full | ${pressureCells(1)} | The block cache is emptied, unless the member is embedded. A connection that holds more than ${size(member.largeAccountBytes)} gets no new call. Its new watches wait; after ${member.watchWaitMsMax / 1_000} s, or beyond ${size(http2.earlyMessageBytesMax)} of requests, their stream ends. |
+| full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call. Its new watches wait; after ${member.watchWaitMsMax / 1_000} s, or beyond ${size(http2.earlyMessageBytesMax)} of requests, their stream ends. |
 | critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The connections that hold most are closed, and the member logs their addresses. Of new connections, the newest ${member.lateConnectionsMax} stay open. |
 
 Work also takes turns while requests and answers on their way exceed ${percent(member.passingPart)} of the heap's limit, or ${size(member.passingBytesMax)}. Memory is full or
 critical only if a garbage collection confirms it, and if clients hold at least a 32nd of that limit. A container that garbage has made
 critical counts as critical if it is still full without it. After such a collection, the member returns the free pages of glibc to the system. That needs
-the optional package \`ffi-rs\`: do not install with \`--omit=optional\`.
+the optional package \`ffi-rs\`: do not install with \`--omit=optional\`. Before a collection in a full container, a member that is not embedded
+empties its block cache.
 
 A refused call had no effect. It gets Unavailable (JSON: status 503), after which Go's clients repeat reads and open watches again. Python's pass the error on:
 
@@ -264,7 +265,7 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
 - Leases with their keys, users and roles while a member loads a snapshot, and DNS records while it reads them all again. The old ones
   stay in memory until then. A full member may exit at that point, and starts again with the new data.
 - The same records during the full resync of a standby, and in a snapshot from an etcd member. The heap needs room for the old and the new ones.
-- The names of users and roles while a snapshot is saved. A member refuses new ones early enough to leave room for two copies.
+- The names of users and roles while a snapshot is saved. A member refuses new ones early enough to leave room for two copies, and keys early enough for one.
 - The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
   "ineffective mark-compacts", but only when its heap is full.
 

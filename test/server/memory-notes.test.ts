@@ -1,4 +1,5 @@
 /** If this fails, a nearly full container dies of garbage that nobody has measured, or refuses clients to keep a cache. */
+import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
   allocateBytes,
@@ -11,6 +12,8 @@ import {
 } from "../../src/base/bytes.js";
 import { processMemory } from "../../src/base/process-memory.js";
 import { clientMemory } from "../../src/http2/client-memory.js";
+import { messagesOf } from "../../src/net/api/json/messages.js";
+import { readRequests } from "../../src/net/api/json/requests.js";
 
 const mib = 2 ** 20;
 
@@ -52,4 +55,16 @@ test.each([
   processMemory.emptyCache = vi.fn();
   clientMemory.gauge.source.collect(() => {});
   expect(processMemory.emptyCache).toHaveBeenCalledTimes(times);
+});
+
+test("memory is measured while a long JSON list is read", async () => {
+  const measured = fill(0.8);
+  const body = Readable.from([Buffer.from(`{"compare":[${Array(100_000).fill("{}")}]}`)], {
+    objectMode: false,
+  });
+  const request = Object.assign(body, { headers: {}, socket: {} });
+  clientMemory.gauge.measure();
+  measured.mockClear();
+  await readRequests(request, messagesOf("/etcdserverpb.KV/Txn").input, mib).next();
+  expect(measured.mock.calls.length).toBeGreaterThan(10);
 });

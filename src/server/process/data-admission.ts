@@ -123,7 +123,7 @@ export class DataAdmission {
     });
   }
 
-  /** The position in `dataKinds`. Only the first keeps room for a snapshot, so that is where users and roles belong once they are large. */
+  /** The position in `dataKinds`. Only the first keeps all room for a snapshot, so that is where users and roles belong once they are large. */
   private rankOf(kind: DataKind): number {
     if (kind !== "auth") return dataKinds.indexOf(kind);
     return this.data.nameBytes() > smallestPart * this.limitBytes ? 0 : dataKinds.indexOf("records");
@@ -190,8 +190,8 @@ export class DataAdmission {
     const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
     // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
-    // Keys and the leases of others are not refused for it: an earlier release may have stored more.
-    const snapshotBytes = rank === 0 ? snapshotCopies * this.data.nameBytes() : 0;
+    // Keys and the leases of others may take half of this room: an earlier release may have stored more names.
+    const snapshotBytes = (rank === 0 ? 1 : 1 / 2) * snapshotCopies * this.data.nameBytes();
     const heapBytes = Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
     return heapBytes + snapshotBytes + copiedBytes + this.externalPart * this.limitBytes;
   }

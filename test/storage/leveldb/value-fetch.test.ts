@@ -147,6 +147,16 @@ describe("a scan", () => {
     expect(resting[0]!.borrow(2, 0)).toBeUndefined();
   });
 
+  it("keeps what it has lent when the cache is emptied", async () => {
+    const { store } = await coldStore();
+    const scan = fetchOf(store, [2], { isScan: true });
+    await Promise.all([scan, fetchOf(store, [100])].map(waitOver));
+    expect(store.isInMemory(100, 0)).toBe(true);
+    store.emptyCache();
+    expect([store.cachedBytes, store.isInMemory(100, 0)]).toEqual([0, false]);
+    expect(Buffer.compare(scan.borrow(2, 0)!, store.read(2, 0))).toBe(0);
+  });
+
   it("takes few threads of a stalled disk, and a single value goes before its other reads", async () => {
     Object.assign(limits, { readsAtOnceMax: 2 });
     const { store, blockDisk, reads } = await coldStore();
