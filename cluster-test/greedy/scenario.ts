@@ -211,7 +211,7 @@ async function flood(member: RunningMember, dnsPort: number, options: GreedyOpti
   try {
     if (await needsRefill(root, options))
       await withRoom(root, () => repeated(isOverload, () => refill(root, options)));
-    await withRoom(root, () => addRecords(root));
+    await withRoom(root, () => addRecords(root, options.smallKeys / 4));
     const rounds = Array.from({ length: options.bursts }, () => Object.entries(floods));
     for (const [name, begin] of shuffled(random, rounds.flat())) {
       options.log(name);
@@ -225,9 +225,9 @@ async function flood(member: RunningMember, dnsPort: number, options: GreedyOpti
   }
 }
 
-/** Enough for the longest answer over TCP. */
-async function addRecords(root: User): Promise<void> {
-  for (let first = 0; first < 1_000; first += 125) {
+/** A thousand fill the longest answer over TCP. With ten thousand, what one answer needs outlives the young generation. */
+async function addRecords(root: User, count: number): Promise<void> {
+  for (let first = 0; first < count; first += 125) {
     const success = Array.from({ length: 125 }, (_, at): pb.RequestOp => {
       const value = utf8Bytes(`{"host":"10.0.0.1","port":${1 + first + at}}`);
       const put = newMessage(pb.PutRequest, { key: utf8Bytes(`${dnsPrefix}${first + at}`), value });

@@ -9,7 +9,7 @@ import { shadowedMessage } from "../base/go/flags.js";
 import { processMemory } from "../base/process-memory.js";
 import { setOptimization } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
-import { letHeapDouble } from "../base/runtime/heap-growth.js";
+import { letHeapDouble, letThreadsSizeYoungGeneration } from "../base/runtime/heap-growth.js";
 import { shownArguments } from "../base/shown-arguments.js";
 import type { MemberIdentity } from "../member/settings.js";
 import { CpuWait } from "../storage/wal/cpu-wait.js";
@@ -101,6 +101,7 @@ async function runMember(
     processMemory.emptyCache = () => server?.member.parts.keeper.store.emptyCache();
     startEarlyOptimization(setOptimization, new CpuWait());
     letHeapDouble();
+    letThreadsSizeYoungGeneration();
     let successor: MemberIdentity | undefined;
     do {
       server = await startAs(successor, config, host, log);

@@ -15,3 +15,8 @@ export function letHeapDouble(): void {
   if (getHeapStatistics().heap_size_limit >= heapLimitBytesMin)
     setFlagsFromString("--heap-growing-percent=100");
 }
+
+/** The flag in bin/etcd is for the main thread. Undocumented: V8 reads it again for each new thread, and prefers it to `resourceLimits`. */
+export function letThreadsSizeYoungGeneration(): void {
+  setFlagsFromString("--max-semi-space-size=0");
+}

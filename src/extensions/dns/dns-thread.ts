@@ -49,7 +49,10 @@ export class DnsThread {
   async start(): Promise<void> {
     const worker = new Worker(join(dirname(import.meta.filename), "dns-worker.js"), {
       workerData: { ...this.config, containerBytes: processMemory.containerBytes } satisfies DnsWorkerData,
-      resourceLimits: { maxOldGenerationSizeMb: dnsLimits.heapMibMax },
+      resourceLimits: {
+        maxOldGenerationSizeMb: dnsLimits.heapMibMax,
+        maxYoungGenerationSizeMb: dnsLimits.youngMibMax,
+      },
     });
     // The thread alone does not keep the process alive.
     worker.unref();

@@ -27,6 +27,8 @@ export type FromDnsWorker =
 
 /** Much shorter than the time between two scrapes of the metrics. */
 const countEveryMs = 1_000;
+/** Long answers leave about a megabyte of garbage in this time. */
+const lookEveryMs = 10;
 
 const port = parentPort!;
 const config = workerData as DnsWorkerData;
@@ -51,11 +53,17 @@ port.on("message", (message: ToDnsWorker) => {
 });
 
 const answered = new Map<number, number>();
+let nextLookMs = 0;
 const answer: Answerer = (message, options) => {
   const reply = answerer.answer(message, options);
   if (reply !== undefined) {
     const code = responseCodeOf(reply);
     answered.set(code, (answered.get(code) ?? 0) + 1);
+  }
+  // No timer runs while the queries of one connection are answered.
+  if (nodeClock.monotonicMs() >= nextLookMs) {
+    collectIfDue();
+    nextLookMs = nodeClock.monotonicMs() + lookEveryMs;
   }
   return reply;
 };

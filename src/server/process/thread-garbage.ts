@@ -9,7 +9,7 @@ import { collectNow } from "../../base/runtime/garbage-collector.js";
 const garbagePart = 1 / 32;
 const residentPart = 2 / 3;
 
-/** Returns a function to call after each change. `dataBytes`: about the memory of the data that is alive. */
+/** Returns a function to call after each change, and now and then during other work. `dataBytes`: about the memory of the data that is alive. */
 export function threadCollector(containerBytes: number, dataBytes: () => number): () => void {
   const otherBytes = (): number => processMemory.heapBytes() - dataBytes();
   /** Since the last collection. */

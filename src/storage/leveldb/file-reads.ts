@@ -83,7 +83,12 @@ class ReaderThread {
     try {
       // As text, it needs no file beside each bundle. It gets none of the program's preloads, and leaves its streams alone.
       const options = { eval: true, execArgv: [], env: {}, stdout: true, stderr: true };
-      this.worker = new Worker(`(${serveReads})(require)`, { ...options, workerData: this.memory });
+      const resourceLimits = { maxYoungGenerationSizeMb: 3 };
+      this.worker = new Worker(`(${serveReads})(require)`, {
+        ...options,
+        resourceLimits,
+        workerData: this.memory,
+      });
     } catch {
       return;
     }
