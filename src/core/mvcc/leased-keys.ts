@@ -4,6 +4,7 @@
  */
 import { assert } from "../../base/assert.js";
 import type { LeaseId } from "../../base/brand.js";
+import { KeyMap } from "../../base/key-map.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import type { LeaseBook } from "./contract.js";
@@ -11,11 +12,11 @@ import type { LeaseBook } from "./contract.js";
 export class LeasedKeys {
   /** False if no revision in the store has a lease, so that reads need not look for one. */
   wasUsed = false;
-  private readonly leaseByKey = new Map<string, LeaseId>();
+  private readonly leaseByKey = new KeyMap<LeaseId>();
   /** True while a transaction runs whose part so far nobody may see. */
   private isHidden = false;
   /** The keys that it has moved, with their lease before it. */
-  private hidden: Map<string, LeaseId> | undefined;
+  private hidden: KeyMap<LeaseId> | undefined;
 
   constructor(private readonly book: LeaseBook) {}
 
@@ -45,17 +46,17 @@ export class LeasedKeys {
     const { hidden } = this;
     if (hidden === undefined) return keys;
     const moved = [...hidden].filter(([, before]) => before === lease).map(([key]) => key);
-    return keys.filter((key) => !hidden.has(key)).concat(moved);
+    return keys.filter((key) => hidden.get(key) === undefined).concat(moved);
   }
 
   /** Detaches `key` from its lease and attaches it to `lease`, which must exist; 0: to none. */
   move(key: string, lease: LeaseId): void {
-    if (lease === 0n && this.leaseByKey.size === 0) return;
+    if (lease === 0n && this.leaseByKey.isEmpty) return;
     const before = this.leaseByKey.get(key) ?? 0n;
     if (before === lease) return;
     if (this.isHidden) {
-      this.hidden ??= new Map();
-      if (!this.hidden.has(key)) this.hidden.set(key, before);
+      this.hidden ??= new KeyMap();
+      if (this.hidden.get(key) === undefined) this.hidden.set(key, before);
     }
     if (before !== 0n) this.book.detach(before, key);
     if (lease === 0n) {
@@ -72,7 +73,7 @@ export class LeasedKeys {
     if (lease !== 0n) {
       this.wasUsed = true;
       this.leaseByKey.set(key, lease);
-    } else if (this.leaseByKey.size > 0) this.leaseByKey.delete(key);
+    } else if (!this.leaseByKey.isEmpty) this.leaseByKey.delete(key);
   }
 
   /** Attaches all restored keys to their leases. A key whose lease has ended in the meantime gets none. */
