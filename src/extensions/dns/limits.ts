@@ -26,7 +26,7 @@ export const dnsLimits = {
   changeBytes: 100,
   /** JavaScript heap of the thread that answers DNS, in MiB: about a million records. */
   heapMibMax: 512,
-  /** Its young generation, of which V8 uses two thirds. A flood of queries takes that at once, however full the container is. */
+  /** Its young generation: 8 MiB in use, 16 with Node.js 24. A flood of queries takes that at once, however full the container is. */
   youngMibMax: 12,
   /** Log lines about damaged DNS records in one minute. Then one line says how many more there were. */
   problemsLoggedMax: 20,
