@@ -118,8 +118,8 @@ function memberObserver({
       host.heap?.watch({
         keys: () => parts.core.state.mvcc.index.live,
         addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
-        externalKeyBytes: () =>
-          parts.core.state.mvcc.index.externalBytes + parts.core.state.auth.permissionBytes,
+        externalKeyBytes: () => parts.core.state.mvcc.index.externalBytes,
+        permissionBytes: () => parts.core.state.auth.permissionBytes,
         recordBytes: () => recordBytes(parts.core),
         nameBytes: () => parts.core.state.auth.nameCharacters,
       });

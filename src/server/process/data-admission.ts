@@ -52,6 +52,8 @@ const fewRecordsPart = 3 / 16;
 const recordsPartMax = 0.3;
 /** Of the names of users and roles while a snapshot is saved: one to sort them, and one in its pages. */
 const snapshotCopies = 2;
+/** Permissions count so much against keys. Some more than fit are accepted while the heap is collected, and keys need room after them. */
+const permissionPartForKeys = 7 / 8;
 /** What a program must have free, as a part of the limit. */
 const programPart = 1 / 4;
 /** After a shortage, the heap must fill no more than this part of the limit before the member accepts data again. */
@@ -65,8 +67,10 @@ export interface DataSizes {
   readonly keys: () => number;
   /** Of all keys that were ever added. */
   readonly addedKeyBytes: () => number;
-  /** Of the keys that lie outside the heap: the longest ones, and those of permissions. */
+  /** Of the keys that lie outside the heap: the longest ones. */
   readonly externalKeyBytes: () => number;
+  /** Of the keys in permissions, which lie there too. */
+  readonly permissionBytes: () => number;
   /** About the memory of leases, users and roles. */
   readonly recordBytes: () => number;
   /** Of the names of users and roles. A snapshot holds them all at once. */
@@ -88,6 +92,7 @@ export class DataAdmission {
     keys: () => 0,
     addedKeyBytes: () => 0,
     externalKeyBytes: () => 0,
+    permissionBytes: () => 0,
     recordBytes: () => 0,
     nameBytes: () => 0,
   };
@@ -187,19 +192,22 @@ export class DataAdmission {
     const sparedBytes = lateness * (growthFactor - 1) * recordBytes;
     const dataPart = this.owner === "member" ? tightPart + lateness * (fullPart - tightPart) : fullPart;
     const grownBytes = dataBytes + Math.max((growthFactor - 1) * growingBytes, reserveBytes) - sparedBytes;
-    const safeBytes = isBusy ? 0 : Math.max(dataBytes / dataPart, aliveBytes / safePart);
+    // Records that come in long requests must not pass the limit that keys have once the member is idle.
+    const busyBytes = lateness < 1 ? (this.startBytes + growingBytes) / dataPart : 0;
+    const safeBytes = isBusy ? busyBytes : Math.max(dataBytes / dataPart, aliveBytes / safePart);
     // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
     // Keys and the leases of others may take half of this room: an earlier release may have stored more names.
     const snapshotBytes = (rank === 0 ? 1 : 1 / 2) * snapshotCopies * this.data.nameBytes();
     const heapBytes = Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
-    return heapBytes + snapshotBytes + copiedBytes + this.externalPart * this.limitBytes;
+    const permissionBytes = (lateness < 1 ? 1 : permissionPartForKeys) * this.data.permissionBytes();
+    return heapBytes + snapshotBytes + copiedBytes + this.externalPart(permissionBytes) * this.limitBytes;
   }
 
   /** Keys outside the heap have the container for their limit. The part of it that they take is lost to the heap. */
-  private get externalPart(): number {
+  private externalPart(permissionBytes: number): number {
     const roomBytes = pressureParts.container[0] * dividedBytesOf(processMemory.containerBytes);
-    return this.data.externalKeyBytes() / roomBytes;
+    return (this.data.externalKeyBytes() + permissionBytes) / roomBytes;
   }
 
   private decide(aliveBytes: number): void {
