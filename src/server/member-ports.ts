@@ -117,6 +117,7 @@ function memberObserver({
       };
       host.heap?.watch({
         keys: () => parts.core.state.mvcc.index.live,
+        keyBytes: () => parts.core.state.mvcc.index.liveKeyBytes,
         addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
         externalKeyBytes: () => parts.core.state.mvcc.index.externalBytes,
         permissionBytes: () => parts.core.state.auth.permissionBytes,

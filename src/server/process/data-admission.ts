@@ -41,6 +41,8 @@ const smallestPart = 1 / 32;
 const smallestRecordsPart = 1 / 128;
 /** Arrays that grow become half longer than needed. This is also the room for clients. */
 const growthFactor = 1.5;
+/** The text of a key never grows. This part of it gets no such room; that of the rest remains for clients. */
+const fixedKeyPart = 1 / 4;
 /**
  * The first of `dataKinds` stays below the first part, and the last below the second. Up to the third, what clients hold stops no write:
  * from there on, their connections are closed instead.
@@ -65,6 +67,7 @@ const collectedPartBytes = 64 * mib;
 export interface DataSizes {
   /** Those that exist. */
   readonly keys: () => number;
+  readonly keyBytes: () => number;
   /** Of all keys that were ever added. */
   readonly addedKeyBytes: () => number;
   /** Of the keys that lie outside the heap: the longest ones. */
@@ -90,6 +93,7 @@ export class DataAdmission {
   private isCollecting = false;
   private data: DataSizes = {
     keys: () => 0,
+    keyBytes: () => 0,
     addedKeyBytes: () => 0,
     externalKeyBytes: () => 0,
     permissionBytes: () => 0,
@@ -191,7 +195,9 @@ export class DataAdmission {
     const lateness = rank / (dataKinds.length - 1);
     const sparedBytes = lateness * (growthFactor - 1) * recordBytes;
     const dataPart = this.owner === "member" ? tightPart + lateness * (fullPart - tightPart) : fullPart;
-    const grownBytes = dataBytes + Math.max((growthFactor - 1) * growingBytes, reserveBytes) - sparedBytes;
+    const fixedBytes = fixedKeyPart * Math.max(0, this.data.keyBytes() - this.data.externalKeyBytes());
+    const growthBytes = (growthFactor - 1) * (growingBytes - fixedBytes);
+    const grownBytes = dataBytes + Math.max(growthBytes, reserveBytes) - sparedBytes;
     // Records that come in long requests must not pass the limit that keys have once the member is idle.
     const busyBytes = lateness < 1 ? (this.startBytes + growingBytes) / dataPart : 0;
     const safeBytes = isBusy ? busyBytes : Math.max(dataBytes / dataPart, aliveBytes / safePart);
