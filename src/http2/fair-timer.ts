@@ -8,6 +8,7 @@
  */
 
 import type { Socket } from "node:net";
+import { noteGarbage } from "../base/memory-notes.js";
 import { sharedInterval } from "../base/shared-interval.js";
 import { setTimeout } from "../base/timers.js";
 import { http2Limits } from "./limits.js";
@@ -55,5 +56,5 @@ export function lingerThenDestroy(socket: Socket, lingerMs: number = http2Limits
     // The socket keeps the process alive as long as it should.
     fairTimeout(lingerMs, () => socket.destroy(), false),
   );
-  socket.resume();
+  socket.on("data", (dropped: Buffer) => noteGarbage(dropped.length)).resume();
 }

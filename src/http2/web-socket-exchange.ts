@@ -7,6 +7,7 @@ import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
 import { MemoryUse, Tally } from "../base/memory-budget.js";
+import { noteGarbage } from "../base/memory-notes.js";
 import { lingerThenDestroy } from "./fair-timer.js";
 import { http2Limits } from "./limits.js";
 import { accountOf } from "./open-connections.js";
@@ -82,8 +83,8 @@ function countIncompleteMessages(
   webSocket.on("message", ended).once("close", ended).on("ping", skip).on("pong", skip);
   // ws reads the chunk between these two listeners.
   socket.prependListener("data", (chunk: Buffer) => (bytes += chunk.length));
-  socket.on("data", () => {
-    if (webSocket.readyState !== webSocket.OPEN) return;
+  socket.on("data", (chunk: Buffer) => {
+    if (webSocket.readyState !== webSocket.OPEN) return noteGarbage(chunk.length);
     tally.set(bytes);
     counted(bytes);
   });
