@@ -54,7 +54,11 @@ class Pipeline {
       this.stopProbes ??= sharedInterval(sharedIntervalMs, () => this.probe());
       return false;
     }
-    if (this.reading?.complete === false) return true;
+    if (this.reading?.complete === false) {
+      // Nobody counts a body that is dropped.
+      this.account.note(bytes);
+      return true;
+    }
     this.reading = undefined;
     if (this.headWaits()) return false;
     // Empty lines between requests have no limit, and take no memory.

@@ -8,9 +8,9 @@ import { Worker } from "node:worker_threads";
 import type { LeaseId } from "../../base/brand.js";
 import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
+import { noteGarbage } from "../../base/memory-notes.js";
 import { processMemory } from "../../base/process-memory.js";
 import { ownServer } from "../../core/auth/caller.js";
-import { clientMemory } from "../../http2/client-memory.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 import type { DnsWorkerData, FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
 import { dnsLimits } from "./limits.js";
@@ -119,7 +119,7 @@ export class DnsThread {
     const bytes = message.kind === "changes" ? changeBytes(message.changes) : 0;
     this.waitingBytes += bytes;
     // Reading the records leaves dead buffers, and at a start no client causes a measurement.
-    clientMemory.note(bytes);
+    noteGarbage(bytes);
     if (this.waitingBytes <= dnsLimits.waitingBytesMax || this.stopped) return Promise.resolve();
     return new Promise((resolve) => {
       this.hasRoom = resolve;

@@ -4,6 +4,7 @@
  */
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
+import { noteAllocation } from "../../base/memory-notes.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { StepSort } from "../../base/step-sort.js";
 import type { Steps } from "../../base/steps.js";
@@ -88,7 +89,9 @@ export class WaitingPairs {
   /** Returns where so many bytes begin in `page`. A long pair gets a page of its size. */
   private reserve(sizeBytes: number): number {
     if (this.usedBytes + sizeBytes > this.page.length) {
-      this.page = Buffer.allocUnsafeSlow(8 * sizeBytes > pageBytes ? sizeBytes : pageBytes);
+      const nextBytes = 8 * sizeBytes > pageBytes ? sizeBytes : pageBytes;
+      noteAllocation(nextBytes);
+      this.page = Buffer.allocUnsafeSlow(nextBytes);
       this.usedBytes = 0;
     }
     this.usedBytes += sizeBytes;
