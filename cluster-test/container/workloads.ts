@@ -199,6 +199,8 @@ function dnsRecords(textBytes: number, perStep: number): Workload {
 export const workloads: Readonly<Record<string, Workload>> = {
   "tiny-keys": keys(8, putsPerTxn),
   "long-keys": keys(4_000, 32),
+  // V8 keeps only one of these in a page of twice its size.
+  "half-page-keys": keys(130_500, 1),
   "longest-keys": keys(longestBytes, 1),
   "longest-leased-keys": longestLeasedKeys,
   "long-histories": longHistories,

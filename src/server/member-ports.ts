@@ -120,6 +120,7 @@ function memberObserver({
         keyBytes: () => parts.core.state.mvcc.index.liveKeyBytes,
         addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
         externalKeyBytes: () => parts.core.state.mvcc.index.externalBytes,
+        gapBytes: () => parts.core.state.mvcc.index.gapBytes + parts.core.state.auth.gapBytes,
         permissionBytes: () => parts.core.state.auth.permissionBytes,
         recordBytes: () => recordBytes(parts.core),
         nameBytes: () => parts.core.state.auth.nameCharacters,

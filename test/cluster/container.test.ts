@@ -6,6 +6,7 @@ import { requireOurBinary } from "../support/server-binary.js";
 
 test.for([
   ["long-keys", 100],
+  ["half-page-keys", 400],
   ["large-values", 100],
   ["longest-keys", 56],
   ["longest-leased-keys", 48],

@@ -16,7 +16,7 @@ function warningsWith(kept: number): string {
     let turn = 0;
     const none = () => 0;
     const addedKeyBytes = () => turn * 2 ** 20;
-    admission.watch({ keys: none, keyBytes: none, addedKeyBytes, externalKeyBytes: none, permissionBytes: none, recordBytes: none, nameBytes: none });
+    admission.watch({ keys: none, keyBytes: none, addedKeyBytes, externalKeyBytes: none, gapBytes: none, permissionBytes: none, recordBytes: none, nameBytes: none });
     const bytes = Buffer.alloc(2 ** 20, "x");
     const texts = [];
     for (; turn < 500 && admission.shortage("keys") === undefined; turn++) {

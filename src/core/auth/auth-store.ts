@@ -103,6 +103,11 @@ export class AuthStore {
     return this.users.nameCharacters + this.roles.nameCharacters;
   }
 
+  /** What their long names and records leave empty in the pages of the heap. */
+  get gapBytes(): number {
+    return this.users.gapBytes + this.roles.gapBytes;
+  }
+
   /** About those of the keys in all permissions, which lie outside the heap. */
   get permissionBytes(): number {
     return this.roles.bodyBytes;

@@ -1,6 +1,7 @@
 /** Users or roles by name, each with its record in the store. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
+import { pageGapBytes } from "../../base/heap-pages.js";
 import type { StateRecords } from "../../base/state-records.js";
 
 interface Row<Item> {
@@ -34,6 +35,8 @@ export class StoredTable<Item extends { readonly name: string }> {
   nameCharacters = 0;
   /** Of all records, without the names. */
   bodyBytes = 0;
+  /** What long names and records leave empty in the pages of the heap. */
+  gapBytes = 0;
 
   constructor(
     private readonly prefix: string,
@@ -78,24 +81,26 @@ export class StoredTable<Item extends { readonly name: string }> {
     if (row === undefined) return;
     this.rows.delete(name);
     this.sorted = undefined;
-    this.memoryBytes -= row.memoryBytes;
-    this.nameCharacters -= name.length;
-    this.bodyBytes -= row.bodyBytes;
+    this.count(row, -1);
     assert(this.rows.size > 0 || this.memoryBytes === 0, "the memory of a table is that of its rows");
     this.records.setState(row.recordKey, undefined);
   }
 
   private keep(item: Item, recordKey: string, encoded: Uint8Array): void {
     const memoryBytes = authMemoryBytes(1 + this.codec.listed(item), encoded.length);
+    const row = { item, recordKey, memoryBytes, bodyBytes: encoded.length - item.name.length };
     const before = this.rows.get(item.name);
-    this.memoryBytes += memoryBytes - (before?.memoryBytes ?? 0);
-    const bodyBytes = encoded.length - item.name.length;
-    this.bodyBytes += bodyBytes - (before?.bodyBytes ?? 0);
-    if (before === undefined) {
-      this.sorted = undefined;
-      this.nameCharacters += item.name.length;
-    }
-    this.rows.set(item.name, { item, recordKey, memoryBytes, bodyBytes });
+    if (before === undefined) this.sorted = undefined;
+    else this.count(before, -1);
+    this.count(row, 1);
+    this.rows.set(item.name, row);
+  }
+
+  private count({ item: { name }, memoryBytes, bodyBytes }: Row<Item>, sign: 1 | -1): void {
+    this.memoryBytes += sign * memoryBytes;
+    this.nameCharacters += sign * name.length;
+    this.bodyBytes += sign * bodyBytes;
+    this.gapBytes += sign * (pageGapBytes(name.length) + pageGapBytes(name.length + bodyBytes));
   }
 }
 

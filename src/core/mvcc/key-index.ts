@@ -34,6 +34,11 @@ export class KeyIndex {
     return this.tree.externalBytes;
   }
 
+  /** What long keys leave empty in the pages of the heap. */
+  get gapBytes(): number {
+    return this.tree.gapBytes;
+  }
+
   /** The string under which others may keep `key`. A second copy outside the heap would count nowhere. */
   shared(key: string): string {
     const { tree } = this;

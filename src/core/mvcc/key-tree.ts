@@ -13,14 +13,11 @@ import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { isExternal } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
+import { pageGapBytes } from "../../base/heap-pages.js";
 import { KeyBranch, type Node } from "./key-branch.js";
 import { type Dropped, KeyLeaf, leafKeysMax } from "./key-leaf.js";
 
 const childrenMax = 64;
-
-function externalBytesOf(key: string): number {
-  return isExternal(key) ? key.length : 0;
-}
 
 export class KeyTree {
   /** The result of the last `seek`: a leaf, and in it the first slot with a key ≥ the sought one. */
@@ -28,6 +25,8 @@ export class KeyTree {
   slot = 0;
   /** Of the keys, alive or deleted, that are too long for the heap. */
   externalBytes = 0;
+  /** What the others leave empty in the pages of the heap. */
+  gapBytes = 0;
   private root: Node = this.leaf;
   /** Number of branch levels above the leaves. */
   private height = 0;
@@ -86,7 +85,7 @@ export class KeyTree {
       this.seek(key);
     }
     this.leaf.insert(this.slot, key);
-    this.externalBytes += externalBytesOf(key);
+    this.countLong(key, 1);
   }
 
   /** Counts a key that was created (+1) or deleted (−1) at `main`, in all nodes on the path of the last `seek`. */
@@ -165,17 +164,23 @@ export class KeyTree {
     this.seek(from);
     const { leaf } = this;
     const examined = leaf.size;
-    const externalBefore = this.externalBytesIn(leaf);
+    const hasLongKeys = this.externalBytes + this.gapBytes > 0;
+    if (hasLongKeys) this.countLongIn(leaf, -1);
     leaf.prune(compacted, dropped);
-    this.externalBytes += this.externalBytesIn(leaf) - externalBefore;
+    if (hasLongKeys) this.countLongIn(leaf, 1);
     const next = leaf.next?.keys[0];
     if (leaf.size === 0) this.removeLeaf();
     else if (leaf.size < examined) this.joinRight();
     return { next, examined };
   }
 
-  private externalBytesIn({ keys }: KeyLeaf): number {
-    return this.externalBytes === 0 ? 0 : keys.reduce((sum, key) => sum + externalBytesOf(key), 0);
+  private countLongIn({ keys, size }: KeyLeaf, sign: 1 | -1): void {
+    for (let slot = 0; slot < size; slot++) this.countLong(keys[slot]!, sign);
+  }
+
+  private countLong(key: string, sign: 1 | -1): void {
+    if (isExternal(key)) this.externalBytes += sign * key.length;
+    else this.gapBytes += sign * pageGapBytes(key.length);
   }
 
   private splitLeaf(): void {

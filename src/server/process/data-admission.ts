@@ -56,6 +56,10 @@ const recordsPartMax = 0.3;
 const snapshotCopies = 2;
 /** Permissions count so much against keys. Some more than fit are accepted while the heap is collected, and keys need room after them. */
 const permissionPartForKeys = 7 / 8;
+/** A collection in steps can keep the garbage of a whole young generation (bin/etcd), with its gaps. */
+const keptGarbageBytes = 12 * mib;
+/** Whole pages may fill this much more of the limit than the objects in them. */
+const gapPart = 0.15;
 /** What a program must have free, as a part of the limit. */
 const programPart = 1 / 4;
 /** After a shortage, the heap must fill no more than this part of the limit before the member accepts data again. */
@@ -72,7 +76,9 @@ export interface DataSizes {
   readonly addedKeyBytes: () => number;
   /** Of the keys that lie outside the heap: the longest ones. */
   readonly externalKeyBytes: () => number;
-  /** Of the keys in permissions, which lie there too. */
+  /** What long keys, names and records leave empty in the pages of the heap (heap-pages.ts). */
+  readonly gapBytes: () => number;
+  /** Of the keys in permissions, which lie outside the heap too. */
   readonly permissionBytes: () => number;
   /** About the memory of leases, users and roles. */
   readonly recordBytes: () => number;
@@ -96,6 +102,7 @@ export class DataAdmission {
     keyBytes: () => 0,
     addedKeyBytes: () => 0,
     externalKeyBytes: () => 0,
+    gapBytes: () => 0,
     permissionBytes: () => 0,
     recordBytes: () => 0,
     nameBytes: () => 0,
@@ -205,7 +212,11 @@ export class DataAdmission {
     const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
     // Keys and the leases of others may take half of this room: an earlier release may have stored more names.
     const snapshotBytes = (rank === 0 ? 1 : 1 / 2) * snapshotCopies * this.data.nameBytes();
-    const heapBytes = Math.max(grownBytes, safeBytes) + deletedKeyBytes * keys;
+    const gapBytes = this.data.gapBytes();
+    const objectBytes = isBusy ? this.startBytes + growingBytes : dataBytes;
+    const pageBytes = objectBytes + gapBytes + Math.min(2 * gapBytes, keptGarbageBytes);
+    const heapBytes =
+      Math.max(grownBytes, safeBytes, pageBytes / (dataPart + gapPart)) + deletedKeyBytes * keys;
     const permissionBytes = (lateness < 1 ? 1 : permissionPartForKeys) * this.data.permissionBytes();
     return heapBytes + snapshotBytes + copiedBytes + this.externalPart(permissionBytes) * this.limitBytes;
   }

@@ -120,6 +120,16 @@ test("a key outside the heap counts once, until a compaction drops it", () => {
   expect(index.externalBytes).toBe(kept!.length);
 });
 
+test("the gap beside a long key counts until a compaction drops it", () => {
+  const index = new KeyIndex();
+  for (const [at, name] of ["a", "b"].entries()) index.put(name.repeat(87_000), at + 2, 0);
+  index.put("c".repeat(200_000), 4, 0);
+  index.tombstone("b".repeat(87_000), 5, 0);
+  expect(index.gapBytes).toBe(256 * 1024 - 2 * 87_000);
+  index.prune("", 6, everything);
+  expect(index.gapBytes).toBe(128 * 1024 - 87_000);
+});
+
 test("order and counts stay right while keys are created and deleted between prunings", () => {
   const random = seededRandom(3);
   const index = new KeyIndex();
