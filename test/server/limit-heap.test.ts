@@ -42,9 +42,20 @@ test.skipIf(!canMount())("the limit of the heap is a part of the memory of a con
   expect(nodeOptions(own, limitTo(String(500 * mib)))).toBe(`--max-old-space-size=300 ${own}`);
 });
 
+/** `ofUser`: as `ulimit -u`, which a test may not be allowed to raise. */
+function poolThreads(ofGroup: string, ofUser: string, own?: string): string {
+  const limits = `mount -t tmpfs none /proc && mkdir /proc/self && echo 0::/ >/proc/self/cgroup &&
+    echo "Max processes  ${ofUser}  unlimited  processes" >/proc/self/limits`;
+  const prepare = `${limitTo("max")}\necho ${ofGroup} >pids.max\n${limits}`;
+  return variableAfter("limit-threads", "UV_THREADPOOL_SIZE", own, prepare);
+}
+
+test.skipIf(!canMount())("the thread pool takes a part of the tasks of its user", () => {
+  expect(["4096", "256", "32"].map((tasks) => poolThreads("max", tasks))).toEqual(["88", "16", "4"]);
+});
+
 test.skipIf(!canMount())("the thread pool takes a part of the tasks of a control group", () => {
-  const threads = (tasks: string, own?: string): string =>
-    variableAfter("limit-threads", "UV_THREADPOOL_SIZE", own, `${limitTo("max")}\necho ${tasks} >pids.max`);
+  const threads = (tasks: string, own?: string): string => poolThreads(tasks, "unlimited", own);
   expect([threads("max"), threads("4096"), threads("64"), threads("64", "30")]).toEqual([
     "88",
     "88",
