@@ -2,6 +2,7 @@
 import type { MetricRegistry } from "../base/etcd/metrics.js";
 import type { Logger } from "../base/logger.js";
 import { isAdmin } from "../core/auth/access.js";
+import { ownServer } from "../core/auth/caller.js";
 import type { Clock } from "../core/ports/clock.js";
 import { noMember } from "../core/raft/message.js";
 import type { CallContext } from "../http2/rpc.js";
@@ -58,7 +59,10 @@ export function openRouting(
     {
       clock,
       log: logger,
-      useToken: (call) => useToken(call, deps.tokens),
+      tokens: {
+        use: (call) => useToken(call, deps.tokens),
+        catchUp: async () => void (await member.requests.linearize(ownServer)),
+      },
       connect: (id) => connectToAny(urlsOf(BigInt(id)), deps.connect),
       introduction: (id) =>
         introductionMetadata({

@@ -195,7 +195,7 @@ export class CallRouter {
   private async afterFailedForward(error: unknown, plan: Plan, handlers: Handlers<unknown>): Promise<void> {
     const forwarder = plan.policy.forwarder!;
     if (isUnvouched(error)) this.objection = error.message.replace("etcdserver: ", "");
-    else if (!forwarder.lacksToken(error, this.routed.call)) {
+    else if (!(await forwarder.lacksToken(error, this.routed.call))) {
       if (!this.maySendAgain(error, handlers)) throw error;
       const pauseMs = plan.canServe ? undefined : forwarder.retryPauseMs();
       if (pauseMs !== undefined) return pause(this.deps.clock, pauseMs);

@@ -25,8 +25,13 @@ export interface ForwarderOptions {
 export interface ForwarderDeps extends ClusterLinkDeps {
   /** How this member introduces itself at an endpoint. */
   readonly introduction: (endpoint: string) => CallMetadata;
-  /** True if the call has a token that is valid at this member. That counts as a use. Undefined: only the target judges tokens. */
-  readonly useToken?: (call: CallContext) => boolean;
+  /** Undefined: only the target judges tokens. */
+  readonly tokens?: {
+    /** True if the call has a token that is valid at this member. That counts as a use. */
+    use(call: CallContext): boolean;
+    /** Resolves when this member has applied all that was committed until now. */
+    catchUp(): Promise<void>;
+  };
 }
 
 /** A call on its way to a target. */
@@ -88,7 +93,7 @@ export class Forwarder {
     const channel = await this.connected();
     if (call.cancelled) throw cancelledStatus();
     // The token must still be valid here when this member serves again.
-    this.deps.useToken?.(call);
+    this.deps.tokens?.use(call);
     const metadata = {
       ...forwardedMetadata(call, startedMs, this.options.byCertificate),
       ...this.deps.introduction(this.endpoints.get(channel)!),
@@ -105,9 +110,17 @@ export class Forwarder {
     return { relayed, channel };
   }
 
-  /** True if the target has rejected a token that is valid here. Each member expires a simple token by its own last use of it. */
-  lacksToken(error: unknown, call: CallContext): boolean {
-    return rejectsToken(error) && this.deps.useToken?.(call) === true;
+  /**
+   * True if the target has rejected a token that is valid here: each member expires a simple token by its own last use of it. But the
+   * target may also know of a new password, so this member must catch up before it trusts its own judgement.
+   */
+  async lacksToken(error: unknown, call: CallContext): Promise<boolean> {
+    const { tokens } = this.deps;
+    if (!rejectsToken(error) || tokens?.use(call) !== true) return false;
+    return tokens.catchUp().then(
+      () => tokens.use(call),
+      () => false,
+    );
   }
 
   /** Notes that a call was refused. Returns the pause before another attempt; undefined if it is not worth one. */

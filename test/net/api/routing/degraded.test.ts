@@ -163,6 +163,13 @@ describe("a member that reaches a healthy one", () => {
     vi.spyOn(serverOf(leader).member.access.sessions, "use").mockReturnValue(undefined);
     expect(pb.PutResponse.decode(await call(putPath, putOf("a"), metadata)).header?.memberId).toBe(ids.sick);
     await expect(call(putPath, putOf("a"), { token: "unknown" })).rejects.toThrow("invalid auth token");
+
+    // The other member may reject it because of a new password that this one has yet to apply.
+    const catchUp = vi.spyOn(serverOf(sick).member.requests, "linearize");
+    catchUp.mockRejectedValueOnce(new Error("timed out"));
+    await expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
+    catchUp.mockImplementationOnce(async () => void use.mockReturnValue(undefined));
+    await expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
   });
 
   test("keeps its watches, old and new", async () => {
