@@ -43,10 +43,11 @@ test.skipIf(!canMount())("the limit of the heap is a part of the memory of a con
 });
 
 /** `ofUser`: as `ulimit -u`, which a test may not be allowed to raise. */
-function poolThreads(ofGroup: string, ofUser: string, own?: string): string {
-  const limits = `mount -t tmpfs none /proc && mkdir /proc/self && echo 0::/ >/proc/self/cgroup &&
+function poolThreads(ofGroup: string, ofUser: string, own?: string, last = ""): string {
+  const limits = `node() { :; }
+    mount -t tmpfs none /proc && mkdir /proc/self && echo 0::/ >/proc/self/cgroup &&
     echo "Max processes  ${ofUser}  unlimited  processes" >/proc/self/limits`;
-  const prepare = `${limitTo("max")}\necho ${ofGroup} >pids.max\n${limits}`;
+  const prepare = `${limitTo("max")}\necho ${ofGroup} >pids.max\n${limits}\n${last}`;
   return variableAfter("limit-threads", "UV_THREADPOOL_SIZE", own, prepare);
 }
 
@@ -63,3 +64,11 @@ test.skipIf(!canMount())("the thread pool takes a part of the tasks of a control
     "30",
   ]);
 });
+
+test.skipIf(!canMount())(
+  "the thread pool shrinks beside other tasks, and under a limit that is hidden",
+  () => {
+    expect(poolThreads("256", "unlimited", undefined, "echo 216 >pids.current")).toBe("10");
+    expect(poolThreads("max", "unlimited", undefined, "node() { return 134; }")).toBe("4");
+  },
+);
