@@ -85,6 +85,8 @@ export const http2Limits = {
   narrowWindowBytes: 16 * kib,
   /** A window stays narrow for at least this time, ms: clients take frequent SETTINGS for a flood. */
   narrowMsMin: 1_000,
+  /** A peer that sends nothing of a request for so long after its turn has begun is blocked by the narrow windows of others, ms. */
+  blockedPeerMs: 300,
   /** Window of a connection. It is reopened as data arrives. */
   connectionWindowBytes: 4 * mib,
   /** Received data of one connection that no handler has taken yet: 100 requests of the largest size. */

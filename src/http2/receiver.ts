@@ -5,10 +5,14 @@
  * A stream may send a megabyte unasked, and a connection may have thousands. So during congestion a SETTINGS frame narrows the windows
  * of all its streams (RFC 9113, section 6.9.2), and a long request gets more only when it has its turn. Small calls, such as
  * keep-alives, pass as before. Data is still checked against the wide window, because it may have been sent before the frame arrived.
+ *
+ * HAProxy stops reading its client when one stream has no window, so the request that has its turn never arrives, and no keep-alive
+ * either. Such a connection gets its wide windows back until the congestion has ended.
  */
 
 import { limits } from "../base/limits.js";
 import { type MemoryAccount, MemoryUse } from "../base/memory-budget.js";
+import { fairTimeout } from "./fair-timer.js";
 import type { FlowWindows } from "./flow-control.js";
 import { http2Limits } from "./limits.js";
 import { ConnectionError, ErrorCode, SettingId, StreamError } from "./protocol.js";
@@ -28,6 +32,8 @@ export class Receiver {
   private bufferedBytes = 0;
   /** As `performance.now()`; undefined while the windows are wide. */
   private narrowSinceMs: number | undefined;
+  /** True if narrow windows have stopped all streams of the peer. */
+  private needsWideWindows = false;
   /** The request that was last let in. */
   private admitted: Stream | undefined;
   private readonly urgent = new Set<Stream>();
@@ -82,6 +88,13 @@ export class Receiver {
     stream.isWidened = true;
     const { streamWindowBytes, narrowWindowBytes } = http2Limits;
     this.announce(stream, stream.takeDue(streamWindowBytes - narrowWindowBytes));
+    const { bufferedBytes } = stream;
+    const check = (): void => {
+      if (stream.remoteClosed || bufferedBytes === 0 || stream.bufferedBytes !== bufferedBytes) return;
+      this.needsWideWindows = true;
+      this.widen();
+    };
+    fairTimeout(http2Limits.blockedPeerMs, check, false);
   }
 
   /** The connection is not stalled while this stream is open: a lease would expire behind the other calls of its client. */
@@ -112,14 +125,19 @@ export class Receiver {
 
   /** Widens the windows again after a congestion. */
   sweep(nowMs: number): void {
-    if (nowMs - (this.narrowSinceMs ?? nowMs) < http2Limits.narrowMsMin) return;
     if (this.connection.account.isCongested) return;
+    this.needsWideWindows = false;
+    if (nowMs - (this.narrowSinceMs ?? nowMs) >= http2Limits.narrowMsMin) this.widen();
+  }
+
+  private widen(): void {
+    if (this.narrowSinceMs === undefined) return;
     this.narrowSinceMs = undefined;
     this.connection.writeSettings([[SettingId.InitialWindowSize, http2Limits.streamWindowBytes]], 0);
   }
 
   private narrow(): void {
-    if (this.narrowSinceMs !== undefined) return;
+    if (this.narrowSinceMs !== undefined || this.needsWideWindows) return;
     const { account, streams } = this.connection;
     if (!account.isFlooded && this.bufferedBytes <= limits.backedUpBytes) return;
     this.narrowSinceMs = performance.now();

@@ -162,6 +162,29 @@ test("during congestion, windows narrow: a stream that is read continues, and a 
   expect(windowOf(small)).toBe(streamWindowBytes);
 });
 
+test("windows are wide again if the request that is let in does not arrive, as behind HAProxy", async () => {
+  const { streamWindowBytes, narrowWindowBytes } = http2Limits;
+  const memory = new FakeMemory(16 * 2 ** 20);
+  const { account } = memory.call();
+  const [first, second] = [new Stream(1, 0, streamWindowBytes), new Stream(3, 0, streamWindowBytes)];
+  const initialWindows: number[] = [];
+  const receiving = new Receiver({
+    windows: new FlowWindows(0, http2Limits.connectionWindowBytes),
+    streams: new Map(),
+    account,
+    reads: { stall: () => {} },
+    writeWindowUpdate: () => {},
+    writeSettings: ([setting]) => initialWindows.push(setting![1]),
+  });
+  memory.live.heap = 0.75 * memory.heapLimitBytes;
+  account.count(MemoryUse.Watches, 2 ** 20);
+  receiving.receive(first, 500_000);
+  receiving.admit(first);
+  await expect.poll(() => initialWindows.length).toBe(2);
+  receiving.receive(second, 500_000);
+  expect(initialWindows).toEqual([narrowWindowBytes, streamWindowBytes]);
+});
+
 test("a connection is stalled for a request that must wait, unless it has keep-alives, or another request is let in and incomplete", () => {
   const [first, second, keepAlives] = [1, 3, 5].map((id) => new Stream(id, 0, http2Limits.streamWindowBytes));
   let isStalled = false;

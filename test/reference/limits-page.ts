@@ -217,7 +217,7 @@ container, down to 256 MiB. An embedded member measures the whole program. Work 
 
 | Memory is | Container | Heap | What happens |
 |---|---|---|---|
-| tight | ${pressureCells(0)} | Large work takes turns, with equal shares for all connections: requests from ${size(member.turnBytesMin)}, HTTP/1.1 headers from ${size(http2.narrowWindowBytes)}, WebSocket messages from ${size(member.largeAccountBytes)}, long ranges, sorts. HTTP/2 windows narrow to ${size(http2.narrowWindowBytes)}. A connection that had already sent much is not read until its turn, so its small calls wait too. One with a keep-alive stream is always read. Ranges are read as fast as each client takes them. |
+| tight | ${pressureCells(0)} | Large work takes turns, with equal shares for all connections: requests from ${size(member.turnBytesMin)}, HTTP/1.1 headers from ${size(http2.narrowWindowBytes)}, WebSocket messages from ${size(member.largeAccountBytes)}, long ranges, sorts. HTTP/2 windows narrow to ${size(http2.narrowWindowBytes)}, unless that stops all streams of a proxy, as with HAProxy. A connection that had already sent much is not read until its turn, so its small calls wait too. One with a keep-alive stream is always read. Ranges are read as fast as each client takes them. |
 | full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call. Its new watches wait; after ${member.watchWaitMsMax / 1_000} s, or beyond ${size(http2.earlyMessageBytesMax)} of requests, their stream ends. |
 | critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The connections that hold most are closed, and the member logs their addresses. Of new connections, the newest ${member.lateConnectionsMax} stay open. |
 
