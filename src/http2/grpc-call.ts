@@ -85,6 +85,10 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
     return this.session.peer;
   }
 
+  get opensConnection(): boolean {
+    return this.stream.id === 1;
+  }
+
   get certificate(): ConnectionIdentity["certificate"] {
     return this.session.identity.certificate;
   }

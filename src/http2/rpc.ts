@@ -41,6 +41,8 @@ export interface CallContext {
   metadata(key: string): string | undefined;
   /** Address of the client, "host:port". */
   readonly peer: string;
+  /** True for the first gRPC call of a connection. Some proxies open one for each call. */
+  readonly opensConnection?: boolean;
   /** Common name of the client's verified certificate, "" if it has none; undefined without a certificate. */
   readonly certificateCommonName: string | undefined;
   /** That certificate, the same object for all calls of a connection. Absent for a call that was forwarded, or made as JSON. */

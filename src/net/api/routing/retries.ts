@@ -81,7 +81,9 @@ export class Retries {
   /** Counts an attempt, and returns those of its call. */
   note({ method, call, request }: RoutedCall): Attempts {
     const nowMs = this.clock.monotonicMs();
-    const key = `${call.peer} ${method.path} ${crc32c(request)}`;
+    // nginx gives each attempt a connection of its own.
+    const client = call.opensConnection === true ? call.peer.replace(/:\d+$/, "") : call.peer;
+    const key = `${client} ${method.path} ${crc32c(request)}`;
     const known = this.calls.get(key);
     const attempts = known === undefined || known.isOver(nowMs) ? new Attempts(nowMs) : known;
     attempts.add(nowMs, call.timeoutMs);
