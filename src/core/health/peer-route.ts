@@ -126,8 +126,10 @@ export class PeerRoute {
     this.since.rpc = never;
   }
 
-  /** A connection of the current route has broken. A new one would prove nothing: it may break at the next large message again. */
-  broke(): void {
+  /** A connection of `route` has broken. A new one would prove nothing: it may break at the next large message again. */
+  broke(route: Route): void {
+    // The direct connections time out again and again while a relay works.
+    if (route !== this.current) return;
     // A route that breaks as soon as it is taken must not spin. The ticks search again.
     const isSpinning = this.current !== direct && this.takenAt === this.now;
     if (this.current !== direct) this.take(direct);
@@ -144,7 +146,7 @@ export class PeerRoute {
   /** The peer has exited, or a firewall rejects this member alone. The relays know which. */
   portClosed(): void {
     this.isPortClosed = true;
-    if (this.current === direct) this.broke();
+    this.broke(direct);
     this.reportGone();
   }
 

@@ -99,7 +99,7 @@ export class PeerLink<Other extends Link> {
       ...this.linkDeps,
       connect: deps.connect,
       otherProtocol: () => this.openOther(),
-      broke: () => this.routed.route.broke(),
+      broke: () => this.routed.route.broke(direct),
       wasSilent: () => this.silence.wasRecent(deps.clock.monotonicMs()),
     });
   }

@@ -173,7 +173,7 @@ export class RoutedLink implements Carrier {
     for (const fail of this.rpcs)
       fail(new RpcStatus(StatusCode.Unavailable, "the link to the peer is broken"));
     const channels = this.channels(route);
-    const broke = (): void => this.route.broke();
+    const broke = (): void => this.route.broke(route);
     if (channels === undefined) broke();
     else this.relayed = new RelayedLink(route, { ...this.deps, channels, broke });
   }

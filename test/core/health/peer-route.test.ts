@@ -73,8 +73,10 @@ test("a relay takes over in three ticks, and a flapping link must work for longe
 test("a link that drops large packets is not used again", () => {
   const leader = new Leader();
   leader.carries = (route, size) => route === relay || size === "small";
-  leader.route.broke();
+  leader.route.broke(direct);
   expect([leader.run(100), leader.run(100), leader.route.current]).toEqual([1, 100, relay]);
+  leader.route.broke(direct);
+  expect(leader.route.current).toBe(relay);
 });
 
 test.each([true, false])(
@@ -155,7 +157,7 @@ test("after a broken connection, a large entry gets no such time until one has a
   leader.carries = (each) => each === direct;
   route.sent(appendOf(1, 300_000));
   route.received(acknowledgementOf(0));
-  route.broke();
+  route.broke(direct);
   route.sent(appendOf(1, 300_000));
   leader.run(5);
   expect(route.isStalled).toBe(true);
@@ -177,7 +179,7 @@ test("a relay whose calls end at once is tried again only after some ticks", () 
   const leader = new Leader();
   leader.carries = (route) => route === relay;
   leader.run(100);
-  leader.route.broke();
+  leader.route.broke(relay);
   expect(leader.run(100)).toBe(3);
 });
 
@@ -188,7 +190,7 @@ test("a closed port counts as an exit only when no relay reaches the peer", () =
   leader.run(2);
   expect([leader.route.current, leader.goneCount]).toEqual([relay, 0]);
   leader.carries = () => false;
-  leader.route.broke();
+  leader.route.broke(relay);
   leader.run(5);
   expect([leader.route.current, leader.goneCount, leader.route.isStalled]).toEqual([direct, 1, true]);
 });
