@@ -4,18 +4,15 @@ import { randomBytes } from "node:crypto";
 import { containerBytes } from "../base/container-memory.js";
 import { offerNativeCrc32c } from "../base/crc32c.js";
 import { MetricRegistry } from "../base/etcd/metrics.js";
-import { clusterVersion } from "../base/etcd/version.js";
 import { Later } from "../base/later.js";
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { fitShares } from "../base/memory-shares.js";
-import { nextTurn } from "../base/next-turn.js";
 import { onAbort } from "../base/on-abort.js";
 import { readOrElse } from "../base/one-at-a-time.js";
 import { seededRandom } from "../base/prng.js";
 import { processMemory } from "../base/process-memory.js";
 import type { Clock } from "../core/ports/clock.js";
-import { assembleMember } from "../member/assemble.js";
 import type { Member } from "../member/contract.js";
 import { formatId } from "../member/ids.js";
 import type { RunningMember } from "../member/member.js";
@@ -24,39 +21,26 @@ import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
-import type { RevisionStoreDeps } from "../storage/leveldb/store-deps.js";
-import { Bootstrap } from "./bootstrap/bootstrap.js";
+import { type Common, checkData, knownTo, openMember } from "./compose-member.js";
 import { openRouting, type Routing } from "./compose-routing.js";
 import { clientPorts, peerServices } from "./compose-services.js";
-import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
-import { writesSaver } from "./data-dir/diverged-writes-file.js";
-import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
-import { LineageFile } from "./data-dir/lineage-file.js";
-import { compactionRest, openHeadroom, openStorage } from "./data-dir/open-storage.js";
+import { withAdvice } from "./data-dir/damage-advice.js";
 import { successorOf } from "./data-dir/removal.js";
 import { dropDataAside } from "./data-dir/set-aside.js";
-import { nextStores } from "./data-dir/snapshot-receiver.js";
 import { defragAtStart } from "./data-dir/start-defrag.js";
 import { damageStops, errorMapper } from "./error-mapper.js";
 import type { ExtensionContext, ExtensionHooks, ExtensionInstance } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import { isUnix, parseServerUrl, withPort } from "./flags/urls.js";
 import type { Host } from "./host.js";
-import { type MemberPortsDeps, memberPorts } from "./member-ports.js";
 import { loadNativeCrc32c } from "./native-crc32c.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
-import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
+import { OpenedParts } from "./opened-parts.js";
 import { loadPasswordHasher } from "./password-hasher.js";
 import { loadTrim } from "./process/free-pages.js";
 import { safeguardsOf } from "./safeguards.js";
-import {
-  applyObserver,
-  LoggedRequestTimes,
-  showFeatures,
-  storeObserver,
-  walObserver,
-} from "./show-metrics.js";
+import { LoggedRequestTimes, showFeatures } from "./show-metrics.js";
 import { watchPeerExposure } from "./tls/peer-exposure.js";
 import { readTokenConfig } from "./token-config.js";
 
@@ -93,9 +77,6 @@ const redirectAfterMs = 500;
 const refuseAfterMs = servedMsMax - 100;
 /** Time to send the errors of the requests that could not be finished. */
 const closeGraceMs = 100;
-
-/** Time between two looks at the free disk space. */
-const headroomCheckMs = 500;
 
 /**
  * With `comesAs`, it starts without data, in place of a removed member. Rejects with ConfigError, DamageError, RefusalError, or an error
@@ -257,107 +238,6 @@ async function sendClientsAway(
   cancelRefusal();
 }
 
-/** A part of the server, with what the next steps need of it. */
-interface OpenedPart {
-  close?(): unknown;
-}
-
-/** Closes what a start has opened, the newest part first. */
-class OpenedParts {
-  private readonly parts: OpenedPart[] = [];
-  private closed: Promise<void> | undefined;
-
-  add<Part extends OpenedPart>(part: Part): Part {
-    this.parts.push(part);
-    return part;
-  }
-
-  /** All calls wait for the same end. */
-  close(): Promise<void> {
-    this.closed ??= this.closeAll();
-    return this.closed;
-  }
-
-  /** A part that fails to close does not keep the others open. */
-  private async closeAll(): Promise<void> {
-    const newest = this.parts.pop();
-    if (newest === undefined) return;
-    try {
-      await newest.close?.();
-    } finally {
-      await this.closeAll();
-    }
-  }
-}
-
-/** What all steps use. */
-type Common = Omit<MemberPortsDeps, "applyObserver" | "bootstrap" | "dialers"> &
-  Pick<ExtensionContext, "clock" | "measured"> & {
-    readonly comesAs: MemberIdentity | undefined;
-    readonly addresses: KnownAddresses;
-  };
-
-interface OpenedMember extends OpenedPart {
-  readonly member: RunningMember<PeerLinks<EtcdLink>>;
-  readonly bootstrap: Bootstrap;
-  readonly dialers: PeerDialers;
-  /** To open another store after a snapshot was received. */
-  readonly storeDeps: RevisionStoreDeps;
-}
-
-/** Opens the data directory, and the member that works on it. */
-async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMember> {
-  const { host, clock, logger, registry } = deps;
-  const headroom = openHeadroom(config, logger);
-  const restAfter = compactionRest(config.compactionPace, clock);
-  const observed = storeObserver(registry, clock);
-  const storeDeps = { logger, clock, observer: observed, yieldTurn: nextTurn, restAfter, headroom };
-  const dialers = peerDialers(config, host, deps);
-  const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger }, deps.comesAs);
-  const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };
-  const lineage = new LineageFile(config.dataDir, logger);
-  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap, lineage });
-  const observer = applyObserver({ slowMs: config.warningApplyMs }, deps);
-  const ports = memberPorts(
-    config,
-    {
-      ...storage,
-      headroom,
-      nextStores: nextStores(config, storeDeps),
-      saveWrites: writesSaver(config.dataDir),
-    },
-    { ...deps, dialers, bootstrap, applyObserver: observer },
-  );
-  const member = await assembleMember(config.member, ports).catch((error: unknown) => {
-    throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
-  });
-  await headroom.prepare();
-  let checked = Promise.resolve();
-  const stopChecks = clock.every(headroomCheckMs, () => {
-    checked = headroom.check();
-  });
-  const close = async (): Promise<void> => {
-    stopChecks();
-    await member.stop();
-    // The caller may remove the directory, or start another member in it.
-    await Promise.all([checked, lineage.saved]);
-  };
-  return { member, bootstrap, storeDeps, dialers, close };
-}
-
-/** Refuses data that do not fit the flags or this release, and damaged data. */
-async function checkData(config: ServerConfig, member: RunningMember, logger: Logger): Promise<void> {
-  const members = member.cluster.members();
-  checkSameMember(member, members, config, logger);
-  checkLearners(members, config.member);
-  checkVersion(member.upkeep.status().clusterVersion, clusterVersion);
-  // A member without data has nothing to compare yet.
-  if (!config.features.InitialCorruptCheck || member.parts.core.applied === 0) return;
-  await member.parts.checks.checkAtStart().catch((error: unknown) => {
-    throw withAdvice(error, knownTo(member));
-  });
-}
-
 function isVoter({ cluster, memberId }: Member): boolean {
   return cluster.members().some(({ id, isLearner }) => id === memberId && !isLearner);
 }
@@ -371,10 +251,6 @@ function diskOf(directory: string): ExtensionContext["disk"] {
     return last;
   };
   return readOrElse(read, () => last);
-}
-
-function knownTo(member: RunningMember): KnownCluster {
-  return { members: member.cluster.members().length, own: member };
 }
 
 function asError(error: unknown): Error {

@@ -1,0 +1,97 @@
+import { clusterVersion } from "../base/etcd/version.js";
+import type { Logger } from "../base/logger.js";
+import { nextTurn } from "../base/next-turn.js";
+import { assembleMember } from "../member/assemble.js";
+import type { RunningMember } from "../member/member.js";
+import type { MemberIdentity } from "../member/settings.js";
+import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
+import type { PeerLinks } from "../net/peer/peer-links.js";
+import type { RevisionStoreDeps } from "../storage/leveldb/store-deps.js";
+import { Bootstrap } from "./bootstrap/bootstrap.js";
+import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
+import { writesSaver } from "./data-dir/diverged-writes-file.js";
+import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
+import { LineageFile } from "./data-dir/lineage-file.js";
+import { compactionRest, openHeadroom, openStorage } from "./data-dir/open-storage.js";
+import { nextStores } from "./data-dir/snapshot-receiver.js";
+import type { ExtensionContext } from "./extension.js";
+import type { ServerConfig } from "./flags/server-config.js";
+import { type MemberPortsDeps, memberPorts } from "./member-ports.js";
+import type { KnownAddresses } from "./network/known-addresses.js";
+import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
+import type { OpenedPart } from "./opened-parts.js";
+import { applyObserver, storeObserver, walObserver } from "./show-metrics.js";
+
+/** Time between two looks at the free disk space. */
+const headroomCheckMs = 500;
+
+/** What all steps of a start use. */
+export type Common = Omit<MemberPortsDeps, "applyObserver" | "bootstrap" | "dialers"> &
+  Pick<ExtensionContext, "clock" | "measured"> & {
+    readonly comesAs: MemberIdentity | undefined;
+    readonly addresses: KnownAddresses;
+  };
+
+interface OpenedMember extends OpenedPart {
+  readonly member: RunningMember<PeerLinks<EtcdLink>>;
+  readonly bootstrap: Bootstrap;
+  readonly dialers: PeerDialers;
+  /** To open another store after a snapshot was received. */
+  readonly storeDeps: RevisionStoreDeps;
+}
+
+export async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMember> {
+  const { host, clock, logger, registry } = deps;
+  const headroom = openHeadroom(config, logger);
+  const restAfter = compactionRest(config.compactionPace, clock);
+  const observed = storeObserver(registry, clock);
+  const storeDeps = { logger, clock, observer: observed, yieldTurn: nextTurn, restAfter, headroom };
+  const dialers = peerDialers(config, host, deps);
+  const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger }, deps.comesAs);
+  const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };
+  const lineage = new LineageFile(config.dataDir, logger);
+  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap, lineage });
+  const observer = applyObserver({ slowMs: config.warningApplyMs }, deps);
+  const ports = memberPorts(
+    config,
+    {
+      ...storage,
+      headroom,
+      nextStores: nextStores(config, storeDeps),
+      saveWrites: writesSaver(config.dataDir),
+    },
+    { ...deps, dialers, bootstrap, applyObserver: observer },
+  );
+  const member = await assembleMember(config.member, ports).catch((error: unknown) => {
+    throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
+  });
+  await headroom.prepare();
+  let checked = Promise.resolve();
+  const stopChecks = clock.every(headroomCheckMs, () => {
+    checked = headroom.check();
+  });
+  const close = async (): Promise<void> => {
+    stopChecks();
+    await member.stop();
+    // The caller may remove the directory, or start another member in it.
+    await Promise.all([checked, lineage.saved]);
+  };
+  return { member, bootstrap, storeDeps, dialers, close };
+}
+
+/** Refuses data that do not fit the flags or this release, and damaged data. */
+export async function checkData(config: ServerConfig, member: RunningMember, logger: Logger): Promise<void> {
+  const members = member.cluster.members();
+  checkSameMember(member, members, config, logger);
+  checkLearners(members, config.member);
+  checkVersion(member.upkeep.status().clusterVersion, clusterVersion);
+  // A member without data has nothing to compare yet.
+  if (!config.features.InitialCorruptCheck || member.parts.core.applied === 0) return;
+  await member.parts.checks.checkAtStart().catch((error: unknown) => {
+    throw withAdvice(error, knownTo(member));
+  });
+}
+
+export function knownTo(member: RunningMember): KnownCluster {
+  return { members: member.cluster.members().length, own: member };
+}
