@@ -133,7 +133,7 @@ export class MemoryGauge {
     this.source.collect((pauseMs) => {
       this.isCollecting = false;
       this.read(true);
-      // The work that has left this garbage goes on, and a container that overflows gets no second chance.
+      // The work that has left this garbage continues, and a container that overflows gets no second chance.
       if (before === Pressure.Critical && this.resident.pressure === Pressure.Full)
         this.pressure = Pressure.Critical;
       this.collection = { endedMs: this.source.nowMs(), pauseMs, heapBytes: this.heap.bytes };

@@ -85,7 +85,7 @@ describe("the first etcd member in a cluster of ours", () => {
 });
 
 describe("an etcd member without which nothing can be written", () => {
-  it("gets the log from the last applied entry on, and goes on with it when it is named", () => {
+  it("gets the log from the last applied entry on, and continues with it when it is named", () => {
     const log = logOf(0);
     const cuts = new LogCompaction(options, log, 50);
     cuts.openAfter(50);

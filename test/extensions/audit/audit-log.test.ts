@@ -210,7 +210,7 @@ describe("a search in a member", () => {
     expect((await search({ user: "bob" })).revisions).toEqual([]);
   });
 
-  test("goes on where an earlier one ended, also after a rotation", async () => {
+  test("continues where an earlier one ended, also after a rotation", async () => {
     const key = Buffer.from("rare");
     const first = await search({ key, limit: 4n });
     expect(first.revisions).toEqual([5_000, 4_000, 3_000, 2_000]);

@@ -60,7 +60,7 @@ test("scripts find the process by the name of its program", async () => {
   expect(found("pgrep", "-x", "etcd")).toContain(String(gateway!.pid));
 });
 
-test("without any member, the connection is closed and the gateway goes on", async () => {
+test("without any member, the connection is closed and the gateway keeps running", async () => {
   const [first, second] = (await freePorts(2)) as [number, number];
   const ask = await startGateway(`127.0.0.1:${first}`, `127.0.0.1:${second}`);
   expect(await ask("")).toBe("");

@@ -80,7 +80,7 @@ async function watch(key: string): Promise<readonly (string | StatusCode)[]> {
   return seen;
 }
 
-test("it goes on when there is a connection again", async () => {
+test("it resumes when there is a connection again", async () => {
   const seen = await watch("a");
   wire.cut();
   await root.kv.put("a", "2");

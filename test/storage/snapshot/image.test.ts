@@ -324,7 +324,7 @@ describe("the next snapshot for a member", () => {
     return { chunks: chunks(), count, close: () => snapshot.close() };
   }
 
-  it("goes on where the last one broke off, although the store has changed meanwhile", async () => {
+  it("resumes where the last one broke off, although the store has changed meanwhile", async () => {
     await withDirectory(async (directory) => {
       const use = await openIn(directory);
       const begun = new PartialSnapshots(directory, clock);
