@@ -11,11 +11,16 @@ export interface Hold {
 
 export class HeldRevisions {
   private readonly holds = new Set<Hold>();
+  /** A compaction has begun to free what only reads below this revision see. */
+  private freedBelow: Revision = -1;
 
-  /** Call it in the same step in which the read at `revision` was allowed. End it with `release`. */
+  /**
+   * Call it in the same step in which the read at `revision` was allowed. End it with `release`. A hold that comes after the compaction
+   * has stopped waiting holds nothing.
+   */
   hold(revision: Revision): Hold {
     const hold = { revision };
-    this.holds.add(hold);
+    if (revision >= this.freedBelow) this.holds.add(hold);
     return hold;
   }
 
@@ -34,8 +39,9 @@ export class HeldRevisions {
     return false;
   }
 
-  /** Ends the answers that a compaction at `compacted` no longer waits for. */
+  /** Ends the answers that a compaction at `compacted` no longer waits for. Call it before that frees anything. */
   releaseBelow(compacted: Revision): void {
+    this.freedBelow = compacted;
     for (const hold of this.holds) if (hold.revision < compacted) this.holds.delete(hold);
   }
 }

@@ -1,11 +1,12 @@
 /** Sends the events of a revision that is too large for memory (core/mvcc/watch/long-events.ts) to one watch. */
+import { partsBytes } from "../../base/bytes.js";
 import { LongMessage } from "../../base/long-message.js";
 import { nextShare, waitOver } from "../../base/next-turn.js";
 import type { Wait } from "../../base/steps.js";
 import type { ResponseHeader } from "../../core/mvcc/encode.js";
 import { encodeWatchAnswer, encodeWatchEvents } from "../../core/mvcc/watch/codec.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
-import type { LongEvents } from "../../core/mvcc/watch/long-events.js";
+import { type LongEvents, overtaken } from "../../core/mvcc/watch/long-events.js";
 import type { WatchId } from "../../core/mvcc/watch/watch.js";
 import type { CallContext, ResponseSink } from "../../http2/rpc.js";
 
@@ -72,6 +73,8 @@ async function* partsOf(events: LongEvents, call: LongDelivery["call"]): AsyncGe
 }
 
 class LongResponse extends LongMessage {
+  private sentBytes = 0;
+
   constructor(
     private head: readonly Uint8Array[],
     private readonly events: LongEvents,
@@ -87,6 +90,9 @@ class LongResponse extends LongMessage {
   next(): readonly Uint8Array[] {
     const parts = [...this.head, ...this.events.next().parts];
     this.head = [];
+    this.sentBytes += partsBytes(parts);
+    // The length was announced: the sender would wait for the rest for ever, or the client would misread it.
+    if (this.events.isDone ? this.sentBytes !== this.bytes : this.sentBytes > this.bytes) throw overtaken();
     return parts.filter(({ length }) => length > 0);
   }
 

@@ -43,7 +43,8 @@ async function coldStore(more: (store: StoreAtOnce) => void = () => {}) {
 test("the events of a large revision wait for its writes, and for the pairs before them", async () => {
   const { store, log } = await coldStore((filled) => filled.deleteRange(del("key", "kez")));
   const source = () => ({ store, history: log, readable: true });
-  const long = new LongEvents(source, { key: "key", rangeEnd: "kez" }, store.revision, WatchOption.PrevKv);
+  const revision = { main: store.revision, writes: keys.length };
+  const long = new LongEvents(source, { key: "key", rangeEnd: "kez" }, revision, WatchOption.PrevKv);
   const parts: Uint8Array[] = [];
   for (let steps = 0; !long.isDone && steps < keys.length; steps++) {
     if (long.waitsFor !== undefined) await waitOver(long.waitsFor);

@@ -68,7 +68,7 @@ export function readSlice(
   // The large revision begins the next slice.
   if (events.memoryBytes > keptBytesMax && main > from) return readSlice(source, index, from, main - 1);
   const long = [...events.oversized].map(
-    (group) => [group, new LongBatch(source.later, group, from)] as const,
+    (group) => [group, new LongBatch(source.later, group, { main: from, writes: records })] as const,
   );
   return { batches: [...events.batches(), ...long], to: long.length > 0 ? from : to };
 }

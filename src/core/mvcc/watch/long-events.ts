@@ -25,7 +25,13 @@ interface WatchedKeys {
   readonly rangeEnd: string;
 }
 
-/** Stands for an `EventBatch` with the revision `main`. */
+interface LongRevision {
+  readonly main: Revision;
+  /** Number of its writes in the history, watched or not. */
+  readonly writes: number;
+}
+
+/** Stands for an `EventBatch` with one revision. */
 export class LongBatch {
   readonly firstRevision: Revision;
   readonly lastRevision: Revision;
@@ -33,14 +39,14 @@ export class LongBatch {
   constructor(
     private readonly source: () => LongSource,
     private readonly group: WatchedKeys,
-    main: Revision,
+    private readonly revision: LongRevision,
   ) {
-    this.firstRevision = main;
-    this.lastRevision = main;
+    this.firstRevision = revision.main;
+    this.lastRevision = revision.main;
   }
 
   eventsFor(_next: Revision, options: number): LongEvents {
-    return new LongEvents(this.source, this.group, this.firstRevision, options);
+    return new LongEvents(this.source, this.group, this.revision, options);
   }
 }
 
@@ -48,6 +54,8 @@ export class LongBatch {
 export class LongEvents {
   /** The next write of the revision; undefined after the last one. */
   private sub: number | undefined = 0;
+  /** Writes of the revision that are still to come. */
+  private writesLeft = 0;
   private readonly store: MvccStore;
   private readonly hold: Hold;
   private readonly withPrevious: boolean;
@@ -58,13 +66,15 @@ export class LongEvents {
   constructor(
     private readonly source: () => LongSource,
     private readonly keys: WatchedKeys,
-    private readonly main: Revision,
+    private readonly revision: LongRevision,
     private readonly options: number,
   ) {
     this.store = source().store;
     const { held, compactedRevision } = this.store;
+    const { main } = revision;
     this.withPrevious = (options & WatchOption.PrevKv) !== 0 && main > compactedRevision;
-    this.hold = held.hold(Math.max(main - 1, compactedRevision));
+    // A live watch may get a revision that a compaction of the same turn has passed. That compaction has freed nothing yet.
+    this.hold = held.hold(this.withPrevious ? main - 1 : main);
     this.rewind();
   }
 
@@ -77,7 +87,10 @@ export class LongEvents {
     return this.sub === undefined;
   }
 
-  /** Reads the next events, which may be none. Errors: Unavailable if the store is replaced, or a compaction has not waited any longer. */
+  /**
+   * Reads the next events, which may be none. Errors: Unavailable if the store is replaced, a compaction has not waited any longer, or
+   * a write of the revision is missing.
+   */
   next(): EncodedEvents {
     const { store, history, readable } = this.source();
     if (!readable || !store.held.isHeld(this.hold)) throw overtaken();
@@ -85,7 +98,7 @@ export class LongEvents {
     let bytes = 0;
     let isMissing = false;
     const from = this.sub;
-    this.sub = this.walk(history, (record, write) => {
+    const { next, passed } = this.walk(history, (record, write) => {
       if (bytes >= limits.watchSliceBytes) return false;
       const before = this.revisionBefore(write);
       isMissing =
@@ -98,6 +111,9 @@ export class LongEvents {
       bytes += eventBytes(events.at(-1)!);
       return true;
     });
+    this.writesLeft -= passed;
+    if (next === undefined && this.writesLeft !== 0) throw overtaken();
+    this.sub = next;
     // A part that has not advanced has just walked these writes.
     const writes = this.sub === from ? undefined : this.fetchWrites(history);
     this.fetch = writes ?? (isMissing ? this.fetchPrevious(history) : undefined);
@@ -108,6 +124,7 @@ export class LongEvents {
   rewind(): void {
     const { history, readable } = this.source();
     this.sub = 0;
+    this.writesLeft = this.revision.writes;
     this.fetchedSub = -1;
     this.fetch = readable ? this.fetchWrites(history) : undefined;
   }
@@ -116,31 +133,37 @@ export class LongEvents {
     this.store.held.release(this.hold);
   }
 
-  /** Visits the watched writes of one slice. Returns the write that was refused or not reached; undefined after the last one. */
+  /**
+   * Visits the watched writes of one slice. `next`: the write that was refused or not reached; undefined after the last one. `passed`: the
+   * number of writes before it in this slice.
+   */
   private walk(
     history: RevisionHistory,
     visit: (record: RevisionRecord, write: WatchedWrite) => boolean,
-  ): number | undefined {
+  ): { readonly next: number | undefined; readonly passed: number } {
     const from = this.sub;
-    if (from === undefined) return undefined;
+    if (from === undefined) return { next: undefined, passed: 0 };
+    const { main } = this.revision;
     let next: number | undefined;
+    let passed = 0;
     let bytes = 0;
     const visitRecord = (record: RevisionRecord): boolean => {
-      if (record.main !== this.main) return false;
+      if (record.main !== main) return false;
       if (record.sub < from) return true;
       const isFull = bytes >= limits.watchSliceBytes || record.sub - from >= limits.sliceKeysMax;
       bytes += record.keyValue.length;
       const write = this.watchedWrite(record);
       if (isFull || (write !== undefined && !visit(record, write))) next = record.sub;
+      else passed++;
       return next === undefined;
     };
-    history.walk(this.main, visitRecord, from);
-    return next;
+    history.walk(main, visitRecord, from);
+    return { next, passed };
   }
 
   private fetchWrites(history: RevisionHistory): Wait | undefined {
-    const { main, sub } = this;
-    return sub === undefined ? undefined : history.fetchHistory(main, limits.watchSliceBytes, sub);
+    const { revision, sub } = this;
+    return sub === undefined ? undefined : history.fetchHistory(revision.main, limits.watchSliceBytes, sub);
   }
 
   private fetchPrevious(history: RevisionHistory): Wait {
@@ -155,7 +178,7 @@ export class LongEvents {
   }
 
   private revisionBefore({ key }: WatchedWrite): RevisionId | undefined {
-    return this.withPrevious ? this.store.index.get(key, this.main - 1) : undefined;
+    return this.withPrevious ? this.store.index.get(key, this.revision.main - 1) : undefined;
   }
 
   private watchedWrite(record: RevisionRecord): WatchedWrite | undefined {
@@ -175,7 +198,7 @@ export function writeOf({ tombstone, keyValue, main }: RevisionRecord, key: stri
 }
 
 /** The client watches again, and then learns what has happened. */
-function overtaken(): StoreError {
+export function overtaken(): StoreError {
   const text = "etcdserver: the events were compacted or replaced while they were sent";
   return new StoreError({ code: "Other", status: "Unavailable", text });
 }
