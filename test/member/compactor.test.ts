@@ -11,8 +11,10 @@ import {
   type ReplicatedState,
 } from "../../src/core/member/replicated-state.js";
 import { HeldRevisions } from "../../src/core/mvcc/held-revisions.js";
+import type { Clock } from "../../src/core/ports/clock.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
 import type { RevisionAlive } from "../../src/core/ports/revision-store.js";
+import { VirtualClock } from "../../src/embedded/cluster-time.js";
 import type { MemberPeers } from "../../src/member/context.js";
 import { RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
 import type { StoreKeeper } from "../../src/member/store-keeper.js";
@@ -86,7 +88,7 @@ test("a compaction that is decided while an older one runs frees nothing before 
 });
 
 /** A compactor over a store of which only compactions matter. They free nothing. */
-function compactorOf(compact: (upTo: Revision) => Promise<void>) {
+function compactorOf(compact: (upTo: Revision) => Promise<void>, clock: Clock = nodeClock) {
   const finished = new Map<string, Uint8Array>();
   const mvcc = { compactedRevision: 3, pruneSlice: () => false, held: new HeldRevisions() };
   const store = { compact, setState: (key: string, value: Uint8Array) => finished.set(key, value) };
@@ -102,7 +104,7 @@ function compactorOf(compact: (upTo: Revision) => Promise<void>) {
     core: { state, applied: 1 } as Parts["core"],
     driver: fakeDriver(),
     headroom: ampleRoom,
-    clock: nodeClock,
+    clock,
     logger: silentLogger,
   };
   return { compactor: new Compactor({ ...deps, fail }), driver: deps.driver, mvcc, failures };
@@ -133,15 +135,35 @@ test("a compaction that is decided while an older one runs is carried out althou
 
 test("a compaction waits for answers that are still being sent from the revisions that it frees", async () => {
   const freed: Revision[] = [];
-  const { compactor, mvcc } = compactorOf(async (upTo) => void freed.push(upTo));
+  const clock = new VirtualClock();
+  const { compactor, mvcc } = compactorOf(async (upTo) => void freed.push(upTo), clock);
   const older = mvcc.held.hold(2);
   mvcc.held.hold(3);
   const finished = compactor.finished();
-  await new Promise((resolve) => setTimeout(resolve, 2 * limits.heldRevisionsPollMs));
+  await nextTurn();
+  await clock.advance(1_000, nextTurn);
   expect(freed).toEqual([]);
   mvcc.held.release(older);
+  await clock.advance(1_000, nextTurn);
   await finished;
   expect(freed).toEqual([3]);
+});
+
+test("a compaction gives up a reader that has stalled, and waits for one that makes progress", async () => {
+  const clock = new VirtualClock();
+  const freed: Revision[] = [];
+  const { compactor, mvcc } = compactorOf(async (upTo) => void freed.push(upTo), clock);
+  const { held } = mvcc;
+  const [stalled, slow, unaffected] = [held.hold(2), held.hold(2), held.hold(3)];
+  compactor.start();
+  await nextTurn();
+  for (let step = 0; step < 3; step++) {
+    await clock.advance(0.8 * limits.heldRevisionsIdleMsMax, nextTurn);
+    expect(held.renew(slow)).toBe(true);
+  }
+  expect([held.renew(stalled), freed]).toEqual([false, []]);
+  await clock.advance(limits.heldRevisionsIdleMsMax, nextTurn);
+  expect([held.renew(slow), held.renew(unaffected), freed]).toEqual([false, true, [3]]);
 });
 
 test("a compaction that failed is not repeated, because the member must stop", async () => {

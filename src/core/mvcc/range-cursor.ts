@@ -98,11 +98,18 @@ export class RangeCursor {
   }
 
   /**
-   * Keeps the revision readable when a compaction passes it, until `release` or for limits.heldRevisionsMsMax. Call it in the
-   * same step in which the cursor was opened.
+   * Keeps the revision readable when a compaction passes it, until `release` or as long as the compaction waits
+   * (held-revisions.ts). Call it in the same step in which the cursor was opened.
    */
   hold(): void {
-    this.held = this.source.held.hold(this.oldestMain);
+    RangeCursor.holdTogether([this]);
+  }
+
+  /** The same for the cursors of one answer. They share a hold, so that those that wait for their turn do not count as stalled. */
+  static holdTogether(cursors: readonly RangeCursor[]): void {
+    const oldest = cursors.reduce((main, { oldestMain }) => Math.min(main, oldestMain), Infinity);
+    const held = cursors[0]?.source.held.hold(oldest);
+    for (const cursor of cursors) cursor.held = held;
   }
 
   release(): void {
@@ -139,7 +146,8 @@ export class RangeCursor {
     keysMax: number = limits.sliceKeysMax,
     bytesMax: number = limits.sliceBytesMax,
   ): boolean {
-    if (this.source.compactedRevision > this.oldestMain && !this.isHeld) throw storeError("Compacted");
+    const isHeld = this.renewHold();
+    if (this.source.compactedRevision > this.oldestMain && !isHeld) throw storeError("Compacted");
     if (this.listed === undefined && this.isListed && !this.listFurther()) return false;
     if (this.remaining === 0) return true;
     let bytesLeft = bytesMax;
@@ -256,8 +264,8 @@ export class RangeCursor {
     return subEnd === undefined ? atMain : atMain - 1;
   }
 
-  private get isHeld(): boolean {
-    return this.held !== undefined && this.source.held.isHeld(this.held);
+  private renewHold(): boolean {
+    return this.held !== undefined && this.source.held.renew(this.held);
   }
 }
 

@@ -200,7 +200,7 @@ export class MvccStore {
         guess.fetch.whenOver(() => {});
       }
       yield step.value;
-      if (!this.held.isHeld(hold)) throw storeError("Compacted");
+      if (!this.held.renew(hold)) throw storeError("Compacted");
     }
   }
 

@@ -23,6 +23,8 @@ import { pause } from "../pause.js";
 import type { StoreKeeper } from "../store-keeper.js";
 
 const caller = "member/compactor";
+/** How often a compaction looks whether the answers that it waits for are done, or have stalled. */
+const heldPollMs = 100;
 
 export class Compactor {
   private running: Promise<void> | undefined;
@@ -73,8 +75,11 @@ export class Compactor {
   private async answersSent(held: HeldRevisions, revision: Revision): Promise<void> {
     const { clock } = this.deps;
     const untilMs = clock.monotonicMs() + limits.heldRevisionsMsMax;
-    while (held.holdsBelow(revision) && clock.monotonicMs() < untilMs && !this.stopped)
-      await pause(clock, limits.heldRevisionsPollMs);
+    while (held.holdsBelow(revision) && clock.monotonicMs() < untilMs && !this.stopped) {
+      await pause(clock, heldPollMs);
+      // Not the measured time: while this process stands still, no reader can make progress.
+      held.releaseStalled(revision, heldPollMs);
+    }
     held.releaseBelow(revision);
   }
 

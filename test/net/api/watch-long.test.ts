@@ -1,6 +1,7 @@
 /** A large revision beside a compaction. If these fail, a watch skips events without notice, or its stream hangs. */
 import { describe, expect, test } from "vitest";
 import { concatBytes } from "../../../src/base/bytes.js";
+import { limits } from "../../../src/base/limits.js";
 import { LongMessage } from "../../../src/base/long-message.js";
 import { LongEvents } from "../../../src/core/mvcc/watch/long-events.js";
 import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
@@ -119,6 +120,21 @@ describe.each(["whole", "fragments"] as const)("a large revision that is sent as
     bench.log.compact((record) => record.main !== main || record.sub !== lost);
     await expect(received(events, way)).rejects.toThrow(overtaken);
   });
+});
+
+test("a watch keeps its revision from a compaction only while its client reads", () => {
+  const { store, main, deliver } = largeDelete("live");
+  const events = deliver();
+  store.compact(main + 1);
+  const wait = () => store.held.releaseStalled(main + 1, limits.heldRevisionsIdleMsMax / 2);
+  for (let step = 0; step < 2; step++) {
+    wait();
+    events.next();
+  }
+  events.rewind();
+  wait();
+  wait();
+  expect(() => events.next()).toThrow(overtaken);
 });
 
 test("a response fails if its events are shorter than its announced length", async () => {

@@ -93,7 +93,7 @@ export class LongEvents {
    */
   next(): EncodedEvents {
     const { store, history, readable } = this.source();
-    if (!readable || !store.held.isHeld(this.hold)) throw overtaken();
+    if (!readable || !store.held.renew(this.hold)) throw overtaken();
     const events: Event[] = [];
     let bytes = 0;
     let isMissing = false;
