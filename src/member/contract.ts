@@ -4,6 +4,7 @@
  */
 
 import type { ClusterId, Index, LeaseId, MemberId, Revision, Term } from "../base/brand.js";
+import type { KeySpan } from "../base/key-interval.js";
 import type { Later } from "../base/later.js";
 import type { Steps, Wait } from "../base/steps.js";
 import type { AlarmRecord } from "../core/apply/alarms.js";
@@ -226,6 +227,9 @@ export interface Asker {
   onCancel(listener: () => void): void;
 }
 
+/** "ample": the tombstones of all keys would fit. `release`: space is kept for the delete; call it when its proposal has ended. */
+export type DeleteAdmission = "ample" | "refused" | { readonly release: () => void };
+
 /** What operators ask for. */
 export interface Upkeep {
   status(): MemberStatus;
@@ -234,6 +238,8 @@ export interface Upkeep {
   shortage(bytes: number): string | undefined;
   /** The same for memory alone. */
   memoryShortage(kind: DataKind): string | undefined;
+  /** Whether the disk of this member has space for the tombstones of these keys. */
+  admitDelete(spans: readonly KeySpan[]): DeleteAdmission;
   /** Resolves when the newest compaction has freed its space. */
   compactionFinished(): Promise<void>;
   /** Gives unused space of the store back to the file system. Requests continue meanwhile. */

@@ -8,14 +8,17 @@
 import type { Index } from "../base/brand.js";
 import { DamageError, isStoreError, StoreError } from "../base/etcd/errors.js";
 import { sleepAt } from "../base/etcd/failpoint.js";
+import type { KeySpan } from "../base/key-interval.js";
 import { limits } from "../base/limits.js";
 import { memoryShares } from "../base/memory-shares.js";
 import { reusedMemory } from "../base/reused-memory.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
+import { allTombstoneBytes, tombstoneBytes } from "../core/mvcc/tombstone-bytes.js";
 import type { RevisionStore, StoreSnapshot, StoreView } from "../core/ports/revision-store.js";
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import type { Message } from "../core/raft/message.js";
 import type { PartContext } from "./context.js";
+import type { DeleteAdmission } from "./contract.js";
 import type { LogBacklog } from "./log-backlog.js";
 import type { Joining } from "./start/joining.js";
 
@@ -27,8 +30,8 @@ const caller = "member/store";
 const flushTicks = 20;
 /** LevelDB writes small values into its log, and then into a table. */
 const copiesWritten = 2;
-/** What a stored tombstone takes beside its key, at most. */
-const tombstoneOverheadBytes = 17;
+/** A delete with so many bytes of tombstones passes however full the disk is: a few hundred ordinary keys. */
+const smallDeleteBytesMax = 16 * 1024;
 /**
  * Heartbeats after which cached revisions are dropped that were not read meanwhile: 12 s. So each one goes at most 24 s after
  * it was last read.
@@ -60,13 +63,15 @@ export class StoreKeeper {
   private ticksPending = 0;
   private ticksToDrop = dropUnreadTicks;
   private closed = false;
+  /** Disk space for the deletes that were admitted and are not applied yet. */
+  private deletingBytes = 0;
 
   constructor(
     store: RevisionStore,
     private readonly deps: StoreKeeperDeps,
   ) {
     this.current = store;
-    deps.headroom.keepRoomFor(() => this.flushBytes + this.deleteBytes);
+    deps.headroom.keepRoomFor(() => this.flushBytes + this.deletingBytes);
     deps.driver.on("behind", ({ snapshotMessages }) => {
       for (const message of snapshotMessages) this.streamSnapshot(message);
       this.flushIfDue();
@@ -112,6 +117,25 @@ export class StoreKeeper {
   /** False while the store is being replaced, and once it is closed. */
   get readable(): boolean {
     return !this.busy && !this.closed;
+  }
+
+  /** Admits a delete that is small, or whose flush will fit on the disk. Without that flush, no compaction could free anything. */
+  admitDelete(spans: readonly KeySpan[]): DeleteAdmission {
+    const { core, headroom } = this.deps;
+    const { mvcc } = core.state;
+    const bytesMax = Math.max(headroom.deleteRoomBytes / copiesWritten, smallDeleteBytesMax);
+    // The keys are unknown while the store is being replaced.
+    if (this.busy || allTombstoneBytes(mvcc) <= bytesMax) return "ample";
+    const bytes = tombstoneBytes(mvcc, spans, bytesMax);
+    if (bytes > bytesMax) return "refused";
+    const diskBytes = copiesWritten * bytes;
+    headroom.countDelete(diskBytes);
+    this.deletingBytes += diskBytes;
+    return {
+      release: () => {
+        this.deletingBytes -= diskBytes;
+      },
+    };
   }
 
   /** A heartbeat passed: flushes changes that have waited long enough, however few they are. */
@@ -211,12 +235,6 @@ export class StoreKeeper {
   /** The most disk space that a flush takes now. */
   private get flushBytes(): number {
     return copiesWritten * this.current.pendingBytes;
-  }
-
-  /** What a delete of all keys would add to that. No delete is refused, and a compaction frees nothing before its tombstones are flushed. */
-  private get deleteBytes(): number {
-    const { live, liveKeyBytes } = this.deps.core.state.mvcc.index;
-    return copiesWritten * (liveKeyBytes + live * tombstoneOverheadBytes);
   }
 
   private checkStore(): void {

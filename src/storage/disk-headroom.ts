@@ -7,8 +7,8 @@
  * may need at once: LevelDB writes merged tables before it deletes the old ones. A start, a flush, a compaction and the Raft
  * log get this space when the rest does not suffice. The file grows again when they are done and there is free space.
  *
- * Clients can add no data once the margin is touched, and can again when twice the margin is free. If the flush after a delete
- * of all keys would need more than the reserve, because the store lags or has many bytes of keys, the margin begins that much earlier.
+ * Clients can add no data once the margin is touched, and can again when twice the margin is free. If the store lags so far behind
+ * the log that its flush needs more than the reserve, the margin begins that much earlier. Deletes may take the margin and most of the reserve.
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
@@ -117,6 +117,16 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   keepRoomFor(flushBytes: () => number): void {
     this.flushBytes = flushBytes;
+  }
+
+  get deleteRoomBytes(): number {
+    const { freeBytes, reservedBytes, flushBytes } = this.space;
+    return freeBytes + reservedBytes - limits.diskReserveBytesMin - flushBytes - this.acceptedBytes;
+  }
+
+  countDelete(bytes: number): void {
+    this.settledBytes = undefined;
+    this.acceptedBytes += bytes;
   }
 
   async measure(): Promise<void> {

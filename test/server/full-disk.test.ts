@@ -81,13 +81,16 @@ describe.skipIf(refusal !== undefined)(title, () => {
   /** Deletes all keys with this prefix and their history. */
   async function deleteAll(prefix: string): Promise<void> {
     const end = String.fromCharCode(prefix.charCodeAt(0) + 1);
-    const { header } = await client!.call(
+    await compact((await deleteRange(prefix, end)).header!.revision);
+  }
+
+  function deleteRange(key: string, end: string): Promise<pb.DeleteRangeResponse> {
+    return client!.call(
       "/etcdserverpb.KV/DeleteRange",
       pb.DeleteRangeRequest,
       pb.DeleteRangeResponse,
-      newMessage(pb.DeleteRangeRequest, { key: Buffer.from(prefix), rangeEnd: Buffer.from(end) }),
+      newMessage(pb.DeleteRangeRequest, { key: Buffer.from(key), rangeEnd: Buffer.from(end) }),
     );
-    await compact(header!.revision);
   }
 
   async function compact(revision: bigint): Promise<void> {
@@ -183,11 +186,25 @@ describe.skipIf(refusal !== undefined)(title, () => {
     expect((await putUntilRefused("b")).length).toBeGreaterThan(10);
   });
 
-  test("of long keys leaves room for their tombstones, and so to compact", async () => {
+  test("of long keys refuses a delete whose tombstones would not fit, and is freed in parts", async () => {
     await start();
     const keys = await putUntilRefused("a".repeat(mib), 0);
-    expect(keys.length).toBeGreaterThan(10);
-    await deleteAll("a");
+    expect(keys.length).toBeGreaterThan(15);
+    const refused = { code: StatusCode.ResourceExhausted, message: expect.stringContaining("in parts") };
+    await expect(deleteAll("a")).rejects.toMatchObject(refused);
+    // As many parts as the member takes without a compaction must leave it able to start and to compact.
+    const left = keys.toSorted();
+    const deletePart = async () => (await deleteRange("a", `${left[0]}\0`)).header!.revision;
+    let revision = 0n;
+    try {
+      for (; left.length > 0; left.shift()) revision = await deletePart();
+    } catch (error) {
+      expect(error).toMatchObject(refused);
+    }
+    await member.process.kill();
+    await start();
+    await compact(revision);
+    for (; left.length > 0; left.shift()) await compact(await deletePart());
     await member.healthy();
     await put("m");
   });

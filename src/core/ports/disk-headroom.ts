@@ -9,6 +9,10 @@ export interface DiskHeadroom {
   shortage(bytes: number): string | undefined;
   /** Clients leave room for the next flush, which needs up to `flushBytes()`. Without a flush, nothing on the disk can be freed. */
   keepRoomFor(flushBytes: () => number): void;
+  /** Disk space that deletes may still take. They may use the margin, and all of the reserve but what a start needs. */
+  readonly deleteRoomBytes: number;
+  /** A delete will take so much of that. */
+  countDelete(bytes: number): void;
   /** Measures the disk again. */
   measure(): Promise<void>;
   /** Measures the disk, and runs `work`, which writes to the store. On a nearly full disk it gets the reserve. */
@@ -27,6 +31,8 @@ export interface DiskHeadroom {
 export const ampleRoom: DiskHeadroom = {
   shortage: () => undefined,
   keepRoomFor: () => {},
+  deleteRoomBytes: Number.POSITIVE_INFINITY,
+  countDelete: () => {},
   measure: async () => {},
   lend: (work) => work(),
   fits: () => true,

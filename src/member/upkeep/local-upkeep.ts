@@ -1,12 +1,13 @@
 /** What operators ask one member about itself. */
 
 import type { Revision } from "../../base/brand.js";
+import type { KeySpan } from "../../base/key-interval.js";
 import type { AlarmRecord } from "../../core/apply/alarms.js";
 import type { MemberBackups } from "../../core/ports/backups.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { DataKind, Hashed, PartContext } from "../context.js";
-import type { Asker, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
+import type { Asker, DeleteAdmission, HashKvResult, MemberStatus, Upkeep } from "../contract.js";
 import type { Hashes } from "../corruption/hash.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
@@ -66,6 +67,10 @@ export class LocalUpkeep implements Upkeep {
 
   memoryShortage(kind: DataKind): string | undefined {
     return this.deps.memoryShortage(kind);
+  }
+
+  admitDelete(spans: readonly KeySpan[]): DeleteAdmission {
+    return this.deps.keeper.admitDelete(spans);
   }
 
   compactionFinished(): Promise<void> {

@@ -6,7 +6,7 @@
 
 import { copyBytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
-import { type KeySpan, oneKey } from "../../base/key-interval.js";
+import { oneKey } from "../../base/key-interval.js";
 import type { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 import { waitOver } from "../../base/next-turn.js";
@@ -50,7 +50,9 @@ import { isLongResult, TxnReading } from "../../core/mvcc/txn-reading.js";
 import type { Answered, CallContext } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
 import type { Member } from "../../member/contract.js";
-import { changing, type NamedKeys, reading } from "./call-row.js";
+import { changing, reading } from "./call-row.js";
+import { deleteIfFits, deletesIn } from "./kv-delete.js";
+import { keysIn } from "./kv-txn-keys.js";
 import { lackOfSpace, refuseForSpace } from "./quota.js";
 import {
   lateAnswer,
@@ -219,13 +221,15 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
     decode: keepBytes(decodeDeleteRangeRequest),
     checkShape: ({ message }) => checkDeleteRange(message),
     encode: passThrough,
-    handle: ({ body }, caller, call) =>
-      member.requests.propose(RequestField.DeleteRange, body, caller).map(({ deleteRange }) => {
-        const header = member.header(deleteRange.revision);
-        return deleteRange.late === undefined
-          ? encodeDeleteRangeResponse(header, deleteRange)
-          : lateDeleteAnswer(deleteRange, header, call);
-      }),
+    handle: ({ message, body }, caller, call) =>
+      deleteIfFits(member, [message], () =>
+        member.requests.propose(RequestField.DeleteRange, body, caller).map(({ deleteRange }) => {
+          const header = member.header(deleteRange.revision);
+          return deleteRange.late === undefined
+            ? encodeDeleteRangeResponse(header, deleteRange)
+            : lateDeleteAnswer(deleteRange, header, call);
+        }),
+      ),
   };
 }
 
@@ -251,21 +255,6 @@ function decodedTxn(message: TxnRequest | StoreError): TxnRequest {
   return message;
 }
 
-function keysIn({ compares, success, failure }: TxnRequest): NamedKeys {
-  const [changed, read]: [KeySpan[], KeySpan[]] = [[], [...compares]];
-  for (const op of [...success, ...failure]) {
-    if (op.kind === "put") changed.push(oneKey(op.request.key));
-    else if (op.kind === "deleteRange") changed.push(op.request);
-    else if (op.kind === "range") read.push(op.request);
-    else if (op.kind === "txn") {
-      const inner = keysIn(op.request);
-      changed.push(...inner.changed);
-      read.push(...inner.read);
-    }
-  }
-  return { changed, read };
-}
-
 function txnMethod(
   member: Member,
   options: KvOptions,
@@ -289,13 +278,15 @@ function txnMethod(
     }
     const lack = lackOfSpace(member, body);
     if (lack !== undefined && isTxnAdding(message)) return refuseForSpace(member, lack, caller, call);
-    return member.requests
-      .propose(RequestField.Txn, body, caller)
-      .map(({ txn }) =>
-        isLongResult(txn)
-          ? lateAnswer(new TxnReading(txn), member.header(txn.revision), call)
-          : encodeTxn(member, txn),
-      );
+    return deleteIfFits(member, deletesIn(message), () =>
+      member.requests
+        .propose(RequestField.Txn, body, caller)
+        .map(({ txn }) =>
+          isLongResult(txn)
+            ? lateAnswer(new TxnReading(txn), member.header(txn.revision), call)
+            : encodeTxn(member, txn),
+        ),
+    );
   };
   return {
     kind: "unary",

@@ -71,7 +71,7 @@ export function refuseWithoutMemory(
   lateRecordBytes.set(account, bytes);
 }
 
-function shortageError(shortage: string, call: CallContext | undefined): Error {
+export function shortageError(shortage: string, call: CallContext | undefined): Error {
   if (shortage === passingShortage && call !== undefined && isGoClient(call)) return noConnection;
   if (shortage === passingShortage)
     return new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${shortage}` });

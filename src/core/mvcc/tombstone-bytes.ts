@@ -1,0 +1,27 @@
+/** What a delete adds to the store: a tombstone for each key, which contains the key once more. */
+import { intervalOf, type KeySpan } from "../../base/key-interval.js";
+import type { MvccStore } from "./store.js";
+
+/** What a stored tombstone takes beside its key, at most. */
+const overheadBytes = 17;
+
+/** For a delete of all keys. Takes constant time. */
+export function allTombstoneBytes({ index }: MvccStore): number {
+  return index.liveKeyBytes + index.live * overheadBytes;
+}
+
+/** For a delete of these keys, at most. Looks at each key, but stops counting above `bytesMax`. */
+export function tombstoneBytes(store: MvccStore, spans: readonly KeySpan[], bytesMax: number): number {
+  // Spans may overlap.
+  const allBytes = allTombstoneBytes(store);
+  const stopBytes = Math.min(bytesMax, allBytes);
+  let bytes = 0;
+  for (const span of spans) {
+    if (bytes > stopBytes) break;
+    store.index.visit(intervalOf(span), store.revision, Number.POSITIVE_INFINITY, (key) => {
+      bytes += key.length + overheadBytes;
+      return bytes <= stopBytes;
+    });
+  }
+  return Math.min(bytes, allBytes);
+}

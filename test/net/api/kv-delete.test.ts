@@ -1,0 +1,81 @@
+/** Deletes on a nearly full disk. If these fail, a member cannot flush and so cannot compact, or refuses writes on a half-empty disk. */
+import { expect, test, vi } from "vitest";
+import { Later } from "../../../src/base/later.js";
+import { silentLogger } from "../../../src/base/logger.js";
+import type { DeleteRangeRequest } from "../../../src/core/mvcc/requests.js";
+import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
+import type { Member } from "../../../src/member/contract.js";
+import { StoreKeeper, type StoreKeeperDeps } from "../../../src/member/store-keeper.js";
+import { deleteIfFits, deletesIn } from "../../../src/net/api/kv-delete.js";
+import { type ReserveDisk, ReservedHeadroom } from "../../../src/storage/disk-headroom.js";
+import { del, freshStore, put, txn } from "../../core/mvcc/fakes.js";
+import { fakeDriver } from "../../member/fakes.js";
+
+const mib = 1024 * 1024;
+const refusal = /database space exceeded: .* delete them in parts/;
+
+/** A member with 1 MiB of keys under each of the prefixes a to h, and a short key. Deleting one prefix takes 2 MiB. */
+async function memberWith(freeMib: number) {
+  const { store: mvcc } = freshStore();
+  for (const prefix of "abcdefgh")
+    for (let number = 0; number < 16; number++) mvcc.put(put(`${prefix}${number}`.padEnd(mib / 16), ""));
+  mvcc.put(put("short", "v".repeat(mib)));
+  const disk: Partial<ReserveDisk> = {
+    space: async () => ({ freeBytes: freeMib * mib, totalBytes: 64 * mib }),
+    reservedBytes: 0,
+    mergeBytes: async () => 0,
+    logBytes: async () => 0,
+  };
+  const headroom = new ReservedHeadroom(disk as ReserveDisk, silentLogger);
+  const deps = { core: { state: { mvcc } }, driver: fakeDriver(), headroom } as unknown as StoreKeeperDeps;
+  const keeper = new StoreKeeper({ pendingBytes: 0 } as RevisionStore, deps);
+  await headroom.measure();
+  const member = { upkeep: keeper } as unknown as Member;
+  const remove = (spans: readonly DeleteRangeRequest[], outcome = Later.of("deleted")) =>
+    deleteIfFits(member, spans, () => outcome);
+  return { mvcc, headroom, remove };
+}
+
+test("a disk without space to delete all keys accepts puts, and deletes that fit", async () => {
+  const { headroom, remove } = await memberWith(13);
+  expect(headroom.shortage(100)).toBeUndefined();
+  expect(() => remove([del("a", "z")])).toThrow(refusal);
+  expect(() => remove([del("a", "d"), del("d", "g")])).toThrow(refusal);
+  expect(await remove([del("a", "e")])).toBe("deleted");
+});
+
+test("deletes that are not applied yet keep their space, also across a measurement", async () => {
+  const { headroom, remove } = await memberWith(13);
+  const outcome = new Later<string>();
+  const first = remove([del("a", "d")], outcome);
+  expect(() => remove([del("d", "g")])).toThrow(refusal);
+  await headroom.measure();
+  expect(() => remove([del("d", "g")])).toThrow(refusal);
+  outcome.reject(new Error("no leader"));
+  await expect(first).rejects.toThrow("no leader");
+  await headroom.measure();
+  expect(await remove([del("d", "g")])).toBe("deleted");
+});
+
+test("a disk without any free space accepts a delete of one key, and of a few short ones", async () => {
+  const { remove } = await memberWith(0);
+  expect(await remove([del("a0".padEnd(mib / 16))])).toBe("deleted");
+  expect(await remove([del("s", "t")])).toBe("deleted");
+});
+
+test("with space to delete all keys, a delete looks at none of them", async () => {
+  const { mvcc, remove } = await memberWith(30);
+  const visit = vi.spyOn(mvcc.index, "visit");
+  expect(remove([del("a", "z")])).toBeInstanceOf(Later);
+  expect(visit).not.toHaveBeenCalled();
+});
+
+test("the deletes of a transaction count in each branch and at each depth", () => {
+  const [first, second] = [del("a", "b"), del("c")];
+  const inner = txn({ success: [{ kind: "deleteRange", request: second }] });
+  const request = txn({
+    success: [{ kind: "deleteRange", request: first }],
+    failure: [{ kind: "txn", request: inner }],
+  });
+  expect(deletesIn(request)).toEqual([first, second]);
+});
