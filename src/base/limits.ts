@@ -314,7 +314,7 @@ export const limits = {
   watchProgressMsMin: 100,
   /** A compaction waits this long for answers that are being sent from the revisions that it frees. Then they fail. */
   heldRevisionsMsMax: 300_000,
-  /** It waits this long for one that makes no progress. A client that reads 100 KB/s takes one of `answerStepBytes` in half that time. */
+  /** An urgent one waits this long for a watch that makes no progress. A client that reads 100 KB/s takes one of `answerStepBytes` in half that time. */
   heldRevisionsIdleMsMax: 5_000,
 
   /** Longest time to live that can be granted, in seconds; etcd's MaxLeaseTTL. */

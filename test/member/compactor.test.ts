@@ -149,19 +149,24 @@ test("a compaction waits for answers that are still being sent from the revision
   expect(freed).toEqual([3]);
 });
 
-test("a compaction gives up a reader that has stalled, and waits for one that makes progress", async () => {
+test("a compaction that is awaited gives up a watch that has stalled, and waits for one that makes progress, and for a range", async () => {
   const clock = new VirtualClock();
   const freed: Revision[] = [];
   const { compactor, mvcc } = compactorOf(async (upTo) => void freed.push(upTo), clock);
   const { held } = mvcc;
-  const [stalled, slow, unaffected] = [held.hold(2), held.hold(2), held.hold(3)];
+  const watch = (revision: Revision) => held.hold(revision, { yieldsIfStalled: true });
+  const [stalled, slow, unaffected, range] = [watch(2), watch(2), watch(3), held.hold(2)];
   compactor.start();
   await nextTurn();
+  await clock.advance(2 * limits.heldRevisionsIdleMsMax, nextTurn);
+  expect(held.renew(stalled)).toBe(true);
+  void compactor.finished();
   for (let step = 0; step < 3; step++) {
     await clock.advance(0.8 * limits.heldRevisionsIdleMsMax, nextTurn);
     expect(held.renew(slow)).toBe(true);
   }
-  expect([held.renew(stalled), freed]).toEqual([false, []]);
+  expect([held.renew(stalled), held.renew(range), freed]).toEqual([false, true, []]);
+  held.release(range);
   await clock.advance(limits.heldRevisionsIdleMsMax, nextTurn);
   expect([held.renew(slow), held.renew(unaffected), freed]).toEqual([false, true, [3]]);
 });

@@ -70,7 +70,6 @@ const requests: readonly Row[] = [
     seconds(member.heldRevisionsMsMax),
     error("Compacted"),
   ],
-  ["a pause in reading such an answer", seconds(member.heldRevisionsIdleMsMax), error("Compacted")],
   ["wait for a quorum (5 s plus two election timeouts)", seconds(requestTimeoutMs), error("Timeout")],
   ["writes, or linearizable reads, that wait at one member", count(member.waitingRequestsMax), tooMany],
   ["requests that arrive while the oldest one waits", count(member.waitPlacesMax), tooMany],

@@ -8,6 +8,8 @@ import { limits } from "../../base/limits.js";
 
 export interface Hold {
   readonly revision: Revision;
+  /** True for a watch, whose client resumes it. A range would fail, so it may pause for all its time. */
+  readonly yieldsIfStalled: boolean;
 }
 
 export class HeldRevisions {
@@ -20,8 +22,8 @@ export class HeldRevisions {
    * Call it in the same step in which the read at `revision` was allowed. End it with `release`. A hold that comes after the compaction
    * has stopped waiting holds nothing.
    */
-  hold(revision: Revision): Hold {
-    const hold = { revision };
+  hold(revision: Revision, { yieldsIfStalled = false } = {}): Hold {
+    const hold = { revision, yieldsIfStalled };
     if (revision >= this.freedBelow) this.holds.set(hold, 0);
     return hold;
   }
@@ -43,10 +45,10 @@ export class HeldRevisions {
     return false;
   }
 
-  /** The compaction at `compacted` has waited `waitedMs` more. Ends the answers in its way whose readers have stalled. */
+  /** The compaction at `compacted` has waited `waitedMs` more. Ends the watches in its way whose readers have stalled. */
   releaseStalled(compacted: Revision, waitedMs: number): void {
     for (const [hold, idleMs] of this.holds) {
-      if (hold.revision >= compacted) continue;
+      if (hold.revision >= compacted || !hold.yieldsIfStalled) continue;
       if (idleMs + waitedMs >= limits.heldRevisionsIdleMsMax) this.holds.delete(hold);
       else this.holds.set(hold, idleMs + waitedMs);
     }

@@ -102,14 +102,7 @@ export class RangeCursor {
    * (held-revisions.ts). Call it in the same step in which the cursor was opened.
    */
   hold(): void {
-    RangeCursor.holdTogether([this]);
-  }
-
-  /** The same for the cursors of one answer. They share a hold, so that those that wait for their turn do not count as stalled. */
-  static holdTogether(cursors: readonly RangeCursor[]): void {
-    const oldest = cursors.reduce((main, { oldestMain }) => Math.min(main, oldestMain), Infinity);
-    const held = cursors[0]?.source.held.hold(oldest);
-    for (const cursor of cursors) cursor.held = held;
+    this.held = this.source.held.hold(this.oldestMain);
   }
 
   release(): void {

@@ -57,8 +57,10 @@ export class TxnReading {
   /** Call it in the same step in which the transaction ran, and `release` when the answer is sent. */
   constructor(private readonly txn: TxnResult) {
     this.unmeasured = [...lateCursors(txn)].reverse();
-    RangeCursor.holdTogether(this.unmeasured);
-    for (const cursor of this.unmeasured) this.meters.set(cursor, new PairMeter());
+    for (const cursor of this.unmeasured) {
+      cursor.hold();
+      this.meters.set(cursor, new PairMeter());
+    }
   }
 
   get revision(): Revision {

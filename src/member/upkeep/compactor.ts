@@ -29,6 +29,8 @@ const heldPollMs = 100;
 export class Compactor {
   private running: Promise<void> | undefined;
   private stopped = false;
+  /** Calls of `finished` that wait. */
+  private waiting = 0;
 
   constructor(
     private readonly deps: PartContext<"core" | "clock" | "logger" | "driver" | "headroom" | "fail"> & {
@@ -63,7 +65,9 @@ export class Compactor {
   /** Resolves when all compactions decided before are finished. */
   async finished(): Promise<void> {
     this.start();
+    this.waiting++;
     while (this.running !== undefined) await this.running;
+    this.waiting--;
   }
 
   /** Starts no further compaction. One that runs ends when the store is closed, after its current slice. */
@@ -73,12 +77,13 @@ export class Compactor {
 
   /** Resolves when no answer needs the revisions below `revision`, or when it has waited too long for slow clients. */
   private async answersSent(held: HeldRevisions, revision: Revision): Promise<void> {
-    const { clock } = this.deps;
+    const { clock, headroom } = this.deps;
     const untilMs = clock.monotonicMs() + limits.heldRevisionsMsMax;
     while (held.holdsBelow(revision) && clock.monotonicMs() < untilMs && !this.stopped) {
       await pause(clock, heldPollMs);
+      const isUrgent = this.waiting > 0 || headroom.shortage(0) !== undefined;
       // Not the measured time: while this process stands still, no reader can make progress.
-      held.releaseStalled(revision, heldPollMs);
+      if (isUrgent) held.releaseStalled(revision, heldPollMs);
     }
     held.releaseBelow(revision);
   }

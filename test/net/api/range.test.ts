@@ -211,21 +211,6 @@ test("a transaction with many sorted ranges between two writes needs the memory 
   expect(budget.usedBytes).toBe(0);
 });
 
-test("a slow reader of a transaction keeps all its ranges through a compaction, and a stalled one loses them", async () => {
-  const store = storeOfSlices(2);
-  const reads = Array(4).fill({ kind: "range", request: range("k", "l") });
-  const [slow, stalled] = [0, 1].map(() => {
-    const result = store.txn(txn({ success: reads }));
-    return lateAnswer(new TxnReading(result), memberOf(store).header(result.revision), patientCall);
-  });
-  await Promise.all([slow, stalled]);
-  store.deleteRange(del("k", "l"));
-  store.compact(store.revision);
-  await received(slow!, () => store.held.releaseStalled(store.revision, limits.heldRevisionsIdleMsMax / 2));
-  expect(store.held.holdsBelow(store.revision)).toBe(false);
-  await expect(received(stalled!)).rejects.toThrow("Compacted");
-});
-
 test("a part of a long answer that waits for its client keeps no block of the store in memory", async () => {
   const { store, log } = freshStore();
   const value = "v".repeat(5_000);

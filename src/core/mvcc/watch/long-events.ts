@@ -74,7 +74,7 @@ export class LongEvents {
     const { main } = revision;
     this.withPrevious = (options & WatchOption.PrevKv) !== 0 && main > compactedRevision;
     // A live watch may get a revision that a compaction of the same turn has passed. That compaction has freed nothing yet.
-    this.hold = held.hold(this.withPrevious ? main - 1 : main);
+    this.hold = held.hold(this.withPrevious ? main - 1 : main, { yieldsIfStalled: true });
     this.rewind();
   }
 
