@@ -4,8 +4,9 @@
  *
  * At most two tasks of a session that call `lock()` have a key: the holder, and the next one. The others wait in memory.
  *
- * **A waiter never adopts a key.** A failover can bring back a key that was released, ahead of a successor that holds the lock. The
- * waiter deletes such a key. It queues after one that another user of the lease has made, for example through the lock service.
+ * **A waiter never adopts a key that its session has released.** A failover can bring such a key back, ahead of a successor that holds the
+ * lock, so the waiter deletes it. On an inherited lease it adopts any other key, as in etcd: a restarted leader still leads. On a lease
+ * of its own, it queues after a key that another user of the lease has made, for example through the lock service.
  */
 import { utf8Bytes } from "../../base/bytes.js";
 import { onAbort } from "../../base/on-abort.js";
@@ -91,9 +92,9 @@ export class Waiters {
   }
 
   /**
-   * Creates the waiter's key at the end of the queue. If it has its key already, nothing is written, and `existing` is the pair. The
-   * operations `also` run in the same transaction. After an error, the waiter has left the queue, or leaves it as soon as a server answers.
-   * The entry may have another waiter than the given one.
+   * Creates the waiter's key at the end of the queue. If it has its key already or adopts one, nothing is written, and `existing` is the
+   * pair. The operations `also` run in the same transaction. After an error, the waiter has left the queue, or leaves it as soon as a
+   * server answers. The entry may have another waiter than the given one.
    */
   async join(
     waiter: Waiter,
@@ -118,14 +119,16 @@ export class Waiters {
         const answer = await txn.commit({ signal });
         const existing = answer.succeeded ? undefined : rangeOf(answer, 0).kvs[0];
         const revision = existing?.createRevision ?? answer.header!.revision;
-        if (existing === undefined || this.isOwn(waiter, revision, ownAbove)) {
+        const isReleased = this.names.isOwn(waiter.name, revision);
+        const isAdopted = this.session.isInherited && !isReleased;
+        if (existing === undefined || isAdopted || this.isOwn(waiter, revision, ownAbove)) {
           // An earlier campaign has lost its key, and a failover can bring that back.
-          if (existing === undefined && waiter.revision !== undefined)
+          if (waiter.revision !== undefined && (existing === undefined || revision !== waiter.revision))
             this.names.release(waiter.name, waiter.revision);
           waiter.revision = revision;
           return { entry: { waiter, key, revision, header: answer.header! }, existing, answer };
         }
-        if (!this.session.isInherited && !this.names.isOwn(waiter.name, revision)) break;
+        if (!isReleased) break;
         await this.release(waiter, revision, { signal });
       } catch (error) {
         const isUnknown = error instanceof QuorateClientError && error.mayHaveBeenApplied;

@@ -3,15 +3,7 @@ import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { clientLimits } from "../../../src/client/limits.js";
-import {
-  Election,
-  type HeldLock,
-  type Leadership,
-  Mutex,
-  openSession,
-  Services,
-  type Session,
-} from "../../../src/client/recipes/index.js";
+import { Election, Mutex, openSession, Services, type Session } from "../../../src/client/recipes/index.js";
 import { startRestorableServer } from "../restorable-server.js";
 
 const ttlSeconds = 600;
@@ -80,14 +72,27 @@ test.each([clientReleasedLockNamesMax, 4])(
   },
 );
 
-test.each<readonly [string, (session: Session) => Promise<HeldLock | Leadership>]>([
-  ["lock", (session) => new Mutex(session, "job").lock()],
-  ["campaign", (session) => new Election(session.client, "job").campaign(session, "me")],
-])(
-  "a %s does not adopt the key that a lost release has left, and waits for the successor",
-  async (_, acquire) => {
+const acquisitions = {
+  lock: (session: Session) => new Mutex(session, "job").lock(),
+  campaign: (session: Session) => new Election(session.client, "job").campaign(session, "me"),
+};
+
+test.each([
+  ["lock", "new"],
+  ["campaign", "new"],
+  ["lock", "inherited"],
+  ["campaign", "inherited"],
+] as const)(
+  "a %s on a lease that is %s does not adopt the key that a lost release has left, and waits for the successor",
+  async (call, origin) => {
     const { far, near, proxy, save, restore } = await startRestorableServer();
-    const session = await openSession(far, { ttlSeconds });
+    const acquire = acquisitions[call];
+    let session = await openSession(far, { ttlSeconds });
+    if (origin === "inherited") {
+      await acquire(session);
+      session.orphan();
+      session = await openSession(far, { lease: far.leases.keepAlive(session.lease) });
+    }
     const first = await acquire(session);
     const lease = (await near().leases.grant(ttlSeconds)).id;
     await near().kv.put("job/successor", "", { lease });

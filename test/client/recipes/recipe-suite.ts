@@ -4,7 +4,9 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import { connect, del, GrpcCode, put, type QuorateClient } from "../../../src/client/index.js";
 import {
   Election,
+  type HeldLock,
   type Leader,
+  type Leadership,
   Mutex,
   openSession,
   type Session,
@@ -111,13 +113,23 @@ export function testRecipes(start: () => Promise<SuiteServer>) {
       expect(await keysOf()).toEqual([]);
     });
 
-    test("replaces the key that an earlier owner has left on its lease", async () => {
-      const { id } = await client.leases.grant(60);
-      const { header } = await client.lockService.lock(name, id);
-      await using session = await openSession(client, { lease: client.leases.keepAlive(id) });
-      await using held = await new Mutex(session, name).lock();
-      expect(text(held.key)).toBe(keyOf(session));
-      expect(held.fencingRevision).toBeGreaterThan(header!.revision);
+    test.each<readonly [string, (session: Session) => Promise<HeldLock | Leadership | undefined>]>([
+      ["lock", (session) => new Mutex(session, name).lock()],
+      ["tryLock", (session) => new Mutex(session, name).tryLock()],
+      ["campaign", (session) => new Election(client, name).campaign(session, "me")],
+    ])("%s adopts the key of an inherited lease, and stays ahead of a rival", async (_, acquire) => {
+      const earlier = await openSession(client);
+      const { fencingRevision } = (await acquire(earlier))!;
+      await using rival = await openSession(client);
+      const waiting = new Mutex(rival, name).lock();
+      await untilQueued(2);
+      earlier.orphan();
+      await using session = await openSession(client, { lease: client.leases.keepAlive(earlier.lease) });
+      const held = await acquire(session);
+      expect(held?.fencingRevision).toBe(fencingRevision);
+      expect(await keysOf()).toEqual([keyOf(session), keyOf(rival)]);
+      await held![Symbol.asyncDispose]();
+      await waiting;
     });
 
     test("is taken or refused by tryLock without waiting", async () => {
