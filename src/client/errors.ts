@@ -195,9 +195,6 @@ export function watchCanceled(response: WatchResponse): WatchCanceledError {
   );
 }
 
-/** The message of every call on a closed client. */
-export const closedText = "the client is closed";
-
 /** The error of every call on a closed client. */
 export class ClosedError extends QuorateClientError {
   static {
@@ -205,7 +202,7 @@ export class ClosedError extends QuorateClientError {
   }
 
   constructor() {
-    super(GrpcCode.Canceled, closedText, false, undefined);
+    super(GrpcCode.Canceled, "the client is closed", false, undefined);
   }
 }
 

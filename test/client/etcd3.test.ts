@@ -127,6 +127,8 @@ test("the error classes are classes, which test runners accept and programs can 
   expect(closed).toBeInstanceOf(ours.ClientClosedError);
   class Own extends ours.ClientClosedError {}
   expect([closed instanceof Own, closed instanceof ours.GRPCGenericError]).toEqual([false, false]);
+  const lookalike = new ours.GRPCCancelledError((closed as Error).message);
+  expect(lookalike).not.toBeInstanceOf(ours.ClientClosedError);
   const made = new ours.GRPCUnavailableError("down");
   expect([made instanceof ours.GRPCUnavailableError, made instanceof ours.GRPCGenericError]).toEqual([
     true,

@@ -3,7 +3,7 @@
  * its kind as its instances, so `instanceof` and `toThrow` work as there.
  */
 import { brandErrors } from "../error-brand.js";
-import { closedText } from "../errors.js";
+import { ClosedError } from "../errors.js";
 import { GrpcCode, isClientError, LeaseLostError, QuorateClientError } from "../index.js";
 
 /** The lock is taken. */
@@ -24,7 +24,6 @@ export interface ErrorClass extends ErrorKind {
 }
 
 const messages = {
-  closed: closedText,
   roleExists: "etcdserver: role name already exists",
   userExists: "etcdserver: user name already exists",
   roleNotGranted: "etcdserver: role is not granted to the user",
@@ -61,7 +60,12 @@ function withMessage(code: GrpcCode, message: string): ErrorClass {
 
 /** Errors with a class for their message are of no class for their code. */
 function isGeneric(error: QuorateClientError): boolean {
-  return error.code !== GrpcCode.PermissionDenied && !named.includes(error.message) && !isLostLease(error);
+  const isNamed = named.includes(error.message) || isLostLease(error) || isClosed(error);
+  return error.code !== GrpcCode.PermissionDenied && !isNamed;
+}
+
+function isClosed(error: QuorateClientError): boolean {
+  return (error instanceof LeaseLostError ? error.cause : error) instanceof ClosedError;
 }
 
 function withCode(code: GrpcCode): ErrorClass {
@@ -77,7 +81,7 @@ export function isLostLease(error: unknown): boolean {
   return error instanceof LeaseLostError || isClientError(error, GrpcCode.NotFound, messages.lease);
 }
 
-export class ClientClosedError extends withMessage(GrpcCode.Canceled, messages.closed) {}
+export class ClientClosedError extends kind(GrpcCode.Canceled, isClosed) {}
 export class EtcdLeaseInvalidError extends kind(GrpcCode.NotFound, isLostLease) {}
 export class EtcdPermissionDeniedError extends kind(
   GrpcCode.PermissionDenied,
