@@ -24,12 +24,16 @@ export class Attempts {
 
   constructor(private readonly options: AttemptsOptions) {}
 
+  /** False if the deadline comes before the next attempt. A refusal says more than an exceeded deadline. */
+  get hasTimeLeft(): boolean {
+    return performance.now() + this.pauseMs < this.options.deadlineMs;
+  }
+
   /** `role`: of the cluster that refused the call. Returns true if another attempt may find the one that accepts writes. */
   mayFollow(role: string, channel: EndpointChannel): boolean {
     const nowMs = performance.now();
-    const { endpoints, deadlineMs, dialMs } = this.options;
-    // The refusal says more than an exceeded deadline.
-    if (nowMs + this.pauseMs >= deadlineMs) return false;
+    const { endpoints, dialMs } = this.options;
+    if (!this.hasTimeLeft) return false;
     this.firstRefusalMs ??= nowMs;
     this.roles.add(role);
     this.refusedBy.add(channel);

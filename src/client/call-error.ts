@@ -3,7 +3,14 @@
 import { LostStatus } from "../http2/client-call.js";
 import { RefusedStatus, type RpcStatus } from "../http2/rpc.js";
 import type { SentCall } from "./call-target.js";
-import { AuthError, authProblemOf, GrpcCode, QuorateClientError, refusingRole } from "./errors.js";
+import {
+  AuthError,
+  authProblemOf,
+  GrpcCode,
+  isShortage,
+  QuorateClientError,
+  refusingRole,
+} from "./errors.js";
 import { clientLimits } from "./limits.js";
 
 /**
@@ -27,9 +34,10 @@ export function toClientError(
   const endpoint = call.target.channel.endpoint.name;
   const problem = authProblemOf(message);
   if (problem !== undefined) return new AuthError(code, message, endpoint, problem);
-  // A member without a leader refuses such a call before it begins.
-  const isRefused =
-    (method.waits === true && message === "etcdserver: no leader") || refusingRole(message) !== undefined;
+  // A member without a leader refuses a waiting call before it begins. One that has queued the caller may forward the call, and pass
+  // on the shortage of another member.
+  const isNotBegun = method.waits === true ? message === "etcdserver: no leader" : isShortage(status);
+  const isRefused = isNotBegun || refusingRole(message) !== undefined;
   const isUnknown = !method.repeatable && !isRefused && isOutcomeUnknown(status, requestBytes);
   const cause = code === GrpcCode.Canceled && call.signal?.aborted === true ? call.signal.reason : status;
   return code === GrpcCode.Canceled && isOverdue(call)

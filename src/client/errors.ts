@@ -223,6 +223,18 @@ export function refusingRole(message: string): string | undefined {
   return refusal.exec(message)?.[1];
 }
 
+/**
+ * A member that is short of memory refuses a request before it proposes it. Go's clientv3 gets the second text instead, so a proxy that
+ * is built on it can pass that on. It always means that the call had no effect.
+ */
+const shortage =
+  /^(?:etcdserver: too many requests for the memory of this member|there is no connection available$)/;
+
+/** True for a refusal that will pass. With another code, it comes from a later step of the lock or the election service. */
+export function isShortage({ code, message }: { readonly code: number; readonly message: string }): boolean {
+  return code === GrpcCode.Unavailable && shortage.test(message);
+}
+
 /** True if `error` is a failed call with this code and, if `text` is given, with exactly this message. */
 export function isClientError(error: unknown, code: GrpcCode, text?: string): error is QuorateClientError {
   return (

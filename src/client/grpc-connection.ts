@@ -21,6 +21,7 @@ import {
   canceledBy,
   GrpcCode,
   isClientError,
+  isShortage,
   isTokenProblem,
   learnerText,
   noDataText,
@@ -311,7 +312,8 @@ export class GrpcConnection implements Connection {
     // Only an operator can help such a member.
     if (error.message.startsWith(noDataText) && !target.hasOthers) return false;
     this.leave(target.channel);
-    return method.repeatable || !error.mayHaveBeenApplied;
+    if (method.repeatable) return true;
+    return !error.mayHaveBeenApplied && (attempts.hasTimeLeft || !isShortage(error));
   }
 
   /**

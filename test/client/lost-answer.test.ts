@@ -1,9 +1,14 @@
 /** What the error of a write says when the server took the request and its answer did not arrive. */
 import { createServer, type Http2Server, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
-import { afterEach, expect, test } from "vitest";
-import { connect, GrpcCode, type QuorateClient, type QuorateClientError } from "../../src/client/index.js";
+import { afterEach, expect, test, vi } from "vitest";
+import { unlimitedAccount } from "../../src/base/memory-budget.js";
+import { connect, GrpcCode, type QuorateClient, QuorateClientError } from "../../src/client/index.js";
+import { clientLimits } from "../../src/client/limits.js";
+import { Mutex, openSession } from "../../src/client/recipes/index.js";
 import { startServer } from "../../src/embedded/testing.js";
+import { noConnection } from "../../src/http2/rpc.js";
+import { passingShortage } from "../../src/member/context.js";
 
 const opened: { stop(): void }[] = [];
 afterEach(() => {
@@ -85,6 +90,44 @@ test("a write that the server refuses for its size was not applied", async () =>
   const text = (bytes: number): string => `grpc: received message larger than max (${bytes} vs. 4)`;
   const client = await clientOf(failWith(GrpcCode.ResourceExhausted, text));
   expect(await failureOf(client.kv.put("k", "v"))).toMatchObject({ mayHaveBeenApplied: false });
+});
+
+const [, memoryText] = unlimitedAccount.refusal().shown;
+
+test.each([memoryText, `etcdserver: ${passingShortage}`, noConnection.message])(
+  "a write that is refused with '%s' is repeated, and fails as not applied",
+  async (message) => {
+    const { clientRetryPauseMs } = clientLimits;
+    opened.push({ stop: () => void Object.assign(clientLimits, { clientRetryPauseMs }) });
+    const refuse = vi.fn<Answer>((...call) => {
+      // The pause after the third attempt would pass the deadline.
+      if (refuse.mock.calls.length === 3) Object.assign(clientLimits, { clientRetryPauseMs: Infinity });
+      failWith(GrpcCode.Unavailable, () => message)(...call);
+    });
+    const client = await clientOf(refuse);
+    const failure = await failureOf(client.kv.put("k", "v"));
+    expect(failure).toMatchObject({ code: GrpcCode.Unavailable, message, mayHaveBeenApplied: false });
+    expect(refuse).toHaveBeenCalledTimes(3);
+  },
+);
+
+test("a shortage of memory leaves the outcome open if it may come after an effect", async () => {
+  const unknown = { mayHaveBeenApplied: true };
+  const closing = await clientOf(failWith(GrpcCode.Unavailable, () => `the server goes away: ${memoryText}`));
+  expect(await failureOf(closing.kv.put("k", "v"))).toMatchObject(unknown);
+  const forwarding = await clientOf(failWith(GrpcCode.Unavailable, () => memoryText));
+  expect(await failureOf(forwarding.lockService.lock("job", 7n))).toMatchObject(unknown);
+});
+
+test("a mutex waits out a shortage of memory that outlasts a call", async () => {
+  await using server = await startServer();
+  const client = server.client();
+  await using session = await openSession(client);
+  const refusal = new QuorateClientError(GrpcCode.Unavailable, memoryText, false, server.endpoint);
+  const commit = vi.spyOn(Object.getPrototypeOf(client.txn()), "commit").mockRejectedValueOnce(refusal);
+  opened.push({ stop: () => commit.mockRestore() });
+  await new Mutex(session, "job").lock();
+  expect(commit).toHaveBeenCalledTimes(2);
 });
 
 /** Resets the call as a server does whose clock is a little ahead. */

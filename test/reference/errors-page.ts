@@ -2,6 +2,7 @@
 import { failures, type PlainErrorCode } from "../../src/base/etcd/errors.js";
 import { GrpcCode } from "../../src/base/grpc-code.js";
 import { ExitCode } from "../../src/cli/failure.js";
+import { noConnection } from "../../src/http2/rpc.js";
 import { httpStatuses } from "../../src/net/api/json/json-call.js";
 import { ExitStatus } from "../../src/server/process/process-life.js";
 import { code, page, table } from "./markdown.js";
@@ -103,18 +104,38 @@ function exitTable<Name extends string>(codes: Record<Name, number>, meanings: R
   );
 }
 
-const errors = (Object.keys(failures) as PlainErrorCode[]).map((name) => {
-  const [status, text] = failures[name];
+const errorColumns = ["Message", "gRPC code", "HTTP status", "What to do"];
+
+function errorRow([status, text]: readonly [keyof typeof GrpcCode, string], whatToDo: string): string[] {
   const number = GrpcCode[status];
-  return [code(text), `${status} (${number})`, String(httpStatuses[number]), advice[name]];
-});
+  return [code(text), `${status} (${number})`, String(httpStatuses[number]), whatToDo];
+}
+
+const errors = (Object.keys(failures) as PlainErrorCode[]).map((name) =>
+  errorRow(failures[name], advice[name]),
+);
+
+const refusals = [
+  errorRow(
+    ["Unavailable", "etcdserver: too many requests for the memory of this member: …"],
+    "Back off and retry, or try another member. If it lasts, send less at a time or close watches: [limits](limits.md).",
+  ),
+  errorRow(
+    ["Unavailable", noConnection.message],
+    "Try another member. Go's clientv3 gets this text instead of the one above, and from a member that redirects it, and retries by itself.",
+  ),
+];
 
 export const errorsPage = page(
   "Errors and exit codes",
   "## Errors of the API",
   `These are etcd's errors, with its texts and status codes. As in etcd, the Lock and Election services return them with the code Unknown.
-The errors of our own [limits](limits.md) and of a [standby](../recover/standby-clients.md) are on those pages.`,
-  table(["Message", "gRPC code", "HTTP status", "What to do"], errors),
+The other errors of our own [limits](limits.md) and of a [standby](../recover/standby-clients.md) are on those pages.`,
+  table(errorColumns, errors),
+  "## Refusals for lack of memory",
+  `The call had no effect, so a write is safe to repeat. \`quorate/client\` repeats it until its deadline. The exceptions are the Lock and Election
+services: they may have granted a lease or queued the caller before the refusal.`,
+  table(errorColumns, refusals),
   "## Exit codes of commands",
   "For `quorate`, `etcdctl` and `etcdutl`. If `lock` runs a program that fails, it exits with that program's code.",
   exitTable(ExitCode, commandExits),

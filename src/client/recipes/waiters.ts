@@ -11,7 +11,7 @@
 import { utf8Bytes } from "../../base/bytes.js";
 import { onAbort } from "../../base/on-abort.js";
 import { pause } from "../../base/timers.js";
-import { canceledBy } from "../errors.js";
+import { canceledBy, isShortage } from "../errors.js";
 import type { BytesLike, CallOptions, KeyValue, RequestOp, TxnResponse } from "../index.js";
 import { compare, del, GrpcCode, get, isClientError, put, QuorateClientError } from "../index.js";
 import { KeyNames } from "./key-names.js";
@@ -134,8 +134,8 @@ export class Waiters {
         const isUnknown = error instanceof QuorateClientError && error.mayHaveBeenApplied;
         if (isUnknown) this.strays.expectLate(waiter.name);
         if (isUnknown) ownAbove = newestRevision;
-        const isLost = isUnknown && error.code === GrpcCode.Unavailable;
-        if (!isLost && !isClientError(error, GrpcCode.DeadlineExceeded)) {
+        const isPassing = isClientError(error, GrpcCode.Unavailable) && (isUnknown || isShortage(error));
+        if (!isPassing && !isClientError(error, GrpcCode.DeadlineExceeded)) {
           // An earlier campaign keeps its key.
           if (waiter.revision === undefined) await this.giveUp(waiter);
           throw isClientError(error, GrpcCode.NotFound) ? sessionLost(error) : error;
