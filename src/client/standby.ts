@@ -119,10 +119,10 @@ export class StandbyCalls {
 
   /**
    * Makes this cluster forget the site that has one of these client URLs, because it is gone for good. A standby that reconnects is known
-   * again. Resolves with false if the cluster knows no such site.
+   * again. No error if the cluster knows no such site.
    */
-  async forget(endpoints: readonly string[], options: CallOptions = {}): Promise<boolean> {
-    return !(await this.confirm({ history: "", revision: 0n, left: [...endpoints] }, options)).isUnknown;
+  async forget(endpoints: readonly string[], options: CallOptions = {}): Promise<void> {
+    await this.confirm({ history: "", revision: 0n, left: [...endpoints] }, options);
   }
 
   /** A site tells its state. This cluster is demoted if that site has replaced it. */

@@ -215,12 +215,14 @@ const forgetCommand: Subcommand = {
   async run(context) {
     const endpoints = urlsIn(context.positional, "forget");
     const session = await context.session();
-    const wasKnown = await session.client().standby.forget(endpoints);
+    // The request of `forget()`, which returns nothing.
+    const request = { history: "", revision: 0n, left: [...endpoints] };
+    const { isUnknown } = await session.client().standby.confirm(request);
     const urls = endpoints.join(",");
     const unknown = `This cluster knows no site at ${urls}: it is forgotten already, or 'quorate why' names it by another URL`;
     session.printer.print({
       kind: "done",
-      text: wasKnown ? `Forgot ${urls}` : unknown,
+      text: isUnknown ? unknown : `Forgot ${urls}`,
       response: { header: undefined },
     });
   },

@@ -96,7 +96,7 @@ test("a backup that is restored at the standby's address stops the primary only 
 
 test("a site that was forgotten cannot stop the primary", async () => {
   const { a, b } = await splitBrain();
-  await a.local.standby.forget([b.url]);
+  expect(await a.local.standby.forget([b.url])).toBeUndefined();
   await a.local.standby.fence({ status: await b.local.standby.status(), endpoints: [b.url], round: 0n });
   expect(await roleOf(a.local)).toBe("active");
 });
