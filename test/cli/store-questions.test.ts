@@ -83,6 +83,9 @@ test("why says that nothing is wrong, or what is", async () => {
   const json = JSON.parse((await quorate("why", "-w", "json")).out.toString());
   expect(json.problems).toEqual([]);
   expect(JSON.stringify(json.advice)).toMatch(/Auto-compaction.*backups.*client port/);
+  expect((await quorate("why", "-w", "table")).out.toString()).toMatch(
+    /For production: Auto-compaction.*backups.*client port/s,
+  );
   const status = {
     version: "3.7.1",
     isLeader: true,

@@ -66,7 +66,10 @@ It also gives advice if auto-compaction, backups or TLS are missing.`,
       interrupted.throwIfAborted();
       const view = await reader.read(interrupted);
       const [problems, advice] = [problemsOf(view).map(escaped), checklistAdvice(view.members).map(escaped)];
-      const rows = problems.map((problem) => [problem.text, problem.advice]);
+      const rows = [
+        ...problems.map((problem) => [problem.text, problem.advice]),
+        ...advice.map((item) => [`For production: ${item.text}`, item.advice]),
+      ];
       if (session.printer.format === "simple") host.out(problemText(view) + adviceText(advice));
       else
         session.printer.print({
