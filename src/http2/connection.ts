@@ -192,6 +192,12 @@ export class Connection implements ReceivingEnd {
   pingAnswered(payloadHigh: number): void {
     this.keepalive.notePingAnswered();
     if (payloadHigh === drainPing) this.nameLastStream();
+    else if (payloadHigh === probePing) this.receiving.probeAnswered();
+  }
+
+  /** For the receiver: the answer shows that the peer has read everything before. */
+  probe(): void {
+    this.writePing(probePing, probePing, 0);
   }
 
   nameLastStream(): void {
@@ -357,6 +363,7 @@ export class Connection implements ReceivingEnd {
 
 /** Payload of the ping that follows the first GOAWAY. Only we interpret it, so any fixed number is right. */
 const drainPing = 0x6472_6169;
+const probePing = 0x7072_6f62;
 
 function flushConnection(connection: Connection): void {
   connection.flush();

@@ -85,7 +85,7 @@ export const http2Limits = {
   narrowWindowBytes: 16 * kib,
   /** A window stays narrow for at least this time, ms: clients take frequent SETTINGS for a flood. */
   narrowMsMin: 1_000,
-  /** A peer that sends nothing of a request for so long after its turn has begun is blocked by the narrow windows of others, ms. */
+  /** A peer that sends nothing for so long and two round trips after it has got the window for a request is blocked by the narrow windows of others, ms. */
   blockedPeerMs: 300,
   /** Window of a connection. It is reopened as data arrives. */
   connectionWindowBytes: 4 * mib,

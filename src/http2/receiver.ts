@@ -25,6 +25,8 @@ interface Receiving {
   readonly account: MemoryAccount;
   readonly reads: { stall(isStalled: boolean): void };
   writeWindowUpdate(streamId: number, increment: number): void;
+  /** Calls `probeAnswered` after a round trip. */
+  probe(): void;
   writeSettings(settings: readonly Setting[], flags: number): void;
 }
 
@@ -34,6 +36,10 @@ export class Receiver {
   private narrowSinceMs: number | undefined;
   /** True if narrow windows have stopped all streams of the peer. */
   private needsWideWindows = false;
+  /** The request after whose window a ping was sent. */
+  private probed: Stream | undefined;
+  private probedMs = 0;
+  private receivedFrames = 0;
   /** The request that was last let in. */
   private admitted: Stream | undefined;
   private readonly urgent = new Set<Stream>();
@@ -45,6 +51,7 @@ export class Receiver {
     if (!windows.noteReceived(bytes)) {
       throw new ConnectionError(ErrorCode.FlowControlError, "more data than the connection's window");
     }
+    this.receivedFrames++;
     if (stream !== undefined) {
       stream.bufferedBytes += bytes;
       this.bufferedBytes += bytes;
@@ -88,13 +95,24 @@ export class Receiver {
     stream.isWidened = true;
     const { streamWindowBytes, narrowWindowBytes } = http2Limits;
     this.announce(stream, stream.takeDue(streamWindowBytes - narrowWindowBytes));
-    const { bufferedBytes } = stream;
+    if (this.probed !== undefined) return;
+    this.probed = stream;
+    this.probedMs = performance.now();
+    this.connection.probe();
+  }
+
+  /** The peer has got the window of the request that was let in, however far away it is. If it sends nothing now, it is blocked. */
+  probeAnswered(): void {
+    const { receivedFrames, probed } = this;
+    if (probed === undefined) return;
     const check = (): void => {
-      if (stream.remoteClosed || bufferedBytes === 0 || stream.bufferedBytes !== bufferedBytes) return;
+      this.probed = undefined;
+      if (this.receivedFrames !== receivedFrames || probed.remoteClosed || probed.bufferedBytes === 0) return;
       this.needsWideWindows = true;
       this.widen();
     };
-    fairTimeout(http2Limits.blockedPeerMs, check, false);
+    // A distant peer also pauses for a round trip whenever it has used up the window of the connection.
+    fairTimeout(http2Limits.blockedPeerMs + 2 * (performance.now() - this.probedMs), check, false);
   }
 
   /** The connection is not stalled while this stream is open: a lease would expire behind the other calls of its client. */

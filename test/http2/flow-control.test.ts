@@ -62,6 +62,7 @@ describe("the budget of a connection", () => {
       reads: { stall: () => {} },
       account: unlimitedAccount,
       writeWindowUpdate: (streamId, increment) => updates.push([streamId, increment]),
+      probe: () => {},
       writeSettings: () => {},
     });
     const stream = (id: number): Stream => new Stream(id, 65_535, http2Limits.streamWindowBytes);
@@ -141,6 +142,7 @@ test("during congestion, windows narrow: a stream that is read continues, and a 
     account,
     reads: { stall: () => {} },
     writeWindowUpdate: (id, increment) => (peer.changes[id]! += increment),
+    probe: () => {},
     writeSettings: ([setting]) => (peer.initial = setting![1]),
   });
   const send = (stream: Stream, bytes: number): void => {
@@ -168,12 +170,13 @@ test("windows are wide again if the request that is let in does not arrive, as b
   const { account } = memory.call();
   const [first, second] = [new Stream(1, 0, streamWindowBytes), new Stream(3, 0, streamWindowBytes)];
   const initialWindows: number[] = [];
-  const receiving = new Receiver({
+  const receiving: Receiver = new Receiver({
     windows: new FlowWindows(0, http2Limits.connectionWindowBytes),
     streams: new Map(),
     account,
     reads: { stall: () => {} },
     writeWindowUpdate: () => {},
+    probe: () => receiving.probeAnswered(),
     writeSettings: ([setting]) => initialWindows.push(setting![1]),
   });
   memory.live.heap = 0.75 * memory.heapLimitBytes;
@@ -194,6 +197,7 @@ test("a connection is stalled for a request that must wait, unless it has keep-a
     account: new FakeMemory(16 * 2 ** 20).call().account,
     reads: { stall: (stalls) => (isStalled = stalls) },
     writeWindowUpdate: () => {},
+    probe: () => {},
     writeSettings: () => {},
   });
   const turn = new Promise<void>(() => {});
