@@ -50,8 +50,10 @@ export const processMemory = {
   containerBytes: Math.min(totalmem(), cgroupLimitBytes()),
   /** Stored data that other threads keep a copy of. Their heaps cannot be collected from here, so they count it themselves. */
   copiedBytes: 0,
-  heapBytes() {
-    let bytes = 0;
+  /** What the long keys of watches leave empty in the pages of the heap (heap-pages.ts). */
+  watchGapBytes: 0,
+  heapBytes(): number {
+    let bytes = processMemory.watchGapBytes;
     for (const { space_name, space_used_size } of v8.getHeapSpaceStatistics())
       if (space_name !== "new_space") bytes += space_used_size;
     return bytes;

@@ -266,6 +266,8 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
   stay in memory until then. A full member may exit at that point, and starts again with the new data.
 - The same records during the full resync of a standby, and in a snapshot from an etcd member. The heap needs room for the old and the new ones.
 - The names of users and roles while a snapshot is saved. A member refuses new ones early enough to leave room for two copies, and keys early enough for one.
+- Watches of keys of 50 to 128 KB at a member that is full of such keys: V8 leaves gaps beside them, and only those of one kind count at a time.
+- The keys of a lease for a member of 0.2 or of etcd that asks this one as its leader.
 - The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
   "ineffective mark-compacts", but only when its heap is full.
 

@@ -154,6 +154,14 @@ test("leaked watches wait, and then their stream ends for a retry; essential cal
   expect(answers.filter(({ canceled }) => canceled)).toEqual([]);
 });
 
+test("leaked watches of keys that leave half of each page of the heap empty end their stream, not the member", async () => {
+  let count = 0;
+  const leak = (): void => create({ key: Buffer.alloc(130_500, `${count++} `) });
+  const { ended, create } = await watchStream(leak);
+  leak();
+  expect((await ended).message).toContain("too many requests for the memory of this member");
+});
+
 test.each([false, true])(
   "a revision that is too large to keep reaches its watch in spite of a compaction (fragment: %s)",
   async (fragment) => {

@@ -13,7 +13,6 @@ import type { Counter, MetricRegistry } from "../../base/etcd/metrics.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { LongMessage } from "../../base/long-message.js";
-import { MemoryUse } from "../../base/memory-budget.js";
 import { inSteps, nextTurn } from "../../base/next-turn.js";
 import { pause } from "../../base/timers.js";
 import {
@@ -26,13 +25,7 @@ import {
 } from "../../core/mvcc/watch/codec.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
 import { LongEvents } from "../../core/mvcc/watch/long-events.js";
-import {
-  noWatchId,
-  type Watch,
-  type WatchCreate,
-  type WatchId,
-  watchMemoryBytes,
-} from "../../core/mvcc/watch/watch.js";
+import { noWatchId, type Watch, type WatchCreate, type WatchId } from "../../core/mvcc/watch/watch.js";
 import { WatchOption } from "../../core/mvcc/watch/watch-options.js";
 import type { WatchOutlet, WatchRefusal, WatchStream } from "../../core/mvcc/watch/watch-stream.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -43,6 +36,7 @@ import { errorText, goErrorText } from "./error-table.js";
 import type { ResumableTaker } from "./routing/streams.js";
 import type { Admit, BidiService, ServiceMethod } from "./service.js";
 import { sendFragments, sendWhole, type WatchResponseBytes } from "./watch-long.js";
+import { WatchMemory } from "./watch-memory.js";
 
 export interface WatchOptions {
   /** --watch-progress-notify-interval in ms; at least limits.watchProgressMsMin. */
@@ -124,8 +118,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   private handled = 0;
   private hasEnded = false;
   private readonly openedRevision: Revision;
-  /** What the watches of this call count for in the account of its connection. */
-  private watchBytes = 0;
+  private readonly memory: WatchMemory;
   /** While a large revision is being sent: the answers that must follow it. */
   private deferred: Encoded[] | undefined;
 
@@ -139,6 +132,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
       readonly call: CallContext;
     },
   ) {
+    this.memory = new WatchMemory(deps.call.account);
     this.eventsSent = deps.registry.counter("etcd_debugging_mvcc_events_total");
     this.stream = deps.member.keys.watch(this);
     this.openedRevision = deps.member.header().revision;
@@ -154,7 +148,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
       this.stopNotifying?.();
       this.clearBacklog();
       await inSteps(this.stream.close());
-      this.count(-this.watchBytes);
+      this.memory.clear();
     }
   }
 
@@ -302,7 +296,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
       this.refuse(refusalReasons[made]);
       return;
     }
-    this.count(watchMemoryBytes(request));
+    this.memory.add(request);
     if (made.has(WatchOption.ProgressNotify)) this.startNotifying();
     this.reply({ watchId: made.id, created: true });
   }
@@ -311,13 +305,8 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     const watch = this.stream.watches.get(watchId);
     if (watch === undefined) return;
     this.stream.cancel(watchId);
-    this.count(-watchMemoryBytes(watch));
+    this.memory.remove(watch);
     this.reply({ watchId, canceled: true });
-  }
-
-  private count(bytes: number): void {
-    this.watchBytes += bytes;
-    this.deps.call.account.count(MemoryUse.Watches, bytes);
   }
 
   private refuse(cancelReason: string): void {

@@ -1,6 +1,7 @@
 /** One watch: its keys, its options, and how far it has been served. */
 
 import type { Revision } from "../../../base/brand.js";
+import { pageGapBytes } from "../../../base/heap-pages.js";
 import type { KeySpan } from "../../../base/key-interval.js";
 import { limits } from "../../../base/limits.js";
 import type { EncodedEvents } from "./event-batch.js";
@@ -73,10 +74,17 @@ export class Watch {
   }
 }
 
+export type WatchKeys = KeySpan | Pick<Watch, "key" | "rangeEnd">;
+
 /** What a watch of these keys counts for in the account of its connection. */
-export function watchMemoryBytes({ key, rangeEnd }: KeySpan | Pick<Watch, "key" | "rangeEnd">): number {
+export function watchMemoryBytes(keys: WatchKeys): number {
   // An empty key is kept as one zero byte.
-  return limits.watchBytes + Math.max(key.length, 1) + rangeEnd.length;
+  return limits.watchBytes + Math.max(keys.key.length, 1) + keys.rangeEnd.length + watchGapBytes(keys);
+}
+
+/** The part of that which V8's figures leave out. */
+export function watchGapBytes({ key, rangeEnd }: WatchKeys): number {
+  return pageGapBytes(key.length) + pageGapBytes(rangeEnd.length);
 }
 
 /** All watches of an index on the same key or range. */
