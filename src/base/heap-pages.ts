@@ -10,6 +10,11 @@ const objectBytesMax = pageBytes / 2;
 /** The gaps beside shorter objects are below 3 %. */
 const objectBytesMin = 8 * 1024;
 
+/** True if a second copy of this key would not be measured in full: it leaves a gap, or lies outside the heap. */
+export function isLongKey({ length }: string): boolean {
+  return length >= objectBytesMin;
+}
+
 /** Its part of the gap, for a latin1 string in a page with others of this length. */
 export function pageGapBytes(length: number): number {
   if (length < objectBytesMin || length > objectBytesMax) return 0;

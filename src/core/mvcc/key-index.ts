@@ -4,7 +4,7 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { isExternal } from "../../base/bytes.js";
+import { isLongKey } from "../../base/heap-pages.js";
 import type { KeyInterval } from "../../base/key-interval.js";
 import type { RevisionRecord } from "./contract.js";
 import { type Dropped, type KeyRevision, KeyUse } from "./key-leaf.js";
@@ -39,10 +39,10 @@ export class KeyIndex {
     return this.tree.gapBytes;
   }
 
-  /** The string under which others may keep `key`. A second copy outside the heap would count nowhere. */
+  /** The string under which others may keep `key`. */
   shared(key: string): string {
     const { tree } = this;
-    return isExternal(key) && tree.seek(key) ? tree.leaf.keys[tree.slot]! : key;
+    return isLongKey(key) && tree.seek(key) ? tree.leaf.keys[tree.slot]! : key;
   }
 
   /** True if all keys are deleted, and some still take memory. */

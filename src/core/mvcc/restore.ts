@@ -6,7 +6,7 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { isExternal } from "../../base/bytes.js";
+import { isLongKey } from "../../base/heap-pages.js";
 import { limits } from "../../base/limits.js";
 import { memoryShares } from "../../base/memory-shares.js";
 import { finish, type Steps } from "../../base/steps.js";
@@ -62,7 +62,7 @@ export class Restore {
       // Etcd's `snapshot restore --bump-revision` has written a record without key and version, which counts as a key.
       if (slice.isTombstone(position)) this.add(head.key, main, sub, 0, 0, 0);
       else this.add(head.key, main, sub, head.createRevision, Math.max(1, head.version), head.sizeBytes);
-      if (head.lease !== 0n && isExternal(head.key)) finish(this.moveToIndex());
+      if (head.lease !== 0n && isLongKey(head.key)) finish(this.moveToIndex());
       leased.restore(index.shared(head.key), head.lease);
     }
   }
