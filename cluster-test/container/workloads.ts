@@ -95,7 +95,10 @@ const leases: Workload = {
       times(16, (at) => ({ key: utf8Bytes(numbered(16 * step + at, 20)), lease })),
     );
   },
-  count: countKeys,
+  count: async (user) => {
+    await user.call(pb.LeaseDefinition, "leaseTimeToLive", { ID: largeLease, keys: true });
+    return countKeys(user);
+  },
   deleteAll: revokeLeases,
 };
 
@@ -150,15 +153,15 @@ const roleNames = async (user: User): Promise<readonly string[]> =>
   (await user.call(pb.AuthDefinition, "roleList", {})).roles;
 
 /** Each key gets its lease with a second put. */
-const longestLeasedKeys: Workload = {
-  ...keys(longestBytes, 1),
+const leasedKeys = (keyBytes: number): Workload => ({
+  ...keys(keyBytes, 1),
   write: async (user, step) => {
-    const key = utf8Bytes(numbered(step, longestBytes));
+    const key = utf8Bytes(numbered(step, keyBytes));
     const { ID: lease } = await user.call(pb.LeaseDefinition, "leaseGrant", { TTL: 86_400n });
     await user.call(pb.KVDefinition, "put", { key });
     await user.call(pb.KVDefinition, "put", { key, lease });
   },
-};
+});
 
 const longestNames: Workload = {
   unit: "roles",
@@ -200,9 +203,9 @@ export const workloads: Readonly<Record<string, Workload>> = {
   "tiny-keys": keys(8, putsPerTxn),
   "long-keys": keys(4_000, 32),
   // V8 keeps only one of these in a page of twice its size.
-  "half-page-keys": keys(130_500, 1),
+  "half-page-keys": leasedKeys(130_500),
   "longest-keys": keys(longestBytes, 1),
-  "longest-leased-keys": longestLeasedKeys,
+  "longest-leased-keys": leasedKeys(longestBytes),
   "long-histories": longHistories,
   "large-values": { ...keys(8, 1, new Uint8Array(1_500_000).fill(1)), itemsPerMibMax: 1 },
   leases,

@@ -152,7 +152,9 @@ export interface Leases {
    */
   renew(lease: LeaseId, caller: Caller): Later<KeptSeconds | "gone">;
   /** Errors as of `renew`, after the request timeout. */
-  times(lease: LeaseId, options: { readonly keys: boolean }, caller: Caller): Promise<LeaseTimes | "gone">;
+  times(lease: LeaseId, caller: Caller): Promise<Omit<LeaseTimes, "keys"> | "gone">;
+  /** Latin1, sorted. A linearizable read, with its errors. */
+  keys(lease: LeaseId, caller: Caller): Promise<readonly string[] | "gone">;
   /** All leases that this member knows of. Where it leads, those that end first come first; then by id. */
   list(): Promise<readonly LeaseId[]>;
 }

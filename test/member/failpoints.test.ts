@@ -120,7 +120,7 @@ describe("requests for the time left of a lease", () => {
 
   test(`${here}: the leader is confirmed, and has not looked the lease up yet`, async () => {
     const order: string[] = [];
-    const times = await recordingRouter(order).times(5n, { keys: false }, patientClient);
+    const times = await recordingRouter(order).times(5n, patientClient);
     expect(times).toMatchObject({ grantedSeconds: 60 });
     expect(order).toEqual(["confirmed", here]);
   });

@@ -129,7 +129,7 @@ export class DnsThread {
   /** Without a leader there is no answer, and the thread asks again later. */
   private async askLease(lease: LeaseId): Promise<void> {
     const { leases } = this.deps.member;
-    const times = await leases.times(lease, { keys: false }, ownServer).catch(() => "gone" as const);
+    const times = await leases.times(lease, ownServer).catch(() => "gone" as const);
     if (times !== "gone") this.post({ kind: "lease", lease, leftSeconds: times.remainingSeconds });
   }
 

@@ -70,13 +70,20 @@ export class LeaseRouter implements Leases {
     return renewal;
   }
 
-  times(id: LeaseId, options: { readonly keys: boolean }, caller: Caller): Promise<LeaseTimes | "gone"> {
+  times(id: LeaseId, caller: Caller): Promise<LeaseTimes | "gone"> {
     const deadline = this.deadline(this.options.requestTimeoutMs, caller);
     return this.askLeader(deadline, (leader, timeoutMs) =>
       leader === this.options.memberId
-        ? this.lookUp(id, options, caller, "beforeLookupWhenLeaseTimeToLive")
-        : this.deps.peers.ask(leader, "leaseTimes", { lease: id, keys: options.keys }, timeoutMs),
+        ? this.lookUp(id, { keys: false }, caller, "beforeLookupWhenLeaseTimeToLive")
+        : this.deps.peers.ask(leader, "leaseTimes", { lease: id, keys: false }, timeoutMs),
     );
+  }
+
+  /** From this member's own state: the leader would have to send them in one message. */
+  async keys(id: LeaseId, caller: Caller): Promise<readonly string[] | "gone"> {
+    await this.deps.requests.linearize(caller);
+    const { leases, mvcc } = this.deps.core.state;
+    return leases.find(id) === undefined ? "gone" : inSteps(sortTexts(mvcc.leased.keysOf(id)));
   }
 
   async list(): Promise<readonly LeaseId[]> {

@@ -1,7 +1,6 @@
 /** The Lease service. */
 import { randomBytes } from "node:crypto";
 import type { LeaseId } from "../../base/brand.js";
-import { bytesToLatin1 } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { inParts } from "../../base/next-turn.js";
 import { clampedNumber, ProtoWriter } from "../../base/protowire.js";
@@ -22,6 +21,7 @@ import { generatedCodec } from "../../http2/generated-codec.js";
 import type { Access, Member } from "../../member/contract.js";
 import { generatedHeader } from "./header.js";
 import { keepAliveMethod } from "./keep-alives.js";
+import { withKeys } from "./lease-key-list.js";
 import { turnOf } from "./long-work.js";
 import { lackOfSpace, refuseForSpace, refuseWithoutMemory } from "./quota.js";
 import { type ServiceMethod, type UnaryService, unary } from "./service.js";
@@ -109,7 +109,7 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     kind: "unary",
     path: "/etcdserverpb.Lease/LeaseTimeToLive",
     json: ["lease/timetolive", "kv/lease/timetolive"],
-    // The handler checks the names of keys, which the leader sends.
+    // The handler checks the names of the keys, once this member has caught up.
     needs: { voter: true, caller: "name" },
     effect: "read",
     logged: "refusals",
@@ -117,37 +117,20 @@ function timeToLiveMethod(member: Member): UnaryService<LeaseTimeToLiveRequest, 
     encode: (parts) => parts,
     handle: async ({ ID, keys }, caller, call) => {
       if (keys) await turnOf(call, limits.listingBytes);
-      const times = await member.leases.times(ID, { keys }, caller);
-      const header = generatedHeader(member);
+      const [found, attached] = await Promise.all([
+        member.leases.times(ID, caller),
+        keys ? member.leases.keys(ID, caller) : [],
+      ]);
+      const times = attached === "gone" ? "gone" : found;
+      const listed = times === "gone" || attached === "gone" ? [] : attached;
       const [TTL, grantedTTL] =
         times === "gone" ? [-1n, 0n] : [BigInt(times.remainingSeconds), BigInt(times.grantedSeconds)];
+      const header = generatedHeader(member);
+      for await (const part of inParts(listed)) member.access.keys.checkKeysRead(caller.identity, part);
       const head = LeaseTimeToLiveResponse.encode({ header, ID, TTL, grantedTTL, keys: [] }).finish();
-      const attached = times === "gone" ? [] : times.keys;
-      const list = await encodeList(attached, (writer, keys) => {
-        // Only the leader surely knows all keys of a lease, so their names are checked here and not before.
-        member.access.keys.checkKeysRead(
-          caller.identity,
-          keys.map((key) => bytesToLatin1(key)),
-        );
-        for (const key of keys) writer.bytesFieldAlways(5, key);
-      });
-      return [head, ...list];
+      return withKeys(head, listed, call.account);
     },
   };
-}
-
-/** Encodes a list of an answer in steps: it may have a million items. */
-async function encodeList<Item>(
-  items: readonly Item[],
-  encode: (writer: ProtoWriter, items: readonly Item[]) => void,
-): Promise<readonly Uint8Array[]> {
-  const parts: Uint8Array[] = [];
-  for await (const part of inParts(items)) {
-    const writer = new ProtoWriter(256);
-    encode(writer, part);
-    parts.push(writer.finish());
-  }
-  return parts;
 }
 
 function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly Uint8Array[]> {
@@ -170,10 +153,14 @@ function listMethod(member: Member): UnaryService<LeaseLeasesRequest, readonly U
       const header = headerBytes(member.header());
       await turnOf(call, limits.listingBytes);
       const leases = await member.leases.list();
-      const list = await encodeList(leases, (writer, ids) => {
+      const parts = [header];
+      // There may be a million.
+      for await (const ids of inParts(leases)) {
+        const writer = new ProtoWriter(256);
         for (const id of ids) writer.bytesFieldAlways(2, encodeLeaseId(id));
-      });
-      return [header, ...list];
+        parts.push(writer.finish());
+      }
+      return parts;
     },
   };
 }

@@ -67,6 +67,15 @@ describe.skipIf(missing !== undefined)(title("one member"), () => {
     });
   });
 
+  test("TimeToLive lists more keys than one step encodes, in order", async () => {
+    await client.grant(78n, 600);
+    const keys = Array.from({ length: 40 }, (_, at) => `long/${100 + at}`.padEnd(20_000, "x"));
+    await Promise.all(keys.toReversed().map((key) => client.put(key, 78n)));
+    const times = await client.timeToLive(78n);
+    expect([times.grantedTTL, times.keys.map(String)]).toEqual([600n, keys]);
+    await client.revoke(78n);
+  });
+
   test("a lease ends, and not too early, while others are kept alive and puts go on", async () => {
     await client.grant(501n, 3);
     const grantMs = performance.now();

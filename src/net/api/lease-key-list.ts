@@ -1,0 +1,57 @@
+/** The answer of LeaseTimeToLive with keys. One lease may have all keys of a full member, so they are encoded as the client reads. */
+import { latin1ToBytes } from "../../base/bytes.js";
+import { limits } from "../../base/limits.js";
+import { LongMessage } from "../../base/long-message.js";
+import { type MemoryAccount, MemoryUse, Tally } from "../../base/memory-budget.js";
+import { bytesFieldSize, ProtoWriter } from "../../base/protowire.js";
+import type { Answered } from "../../http2/rpc.js";
+
+const keysField = 5;
+/** Of a key in the list. Its text belongs to the index. */
+const referenceBytes = 8;
+
+/** `head`: the other fields. `keys`: latin1, none empty. */
+export function withKeys(
+  head: Uint8Array,
+  keys: readonly string[],
+  account: MemoryAccount,
+): Answered<readonly Uint8Array[]> {
+  const bytes = keys.reduce((sum, { length }) => sum + bytesFieldSize(length), head.length);
+  if (bytes > limits.answerStepBytes) return new KeyList(head, keys, bytes, account);
+  const writer = new ProtoWriter(bytes).raw(head);
+  for (const key of keys) writer.bytesFieldAlways(keysField, latin1ToBytes(key));
+  return [writer.finish()];
+}
+
+class KeyList extends LongMessage {
+  private sentKeys = 0;
+  private readonly tally: Tally;
+
+  constructor(
+    private readonly head: Uint8Array,
+    private readonly keys: readonly string[],
+    readonly bytes: number,
+    account: MemoryAccount,
+  ) {
+    super();
+    this.tally = new Tally(account, MemoryUse.Reads);
+    this.tally.set(referenceBytes * keys.length);
+  }
+
+  next(): readonly Uint8Array[] {
+    const { keys } = this;
+    const writer = new ProtoWriter(limits.answerStepBytes);
+    if (this.sentKeys === 0) writer.raw(this.head);
+    const end = Math.min(keys.length, this.sentKeys + limits.sliceKeysMax);
+    for (let stepBytes = 0; this.sentKeys < end && stepBytes < limits.answerStepBytes / 2; this.sentKeys++) {
+      const key = keys[this.sentKeys]!;
+      writer.bytesFieldAlways(keysField, latin1ToBytes(key));
+      stepBytes += bytesFieldSize(key.length);
+    }
+    return [writer.finish()];
+  }
+
+  close(): void {
+    this.tally.set(0);
+  }
+}
