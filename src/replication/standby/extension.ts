@@ -183,7 +183,7 @@ function sourceOf(
   if (flagOf(settings) === "directory") return new DirectorySource(settings.urls[0]!, clock);
   const remembered = (): Remembered => {
     const { follows, others, timelines } = member.access.standby;
-    return follows ? { urls: others, history: timelines.at(-1)?.id ?? "" } : { urls: [], history: "" };
+    return follows ? { urls: others, timelines } : { urls: [], timelines: [] };
   };
   return new ClusterSource(settings, { remembered, connect, clock });
 }

@@ -97,11 +97,15 @@ export class Replicator {
     const { logPosition, timelines } = this.standby;
     const history = timelines.at(-1)!.id;
     const { endpoints } = this;
+    let { others } = this.standby;
     try {
       for await (const followed of source.follow({ ...logPosition, history, endpoints }, signal)) {
         if (signal.aborted) return;
         await this.apply(followed.entries);
+        // `standby follow` has named another primary. The names of this stream must not replace it.
+        if (this.standby.others.join() !== others.join()) return;
         await this.rememberNames();
+        others = this.standby.others;
         this.noteSuccess(followed.revision);
         await this.confirm(followed);
         // The primary remembers these URLs, to ask later whether this cluster was promoted.

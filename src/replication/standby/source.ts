@@ -3,6 +3,7 @@ import type { Revision } from "../../base/brand.js";
 import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, QuorateClientError, unsent } from "../../client/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { compareTimelines } from "../../core/replication/precedence.js";
 import type { LogPosition } from "../../core/replication/role.js";
 import type {
   FollowedEntry,
@@ -30,8 +31,8 @@ export interface Followed {
 export interface Remembered {
   /** Where it was. */
   readonly urls: readonly string[];
-  /** Of its data; "" if this cluster has none of them. */
-  readonly history: string;
+  /** Of its data; empty if this cluster has none of them. */
+  readonly timelines: readonly StoreHistory[];
 }
 
 export interface Source {
@@ -81,6 +82,9 @@ const lookMsMax = 1_000;
 /**
  * The members of the primary, as a client reaches them: at the URLs of --standby-of, and at those that the members have named
  * since. Another cluster may have got one of these addresses meanwhile. So whoever is found there must have the same timeline.
+ *
+ * After `standby follow`, the flag may name a former primary, whose timelines are related too. A resync from it would discard the data
+ * of the present one, so `timelines` refuses it.
  */
 export class ClusterSource implements Source {
   readonly hasUrls = true;
@@ -100,15 +104,22 @@ export class ClusterSource implements Source {
   }
 
   /**
-   * The members may name URLs that only work at their own site, or none. Those of the flag stay. Without any data to compare, nothing
-   * else shows that the right cluster answers.
+   * The members may name URLs that only work at their own site, or none. So those of the flag stay, unless none of them is known to
+   * lead to the primary. Without any data to compare, nothing else shows that the right cluster answers.
    */
   get names(): readonly string[] {
-    const { urls, history } = this.deps.remembered();
-    if (history === "") return this.isConfigured ? this.settings.urls : urls;
+    const { urls, timelines } = this.deps.remembered();
+    if (timelines.length === 0) return this.isConfigured ? this.settings.urls : urls;
     const learned = this.named ?? urls;
     const usable = learned.filter((url) => this.allowsPlain || !url.startsWith("http:"));
-    return [...new Set([...this.settings.urls, ...usable])];
+    const flagged = this.settings.urls;
+    const isOfPrimary = usable.length === 0 || flagged.some((url) => usable.includes(url));
+    return isOfPrimary ? [...new Set([...flagged, ...usable])] : usable;
+  }
+
+  /** The flag is always tried, because the primary may have moved there. */
+  private get candidates(): readonly string[] {
+    return [...new Set([...this.settings.urls, ...this.names])];
   }
 
   /** Passwords and data that go out with TLS never go to a member that names a URL without it. */
@@ -125,9 +136,19 @@ export class ClusterSource implements Source {
     for await (const { histories, role, others } of this.atOne(({ standby }) =>
       only(standby.status({ signal })),
     )) {
-      if (role !== "standby") return histories;
-      const there = `the cluster at ${this.names.join(",")} is a standby itself, of ${others.join(",")}`;
-      throw new Error(`${there}; name the primary, or start one of both without --standby-of`);
+      const { endpoint } = this.client!;
+      if (role === "standby") {
+        const there = `the cluster at ${endpoint} is a standby itself, of ${others.join(",")}`;
+        throw new Error(`${there}; name the primary, or start one of both without --standby-of`);
+      }
+      // At the primary's own address, a replaced timeline is a restore, or the choice of an operator.
+      const isElsewhere = !this.names.includes(endpoint);
+      const isReplaced = compareTimelines(this.deps.remembered().timelines, histories) > 0;
+      if (role === "handed over" ? isElsewhere || isReplaced : isElsewhere && isReplaced) {
+        const there = `the cluster at ${endpoint} is a former primary, and the standby keeps its own data`;
+        throw new Error(`${there}; to choose another primary: quorate standby follow`);
+      }
+      return histories;
     }
     throw new Error("a call has no answer");
   }
@@ -149,6 +170,8 @@ export class ClusterSource implements Source {
     const listen = (): (() => void) => this.deps.clock.after(silentMsMax, () => silence.abort());
     let stopListening = listen();
     try {
+      // A demoted primary still serves its log to a standby that has not left its timeline yet.
+      if (!this.names.includes(this.nextEndpoint)) await this.timelines(either);
       const answers = this.atOne(({ standby }) => standby.follow(request, { signal: either }));
       for await (const { entries, revision, clientUrls, awaitedRevision } of answers) {
         stopListening();
@@ -200,9 +223,9 @@ export class ClusterSource implements Source {
 
   /** A client of the members of the primary that answer now. Errors: if none does. */
   async openPrimary(): Promise<QuorateClient> {
-    const { names } = this;
+    const names = this.candidates;
     const { connect } = this.deps;
-    const { history } = this.deps.remembered();
+    const history = this.deps.remembered().timelines.at(-1)?.id;
     const isOfPrimary = async (endpoint: string): Promise<boolean> => {
       await using one = connect([endpoint]);
       const { histories, role } = await one.standby.status({ timeoutMs: lookMsMax });
@@ -232,10 +255,14 @@ export class ClusterSource implements Source {
     }
   }
 
+  private get nextEndpoint(): string {
+    const { candidates } = this;
+    const used = this.isLeft ? undefined : candidates.find((name) => name === this.client?.endpoint);
+    return used ?? candidates[this.failures % candidates.length]!;
+  }
+
   private async member(): Promise<QuorateClient> {
-    const { names } = this;
-    const used = this.isLeft ? undefined : names.find((name) => name === this.client?.endpoint);
-    const endpoint = used ?? names[this.failures % names.length]!;
+    const endpoint = this.nextEndpoint;
     this.isLeft = false;
     if (this.client?.endpoint !== endpoint) {
       await this.close();
