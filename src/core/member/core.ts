@@ -86,6 +86,8 @@ export class MemberCore {
         reads: this.reads,
         mayCheckpoint: () => options.leaseCheckpoints && !this.forwarded.isGuarded,
         isReadOnly: () => this.replicated.replication.isReadOnly,
+        holdsLeases: () => this.replicated.replication.holdsLeases,
+        applied: () => this.applied,
       },
       deps.state.leases,
     );

@@ -21,7 +21,7 @@
  */
 
 import { assert } from "../../base/assert.js";
-import type { LeaseId, Term } from "../../base/brand.js";
+import type { Index, LeaseId, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { encodeLeaseCheckpoints, encodeLeaseId } from "../apply/lease-requests.js";
 import { encodeRaftRequest, RequestField } from "../apply/raft-request.js";
@@ -59,6 +59,9 @@ export interface LeaderLeasesDeps {
   readonly mayCheckpoint: () => boolean;
   /** True while another cluster decides about the leases (core/replication/state.ts). */
   readonly isReadOnly: () => boolean;
+  /** True while no lease may end. Keep-alives are confirmed as usual. */
+  readonly holdsLeases: () => boolean;
+  readonly applied: () => Index;
 }
 
 export class LeaderLeases {
@@ -79,6 +82,10 @@ export class LeaderLeases {
   private confirmedOriginMs = Number.NaN;
   private readonly sureMs: number;
   private wasReadOnly = false;
+  /** True from the first tick of a hold (`holdsLeases`) until the countdowns have restarted after it. */
+  private isHeld = false;
+  /** The last entry that `propose` has appended in this term. */
+  private proposedIndex: Index = 0;
   private confirmation:
     | { readonly ticket: ReadTicket; readonly askedMs: number; readonly originMs: number }
     | undefined;
@@ -109,6 +116,7 @@ export class LeaderLeases {
       else this.table.countdowns.hold(this.table.find(lease));
     }
     this.table.countdowns.tick(nowMs);
+    this.countAfterHold();
     this.askBeforeEnding();
   }
 
@@ -155,13 +163,29 @@ export class LeaderLeases {
     this.table.countdowns.promote(this.table.all(), this.options.extendMs);
   }
 
-  /** From now on, this cluster decides about the leases. Each gets its time again, as from a new leader. */
+  /** From now on, this cluster decides about the leases. */
   private countAfterPromotion(): void {
     const isReadOnly = this.deps.isReadOnly();
     if (isReadOnly === this.wasReadOnly) return;
     this.wasReadOnly = isReadOnly;
+    if (!isReadOnly) this.restartCountdowns();
+  }
+
+  /** Restarts the countdowns at the end of a hold. During it too if one runs out, because that lease could not be renewed. */
+  private countAfterHold(): void {
+    const holds = this.deps.holdsLeases();
+    this.isHeld ||= holds;
+    // New countdowns would not know of an end or a checkpoint that is on its way, and confirm keep-alives despite it.
+    if (!this.isHeld || this.deps.applied() < this.proposedIndex) return;
+    if (holds && this.table.countdowns.earliestExpired() === undefined) return;
+    this.isHeld = holds;
+    this.restartCountdowns();
+  }
+
+  /** Each lease gets its time again, as from a new leader. */
+  private restartCountdowns(): void {
     const { countdowns } = this.table;
-    if (isReadOnly || !countdowns.leading) return;
+    if (!countdowns.leading) return;
     countdowns.demote();
     countdowns.promote(this.table.all(), this.options.extendMs);
   }
@@ -194,21 +218,28 @@ export class LeaderLeases {
     if (!this.mayPropose()) return;
     const { countdowns } = this.table;
     const checkpoints = this.permitted(countdowns.takeCheckpoints());
-    const ended = countdowns.takeExpired(this.confirmedMs, limits.leaseRevokesPerTurnMax);
+    const ended = countdowns.takeExpired(this.endsUpToMs, limits.leaseRevokesPerTurnMax);
     if (checkpoints.length === 0 && ended.length === 0) return;
     const data = ended.map((lease) => request(RequestField.LeaseRevoke, encodeLeaseId(lease.id)));
     if (checkpoints.length > 0) {
       data.push(request(RequestField.LeaseCheckpoint, encodeLeaseCheckpoints(checkpoints)));
     }
-    if (this.deps.raft.propose(data).kind !== "accepted") this.takeBack(checkpoints, ended);
+    const { raft } = this.deps;
+    if (raft.propose(data).kind === "accepted") this.proposedIndex = raft.state.log.lastIndex();
+    else this.takeBack(checkpoints, ended);
+  }
+
+  /** The latest deadline of a lease that may end now. */
+  private get endsUpToMs(): number {
+    return this.isHeld ? Number.NEGATIVE_INFINITY : this.confirmedMs;
   }
 
   /**
-   * Without the time left if checkpoints are off, or while an etcd member is there. When one leads, each renewal gives a lease only that time, unless all have the
+   * Without the time left if checkpoints are off, during a hold, or while an etcd member is there. When one leads, each renewal gives a lease only that time, unless all have the
    * feature LeaseCheckpoint, which is off by default. So the next leader grants the full time.
    */
   private permitted(checkpoints: readonly LeaseCheckpoint[]): readonly LeaseCheckpoint[] {
-    if (checkpoints.length === 0 || this.deps.mayCheckpoint()) return checkpoints;
+    if (checkpoints.length === 0 || (this.deps.mayCheckpoint() && !this.isHeld)) return checkpoints;
     const { countdowns } = this.table;
     const dropped = checkpoints.filter(({ remainingSeconds }) => remainingSeconds > 0);
     countdowns.checkpointsFailed(dropped, (id) => this.table.find(id));
@@ -217,7 +248,7 @@ export class LeaderLeases {
 
   /** True where the next turn has something to propose. */
   get wantsTurn(): boolean {
-    return this.mayPropose() && this.table.countdowns.hasWork(this.confirmedMs);
+    return this.mayPropose() && this.table.countdowns.hasWork(this.endsUpToMs);
   }
 
   /** Before a leadership transfer: writes the time left of each lease into the log, for the next leader. */
@@ -263,6 +294,7 @@ export class LeaderLeases {
 
   private stepDown(): void {
     this.ledTerm = 0;
+    this.proposedIndex = 0;
     this.confirmedMs = Number.NEGATIVE_INFINITY;
     this.confirmation = undefined;
     this.table.countdowns.demote();

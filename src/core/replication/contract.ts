@@ -19,6 +19,8 @@ export type Replacement = { readonly id: string; readonly head: StandbyTakeHead 
 export interface Replication {
   /** True if the writes belong to another cluster. That one also expires leases, compacts and raises alarms. */
   readonly isReadOnly: boolean;
+  /** True while no lease may expire, although this cluster has the writes. */
+  readonly holdsLeases: boolean;
   /** The store's timelines, oldest first; none until the first one is named. */
   readonly timelines: readonly Timeline[];
   /**
@@ -31,7 +33,7 @@ export interface Replication {
   /** The id of the last store that replaced another one. */
   readonly switchedTo: string;
 
-  /** Errors: FailedPrecondition for a request that would change a read-only store. */
+  /** To be called before each request is applied. Errors: FailedPrecondition for a request that would change a read-only store. */
   checkOpen(field: number, body: Uint8Array): void;
   /** Applies an entry about the role or the timelines. Errors: FailedPrecondition for a switchover that has ended. */
   apply(field: number, body: Uint8Array): ApplyResult | Steps<ApplyResult> | ReplicatedRequest;

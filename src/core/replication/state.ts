@@ -71,6 +71,13 @@ export class ReplicationState implements Replication, KeptRecord {
   record: ReplicationRecord;
   replacement: Replacement | undefined;
   isSettled = false;
+  /**
+   * Why leases should not expire, as this member sees it (replication/standby/role-machine.ts). "fenced": it holds their keep-alives.
+   * "yields": an expiry would be the first write of a restored store, which would then replace a primary with newer data.
+   */
+  leaseHold: "fenced" | "yields" | undefined;
+  /** A client has asked for a lease or a transaction. It may wait for a lock to expire, and write nothing until then. */
+  private hasClients = false;
   /** Since the start of this member. */
   private readonly arrivals = new Map<string, number>();
 
@@ -90,6 +97,10 @@ export class ReplicationState implements Replication, KeptRecord {
 
   get isReadOnly(): boolean {
     return !acceptsWrites(this.record.role);
+  }
+
+  get holdsLeases(): boolean {
+    return this.leaseHold === "fenced" || (this.leaseHold === "yields" && !this.hasClients);
   }
 
   /** True while the store is incomplete and cannot be read. */
@@ -137,8 +148,9 @@ export class ReplicationState implements Replication, KeptRecord {
    * while another cluster is the primary, Unavailable while this one does not know it yet.
    */
   checkOpen(field: number, body: Uint8Array, awaited?: readonly string[]): void {
-    if ((!this.isReadOnly && awaited === undefined) || !changesStore(field, body)) return;
-    throw this.elsewhere(awaited);
+    if ((this.isReadOnly || awaited !== undefined) && changesStore(field, body))
+      throw this.elsewhere(awaited);
+    this.hasClients ||= field === RequestField.Txn || field === RequestField.LeaseGrant;
   }
 
   /** The error for a request that another cluster must answer, or may have to: `awaited`, as of `checkOpen`. */
@@ -228,6 +240,8 @@ export class ReplicationState implements Replication, KeptRecord {
         switchOver(this, step.value);
         break;
       case "timelineStarted":
+        // The requests before it were those of the timeline that ends.
+        this.hasClients = false;
         if (!this.isReadOnly && deps.store.revision <= step.value.divergedRevision)
           startTimeline(this, { ...step.value, isPractice: false }, 0, deps);
         break;

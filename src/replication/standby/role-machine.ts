@@ -186,6 +186,7 @@ export class RoleMachine {
       this.heard = { timeMs: this.standby.logPosition.timeMs, atMs: this.deps.clock.monotonicMs() };
     this.current = state;
     this.standby.isSettled = state.isVerified;
+    this.standby.leaseHold = state.role.kind === "fenced" ? "fenced" : this.yields ? "yields" : undefined;
     for (const effect of effects) this.carryOut(effect);
     for (const listener of this.listeners) listener();
     this.deps.conditions.check();
