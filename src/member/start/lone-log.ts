@@ -22,7 +22,7 @@ import { encodeConfChange, entryConfChange } from "../../core/raft/codec.js";
 import type { MemoryLog } from "../../core/raft/log-store.js";
 import { type ConfState, type Entry, EntryType, type HardState } from "../../core/raft/types.js";
 import { isRoleEntry } from "../../core/replication/store-entries.js";
-import { SiteEntry } from "../../gen/quorate.js";
+import { SiteEntry, StandbyEntry } from "../../gen/quorate.js";
 
 export interface LoneLogOptions {
   readonly memberId: MemberId;
@@ -53,7 +53,9 @@ export function loneLog(
   change(ConfChangeType.AddNode, memberId, encodeChangeContext(memberId, promotion));
   for (const id of ids) if (id !== memberId) change(ConfChangeType.RemoveNode, id, emptyBytes);
   // Without an id, nobody knows a position on the old timeline.
-  if (timeline.hasId || hasRoleEntry(log, applied)) add(EntryType.Normal, timelineStart(timeline.nextId));
+  if (timeline.hasId || hasRoleEntry(log, applied))
+    for (const data of [...pauseEnd(timeline.nextId), timelineStart(timeline.nextId)])
+      add(EntryType.Normal, data);
   return { entries, hardState: { ...hardState, commit: last + entries.length } };
 }
 
@@ -61,6 +63,19 @@ function hasRoleEntry(log: MemoryLog, after: Index): boolean {
   for (let index = after + 1; index <= log.lastIndex(); index++)
     if (isRoleEntry(log.entry(index))) return true;
   return false;
+}
+
+/**
+ * Ends the pause of a switchover, in which no timeline can start: the lost members may have ended it, and accepted writes. Only the id of
+ * a pause ends it, so the first entry replaces it with one whose id is known. Both have no effect at a standby or a demoted cluster.
+ */
+function pauseEnd(id: string): Uint8Array[] {
+  // A pause needs a successor. This one is no URL, so nobody connects to it.
+  return [["/"], []].map((successors) => {
+    const value = { successors, id, isFinal: false, atMs: 0n, ofHistory: "" };
+    const body = StandbyEntry.encode({ step: { $case: "handOver", value } }).finish();
+    return encodeRaftRequest({ id: 0n, identity: anonymous, field: RequestField.Standby, body });
+  });
 }
 
 /** At any revision, and without a gap, as in etcd. It has no effect in a read-only cluster. */
