@@ -5,11 +5,13 @@
  */
 import { StoreError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
+import { shell } from "../../base/printed-text.js";
 import type { Random } from "../../base/prng.js";
 import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, isClientError } from "../../client/errors.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { otherSwitchover } from "../../core/replication/errors.js";
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
 import type { Conditions } from "./conditions.js";
@@ -65,6 +67,8 @@ export class Switchover {
         return true;
       } catch (error) {
         if (!member.access.standby.follows) return false;
+        if ((error as Error).message.includes(otherSwitchover(true).shown[1]))
+          throw await this.demotedBefore(primary).catch(beforeAnyChange);
         if (!(await cancel(primary, id))) void this.cancelLater(source, id);
         const text =
           "the switchover was aborted, and the primary accepts writes again, at the latest when it can be reached";
@@ -73,6 +77,15 @@ export class Switchover {
     } finally {
       await primary.close();
     }
+  }
+
+  /** The error for a primary that an earlier switchover has demoted, for example one in which this standby crashed. */
+  private async demotedBefore(primary: QuorateClient): Promise<StoreError> {
+    const { others } = await primary.standby.status({ timeoutMs });
+    const advice = clientUrlsOf(this.deps.member).some((url) => others.includes(url))
+      ? "to this standby, so neither site accepts writes; to complete the switchover: quorate standby promote"
+      : shell`to another site; to replicate that one: quorate standby follow ${others.join(",")}`;
+    return refused("FailedPrecondition", `the primary has handed over already, ${advice}`);
   }
 
   /** At the primary: resumes writes, because the standby has not completed the switchover in time. */
@@ -117,13 +130,14 @@ export class Switchover {
   /** The primary must not wait long. Any member can check this, also one that does not replicate itself. */
   private async checkLag(primary: QuorateClient): Promise<void> {
     const { member, status, replicator } = this.deps;
-    const { header, histories } = await primary.standby.status({ timeoutMs });
+    const { header, histories, role } = await primary.standby.status({ timeoutMs });
     const { ageMs } = status.lag();
     const behind = lackingWrites(member, { timelines: histories, revision: Number(header?.revision ?? 0n) });
     if (ageMs <= standbyLimits.nearMsMax && behind <= standbyLimits.nearRevisionsMax) return;
     const reason = replicator.problem === "" ? "" : `: ${replicator.problem}`;
     const text = `this standby is ${(ageMs / 1_000).toFixed(1)} s and ${behind} revisions behind, which is too much for a switchover`;
-    throw refused("FailedPrecondition", `${text}; the primary still accepts writes${reason}`);
+    const state = role === "active" ? "still accepts writes" : "has stopped its writes";
+    throw refused("FailedPrecondition", `${text}; the primary ${state}${reason}`);
   }
 
   private async awaitEntry(index: number, { untilMs }: Caller): Promise<void> {

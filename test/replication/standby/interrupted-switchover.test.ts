@@ -1,0 +1,29 @@
+/** A switchover that stops halfway. If this fails, an operator waits for writes that never resume, or a revision gets two meanings. */
+import { expect, test } from "vitest";
+import { lastingSite, roleOf, server, startSites, typed } from "./sites.js";
+
+test("the repeated command says how to continue when the primary was demoted", async () => {
+  const { first, standby } = await startSites();
+  const repeat = () => typed(standby, "standby", "promote", "--after-last-write");
+  await first.client().standby.handOver(["http://127.0.0.1:1"]);
+  expect(await repeat()).toContain("quorate standby follow http://127.0.0.1:1");
+  await first.client().standby.handOver([standby.endpoint]);
+  expect(await repeat()).toContain(
+    "neither site accepts writes; to complete the switchover: quorate standby promote",
+  );
+});
+
+test.for([
+  ["starts a timeline during the pause", false, "active", 2],
+  ["does not undo the demotion", true, "handed over", 1],
+] as const)("--force-new-cluster %s", async ([, isFinal, role, timelines]) => {
+  const flags = await lastingSite();
+  const primary = await server(flags);
+  const successors = ["http://127.0.0.1:1"];
+  await primary.client().standby.handOver(successors, { id: "switchover" });
+  await primary.client().standby.handOver(successors, { id: "switchover", isFinal });
+  await primary.stop();
+  const forced = (await server({ ...flags, forceNewCluster: true })).client();
+  expect((await forced.standby.status()).histories).toHaveLength(timelines);
+  expect(await roleOf(forced)).toBe(role);
+});
