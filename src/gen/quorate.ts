@@ -382,7 +382,10 @@ export interface StandbyStatusResponse {
   histories: StoreHistory[];
   /** The cluster that it follows, or that has replaced it. */
   others: string[];
-  /** Of a standby: everything is there that the primary had written until then, in ms of Unix time. 0: nothing yet. */
+  /**
+   * Of a standby: everything is there that the primary had written until then, in ms of Unix time. 0: nothing yet.
+   * Of a demoted cluster: when its writes stopped. 0: unknown.
+   */
   timeMs: bigint;
   /** The newest revision of the primary that this member knows of; 0 if it does not ask there. */
   firstRevision: bigint;
@@ -666,6 +669,8 @@ export interface StandbyState {
   isProvisional: boolean;
   /** Other clusters that share a timeline: standbys that this one has had, and those that it has followed. Each with all its URLs. */
   relatives: FollowedCluster[];
+  /** Sites that `standby forget` has named. Release 0.2 ignores this field. */
+  forgotten: FollowedCluster[];
 }
 
 function createBaseKeyListRequest(): KeyListRequest {
@@ -5733,6 +5738,7 @@ function createBaseStandbyState(): StandbyState {
     handOverId: "",
     isProvisional: false,
     relatives: [],
+    forgotten: [],
   };
 }
 
@@ -5800,6 +5806,9 @@ export const StandbyState: MessageFns<StandbyState> = {
     }
     for (const v of message.relatives) {
       FollowedCluster.encode(v!, writer.uint32(122).fork()).join();
+    }
+    for (const v of message.forgotten) {
+      FollowedCluster.encode(v!, writer.uint32(138).fork()).join();
     }
     return writer;
   },
@@ -5943,6 +5952,14 @@ export const StandbyState: MessageFns<StandbyState> = {
             }
 
             message.relatives.push(FollowedCluster.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 17: {
+            if (tag !== 138) {
+              break;
+            }
+
+            message.forgotten.push(FollowedCluster.decode(reader, reader.uint32()));
             continue;
           }
         }

@@ -42,6 +42,11 @@ export function compareTimelines(one: readonly Timeline[], other: readonly Timel
   );
 }
 
+/** True if the history `one` includes the current timeline of `other`. */
+export function descendsFrom(one: readonly Timeline[], other: readonly Timeline[]): boolean {
+  return one.some(({ id }) => id === other.at(-1)?.id);
+}
+
 /** True if `one` has left their common timeline no later than `other`, and has only been repaired since, like a copy for a test. */
 export function isOlderCopy(one: readonly Timeline[], other: readonly Timeline[]): boolean {
   const common = lastCommon(one, other);

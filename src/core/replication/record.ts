@@ -37,6 +37,8 @@ export interface ReplicationRecord {
   readonly divergedWrites: SavedWrites | undefined;
   /** Standbys that this cluster has had, and primaries that it has followed; the newest last. */
   readonly relatedSites: readonly FollowedCluster[];
+  /** Sites that `standby forget` has named; the newest last. A member of 0.2 keeps none, so no log entry may depend on them. */
+  readonly forgottenSites: readonly FollowedCluster[];
 }
 
 /** The record of a store in use. */
@@ -54,8 +56,9 @@ export function decodeReplicationRecord(bytes: Uint8Array | undefined): Replicat
     switchedTo,
     givenUp: divergedWrites,
     relatives: relatedSites,
+    forgotten: forgottenSites,
   } = state;
-  return { role: roleOf(state), timelines, others, switchedTo, divergedWrites, relatedSites };
+  return { role: roleOf(state), timelines, others, switchedTo, divergedWrites, relatedSites, forgottenSites };
 }
 
 function roleOf(state: StandbyState): Role {
@@ -75,6 +78,7 @@ export function encodeReplicationRecord(record: ReplicationRecord): Uint8Array {
     switchedTo: record.switchedTo,
     givenUp: record.divergedWrites,
     relatives: [...record.relatedSites],
+    forgotten: [...record.forgottenSites],
     ...fieldsOf(record.role),
   });
   return StandbyState.encode(state).finish();

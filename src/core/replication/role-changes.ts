@@ -103,7 +103,19 @@ export function withSite(sites: readonly FollowedCluster[], endpoints: readonly 
   return [...others, { endpoints: [...endpoints] }].slice(-relatedSitesMax);
 }
 
-/** Forgets each site that has one of the URLs of `gone`. */
-export function withoutSite(sites: readonly FollowedCluster[], gone: FollowedCluster): FollowedCluster[] {
-  return sites.filter(({ endpoints }) => !endpoints.some((url) => gone.endpoints.includes(url)));
+/** Forgets each site that has one of the URLs of `gone`, by all of its URLs. */
+export function forget(kept: KeptRecord, gone: FollowedCluster): void {
+  const { relatedSites, forgottenSites } = kept.record;
+  const known = relatedSites.filter((site) => hasAnyOf(site, gone.endpoints));
+  kept.update({
+    relatedSites: relatedSites.filter((site) => !known.includes(site)),
+    forgottenSites: (known.length > 0 ? known : [gone]).reduce(
+      (sites, { endpoints }) => withSite(sites, endpoints),
+      forgottenSites,
+    ),
+  });
+}
+
+export function hasAnyOf({ endpoints }: FollowedCluster, urls: readonly string[]): boolean {
+  return endpoints.some((url) => urls.includes(url));
 }

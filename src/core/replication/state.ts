@@ -58,10 +58,11 @@ import {
 import {
   beginToFollow,
   followSwitchover,
+  forget,
+  hasAnyOf,
   promote,
   startTimeline,
   switchOver,
-  withoutSite,
   withSite,
 } from "./role-changes.js";
 import { gapsIn, isNamed, named, type Timeline } from "./timelines.js";
@@ -141,6 +142,12 @@ export class ReplicationState implements Replication, KeptRecord {
 
   get relatedSites(): readonly FollowedCluster[] {
     return this.record.relatedSites;
+  }
+
+  /** True if `standby forget` has named the site that has one of `urls`, and that site has not become known again. */
+  hasForgotten(urls: readonly string[]): boolean {
+    const isIn = (sites: readonly FollowedCluster[]): boolean => sites.some((site) => hasAnyOf(site, urls));
+    return isIn(this.record.forgottenSites) && !isIn(this.relatedSites);
   }
 
   /**
@@ -225,7 +232,7 @@ export class ReplicationState implements Replication, KeptRecord {
         this.welcome(step.value);
         break;
       case "forgotten":
-        this.update({ relatedSites: withoutSite(this.relatedSites, step.value) });
+        forget(this, step.value);
         break;
       case "followBegun":
         beginToFollow(this, step.value, deps);

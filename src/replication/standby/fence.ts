@@ -7,6 +7,7 @@ import { shell } from "../../base/printed-text.js";
 import { ownServer } from "../../core/auth/caller.js";
 import {
   compareTimelines,
+  descendsFrom,
   isOlderCopy,
   lastPromotionMs,
   mayHaveResumed,
@@ -35,7 +36,7 @@ export function replaces(
   // The cluster may have reached itself, at a member that does not know the name of its restored timeline yet.
   const isItself = other.header?.clusterId === own.header?.clusterId && !isNamed(other.histories);
   if (own.role === "standby" || order === 0 || (isItself && !own.yields)) return false;
-  const isSuccessor = other.histories.some(({ id }) => id === own.histories.at(-1)?.id);
+  const isSuccessor = descendsFrom(other.histories, own.histories);
   // A copy is the recovery of this site only if this site was away. Beside one that serves, it is a split brain for an operator.
   const mayBeLost = own.yields || (isAfterOutage === true && isSuccessor);
   if (!mayBeLost && isOlderCopy(other.histories, own.histories)) return false;

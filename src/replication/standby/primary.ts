@@ -2,7 +2,8 @@
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import { writesElsewhere } from "../../core/replication/errors.js";
-import { unpromotedId } from "../../core/replication/precedence.js";
+import { isRepaired, unpromotedId } from "../../core/replication/precedence.js";
+import { hasAnyOf } from "../../core/replication/role-changes.js";
 import { commonPosition } from "../../core/replication/timelines.js";
 import {
   StandbyDefinition,
@@ -199,7 +200,7 @@ export class Primary {
       logged: "refusals",
       limited: false,
       handle: async ({ history, revision, left, standby, divergedRevision }, caller) => {
-        const isUnknown = left.length > 0 && !(await this.forget(left, caller));
+        const isUnknown = left.length > 0 && !(await this.forget(left, { isDrill: history !== "" }, caller));
         if (divergedRevision !== undefined) await continueAbove(this.deps, Number(divergedRevision), caller);
         this.confirmations.confirm(
           { timeline: history, revision: Number(revision) },
@@ -211,15 +212,21 @@ export class Primary {
   }
 
   /** The site at `endpoints` does not come back, and is not missed. Its stream may end after this call. Returns false if there is none. */
-  private async forget(endpoints: string[], caller: Caller): Promise<boolean> {
+  private async forget(
+    endpoints: string[],
+    how: { readonly isDrill: boolean },
+    caller: Caller,
+  ): Promise<boolean> {
     const { member } = this.deps;
-    const isGone = (urls: readonly string[]): boolean => urls.some((url) => endpoints.includes(url));
     this.left.delete(endpoints.join());
     for (const reader of this.readers)
       if (reader.request.endpoints.join() === endpoints.join()) this.readers.delete(reader);
     await member.requests.linearize(caller);
-    const isKnown = member.access.standby.relatedSites.some((site) => isGone(site.endpoints));
-    if (isKnown) await writeSite(member, { $case: "forgotten", value: { endpoints } }, caller);
+    const { relatedSites, timelines } = member.access.standby;
+    const isKnown = relatedSites.some((site) => hasAnyOf(site, endpoints));
+    // After a restore, an unknown site can stop this one too (probe.ts).
+    if (isKnown || (isRepaired(timelines) && !how.isDrill))
+      await writeSite(member, { $case: "forgotten", value: { endpoints } }, caller);
     return isKnown;
   }
 

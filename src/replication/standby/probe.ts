@@ -51,8 +51,9 @@ export class Probe {
       limited: false,
       handle: async ({ status, endpoints: urls, round }) => {
         const known = this.deps.roles.sites.flat().filter((url) => urls.includes(url));
-        // `standby forget` ends the fencing. But a restore forgets the sites too, and nobody has asked for that.
-        const counts = known.length > 0 || isRepaired(this.deps.member.access.standby.timelines);
+        const { standby } = this.deps.member.access;
+        // A restore loses the list of sites. Only `standby forget` ends the fencing.
+        const counts = known.length > 0 || (isRepaired(standby.timelines) && !standby.hasForgotten(urls));
         if (status !== undefined && counts) await this.hear({ status, urls }, known, round);
         return {};
       },
@@ -90,7 +91,7 @@ export class Probe {
   }
 
   /** Resolves when `signal` aborts. */
-  async keepLinks(urls: readonly string[], signal: AbortSignal): Promise<void> {
+  private async keepLinks(urls: readonly string[], signal: AbortSignal): Promise<void> {
     await Promise.all([...new Set(urls)].map((url) => this.keepLink(url, signal)));
   }
 

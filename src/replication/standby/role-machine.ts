@@ -83,7 +83,9 @@ export class RoleMachine {
 
   /** True if this cluster was restored to be a standby of the one that its flag names, for all that it knows. */
   get yields(): boolean {
-    return this.options.flag === "urls" && isFreshlyRepaired(this.deps.member.timelines.history);
+    const { flag, urls } = this.options;
+    const { history } = this.deps.member.timelines;
+    return flag === "urls" && isFreshlyRepaired(history) && !this.standby.hasForgotten(urls);
   }
 
   /** Whom this member asks while it does not know who the primary is; otherwise undefined. */

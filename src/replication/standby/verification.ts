@@ -6,12 +6,12 @@
  */
 import { AssertionError } from "../../base/assert.js";
 import { ownServer } from "../../core/auth/caller.js";
-import { compareTimelines, isRepaired } from "../../core/replication/precedence.js";
+import { descendsFrom } from "../../core/replication/precedence.js";
 import { commonPosition } from "../../core/replication/timelines.js";
 import type { Conditions } from "./conditions.js";
 import type { Fence } from "./fence.js";
 import type { TimelineDeps } from "./new-timeline.js";
-import { siteOf, withRemedy } from "./other-site.js";
+import { type SurveyDeps, siteOf, survey, withRemedy } from "./other-site.js";
 import { nameTimeline } from "./primary.js";
 import type { Probe } from "./probe.js";
 import type { RoleMachine } from "./role-machine.js";
@@ -21,11 +21,11 @@ import { beginToFollow } from "./steps.js";
 const caller = "extras/standby";
 const retryMs = { first: 50, max: 500, flag: 5_000 } as const;
 
-export interface VerificationDeps extends TimelineDeps {
+export interface VerificationDeps extends TimelineDeps, SurveyDeps {
   readonly conditions: Conditions;
   readonly roles: Pick<RoleMachine, "dispatch" | "yields" | "sites">;
   readonly source: Pick<Source, "timelines" | "leave" | "hasUrls">;
-  readonly probe: Pick<Probe, "ask" | "keepLinks">;
+  readonly probe: Pick<Probe, "ask">;
   readonly fence: Pick<Fence, "learn" | "demoteIfReplaced">;
   /** Those of --standby-of. */
   readonly urls: readonly string[];
@@ -49,18 +49,27 @@ export class Verification {
     });
   }
 
-  async findSuccessor(signal: AbortSignal): Promise<void> {
-    const { member, roles, probe, fence, source, urls } = this.deps;
-    // The flag may name a site that has moved, or one that was forgotten. So it is asked, and not waited for.
-    const flagged = source.hasUrls ? urls.filter((url) => !roles.sites.flat().includes(url)) : [];
-    const verified = this.verify(signal, async () => {
-      const answers = (await member.cluster.isSettled()) ? [] : await probe.ask(signal);
-      for (const { url, status } of answers)
-        await fence.learn({ status, urls: siteOf(url, roles.sites), isAfterOutage: true });
+  findSuccessor(signal: AbortSignal): Promise<void> {
+    const { member, roles, probe, fence } = this.deps;
+    return this.verify(signal, async () => {
+      if (!(await member.cluster.isSettled())) {
+        const [answers] = await Promise.all([probe.ask(signal), this.askAtFlag()]);
+        for (const { url, status } of answers)
+          await fence.learn({ status, urls: siteOf(url, roles.sites), isAfterOutage: true });
+      }
       await fence.demoteIfReplaced();
       return member.access.standby.role.kind !== "demoted";
     });
-    await Promise.all([verified, probe.keepLinks(flagged, signal)]);
+  }
+
+  /** The flag may name a successor that has moved. It may also be a leftover, so a site that has not continued this timeline is ignored. */
+  private async askAtFlag(): Promise<void> {
+    const { member, roles, fence, source, urls } = this.deps;
+    if (!source.hasUrls || member.access.standby.hasForgotten(urls)) return;
+    const unknown = urls.filter((url) => !roles.sites.flat().includes(url));
+    for (const { status } of await survey(unknown, this.deps))
+      if (status.role === "active" && descendsFrom(status.histories, member.access.standby.timelines))
+        await fence.learn({ status, urls, isAfterOutage: true });
   }
 
   /** A demoted cluster accepts no writes anyway, so it waits for the cluster of the flag however long that takes. */
@@ -68,7 +77,7 @@ export class Verification {
     const { member, source, urls } = this.deps;
     await this.verify(signal, async () => {
       // The cluster has been running. One member that restarts with a flag changes no role.
-      if (await member.cluster.isSettled()) return true;
+      if (member.access.standby.hasForgotten(urls) || (await member.cluster.isSettled())) return true;
       if (!this.isLeader) return false;
       try {
         const theirs = await source.timelines(signal);
@@ -84,7 +93,7 @@ export class Verification {
 
   /**
    * A flag that was left from an earlier switchover is harmless. One that names an unrelated cluster is a mistake. A restore forgets the
-   * other sites, so the cluster then remembers that of the flag. It also does if that site has replaced it.
+   * other sites, so a cluster that yields remembers that of the flag.
    */
   async checkFlag(signal: AbortSignal): Promise<void> {
     const { member, logger, conditions, roles, urls, source } = this.deps;
@@ -96,9 +105,6 @@ export class Verification {
         const text = `--standby-of ${urls.join(",")} has no effect, because this cluster has data of its own`;
         this.flagProblem = `${text}; a standby begins with empty data directories`;
         logger.warn(caller, this.flagProblem);
-      } else if (theirs !== undefined && source.hasUrls) {
-        if (isRepaired(own.timelines) || compareTimelines(theirs, own.timelines) > 0)
-          await this.rememberFlag();
       }
       if (theirs !== undefined) return roles.dispatch({ type: "flagChecked" });
       await conditions.sleep(retryMs.flag, signal);

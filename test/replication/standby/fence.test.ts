@@ -22,6 +22,17 @@ import {
   typed,
 } from "./sites.js";
 
+/** The flags of `site`, with a new data directory that has a snapshot of `source`. */
+async function restoredFrom(
+  { endpoint }: { readonly endpoint: string },
+  site: ServerFlags,
+): Promise<ServerFlags> {
+  const [file, dataDir] = [join(site.dataDir!, "backup.db"), join(site.dataDir!, "restored")];
+  await run(["snapshot", "save", file, `--endpoints=${endpoint}`]);
+  await run(["snapshot", "restore", file, "--data-dir", dataDir], { program: "etcdutl" });
+  return { ...site, dataDir };
+}
+
 test.for(["a", "b"] as const)("the old primary stops when only the link to site %s returns", async (name) => {
   const sites = await splitBrain();
   const { a, b } = sites;
@@ -82,10 +93,7 @@ test("a backup that is restored at the standby's address stops the primary only 
   await a.local.kv.put("a", "saved");
   await replicated(a.local, b.listenClientUrls);
   await standby.stop();
-  const [file, dataDir] = [join(b.dataDir!, "backup.db"), join(b.dataDir!, "restored")];
-  await run(["snapshot", "save", file, `--endpoints=${a.endpoint}`]);
-  await run(["snapshot", "restore", file, "--data-dir", dataDir], { program: "etcdutl" });
-  await server({ ...b, dataDir });
+  await server(await restoredFrom(a, b));
   await expect.poll(async () => (await a.local.standby.status()).rivals).toEqual([b.listenClientUrls]);
   await a.local.kv.put("a", "served");
 
@@ -108,6 +116,70 @@ test("a site that was forgotten is not missed, although the flag still names it"
   await server(b.flags);
   expect(await outcomeOfPut(b.local)).toBe("accepted");
   expect(await typed(b, "why")).toContain("Nothing is wrong");
+});
+
+test.for(["known", "unknown"])(
+  "a restored primary is not stopped by the %s site that it forgot",
+  async (kind) => {
+    const original = await server();
+    await original.client().kv.put("a", "saved");
+    const flags = await restoredFrom(original, await lastingSite());
+    const a = await server(flags);
+    const b = await server({ standbyOf: [a.endpoint] });
+    await replicated(a.client(), b.endpoint);
+    await b.stop();
+    const { listenClientUrls: nobody } = await lastingSite();
+    const [forgotten, other] = kind === "known" ? [b.endpoint, nobody] : [nobody, b.endpoint];
+    await a.client().standby.forget([forgotten]);
+    await a.stop();
+
+    const client = (await server(flags)).client();
+    const own = await client.standby.status();
+    const histories = branch({ timelines: own.histories, revision: 2 }, newTimeline("next"), 1);
+    const request = { status: { ...own, histories }, round: 0n };
+    await client.standby.fence({ ...request, endpoints: [forgotten] });
+    expect(await roleOf(client)).toBe("active");
+    await client.standby.fence({ ...request, endpoints: [other] });
+    expect(await roleOf(client)).toBe("handed over");
+  },
+);
+
+test("a flag that was left behind does not join two separated sites again", async () => {
+  const { a, b } = await splitBrain();
+  await a.local.standby.forget([b.url]);
+  await b.local.standby.forget([a.url]);
+  // The later promotion would win.
+  await a.local.standby.handOver([(await lastingSite()).listenClientUrls]);
+  await a.local.standby.handOver([], { force: true });
+  const c = await server({ standbyOf: [b.endpoint] });
+  await replicated(b.local, c.endpoint);
+  await c.stop();
+  await b.site.stop();
+  a.link.resume();
+  await server(b.flags);
+  await expect.poll(() => outcomeOfPut(b.local)).toBe("accepted");
+  expect(await typed(b, "why")).not.toContain(a.url);
+});
+
+test.for([
+  ["follows its moved successor", false, "standby"],
+  ["ignores a successor that it forgot", true, "active"],
+] as const)("an old primary with the flag %s", async ([, isForgotten, role]) => {
+  const a = await lastingSite();
+  const old = await server(a);
+  const b = await siteBehindLink({ standbyOf: [old.endpoint] });
+  await replicated(old.client(), b.url);
+  if (isForgotten) {
+    // Only a primary that knows a site asks after its start.
+    await replicated(old.client(), (await server({ standbyOf: [old.endpoint] })).endpoint);
+    await old.client().standby.forget([b.url]);
+  }
+  await old.stop();
+  await b.local.standby.promote();
+  if (!isForgotten) b.link.pause();
+  const client = (await server({ ...a, standbyOf: [isForgotten ? b.url : b.endpoint] })).client();
+  await expect.poll(() => roleOf(client)).toBe(role);
+  expect((await outcomeOfPut(client)) === "accepted").toBe(isForgotten);
 });
 
 test("a primary that was frozen for 2 s holds the first write that it reads, before any timer has run", async () => {
