@@ -38,7 +38,9 @@ export function replaces(
   if (own.role === "standby" || order === 0 || (isItself && !own.yields)) return false;
   const isSuccessor = descendsFrom(other.histories, own.histories);
   // A copy is the recovery of this site only if this site was away. Beside one that serves, it is a split brain for an operator.
-  const mayBeLost = own.yields || (isAfterOutage === true && isSuccessor);
+  // It must also be alive: the standby of this site still has a copy that was restored here and then given up.
+  const isAlive = other.role === "active" || other.firstRevision > 0n;
+  const mayBeLost = own.yields || (isAfterOutage === true && isSuccessor && isAlive);
   if (!mayBeLost && isOlderCopy(other.histories, own.histories)) return false;
   if (!own.yields && mayHaveResumed(own.histories, other.histories)) return false;
   if (other.role === "active") {
@@ -47,8 +49,11 @@ export function replaces(
   }
   // A site that accepts no writes testifies for a third one. What it has of this site before a restore is no evidence.
   if (compareTimelines(claimed(other), own.histories) <= 0) return false;
+  // The list is empty for a caller without a login (status.ts). That of a standby also has the URLs of a flag that was left behind.
+  const third = other.others.filter((url) => !urls.includes(url));
+  if (third.length === 0) return false;
   if (other.role === "standby") return other.timeMs > 0n && (isSuccessor || other.firstRevision > 0n);
-  return (isSuccessor || other.others.length > 0) && !other.others.some((url) => urls.includes(url));
+  return third.length === other.others.length;
 }
 
 function claimed({ histories, yields }: StandbyStatusResponse): readonly Timeline[] {

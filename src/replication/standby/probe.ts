@@ -2,13 +2,13 @@
  * The lasting connections of a member to the other sites, one for each known URL. Over each, it asks for the status there, and sends its
  * own when that site has to stop or waits for an answer. Both sites do so, and either direction is enough for the fence (fence.ts).
  *
- * Asking needs no user, so a wrong password hides no site; the answer counts because this cluster has chosen the URL. Telling needs the
- * role root, like every other way to demote a cluster.
+ * Asking needs no user, so a wrong password hides no primary; the answer counts because this cluster has chosen the URL. Only a user learns
+ * which third site another one names. Telling needs the role root, like every other way to demote a cluster.
  */
 import { StoreError } from "../../base/etcd/errors.js";
 import type { QuorateClient } from "../../client/client.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { isRepaired } from "../../core/replication/precedence.js";
+import { compareTimelines, isRepaired } from "../../core/replication/precedence.js";
 import { StandbyDefinition, type StandbyStatusResponse } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { administration } from "../../net/api/call-row.js";
@@ -107,8 +107,9 @@ export class Probe {
       if (signal.aborted) break;
       risks.note(outcome, timelines);
       if ("status" in outcome) {
-        await this.hear({ status: outcome.status, urls }, [url], round).catch(ignoreRefusal);
-        await this.tell(link, outcome.status);
+        const status = await this.withAddresses(link, outcome);
+        await this.hear({ status, urls }, [url], round).catch(ignoreRefusal);
+        await this.tell(link, outcome);
       } else if (outcome.error.cause !== undefined) {
         // A client pauses longer after each refused connection. One without a cause may still be in a slow handshake, and stays.
         await closeClients(link);
@@ -121,6 +122,18 @@ export class Probe {
       });
     }
     await closeClients(link);
+  }
+
+  /** Asks again with a login if the site may testify for a third one, and has hidden which. Where that fails, the first answer stands. */
+  private async withAddresses(link: Link, answer: Answer): Promise<StandbyStatusResponse> {
+    const { member, risks } = this.deps;
+    const { status } = answer;
+    const { follows, timelines } = member.access.standby;
+    const isHidden = status.role !== "active" && status.others.length === 0;
+    const matters = !follows && compareTimelines(status.histories, timelines) > 0;
+    if (!isHidden || !matters || !risks.mayLogIn(answer)) return status;
+    const client = this.clientOf(link, "replication");
+    return client.standby.status({ signal: link.signal, timeoutMs }).catch(() => status);
   }
 
   private clientOf({ url, clients }: Link, access: Access): QuorateClient {
@@ -137,14 +150,15 @@ export class Probe {
   }
 
   /** A failure needs no report of its own: risks.ts has the login and the split brain. The next status repeats the call. */
-  private async tell(link: Link, theirs: StandbyStatusResponse): Promise<void> {
+  private async tell(link: Link, answer: Answer): Promise<void> {
     const { member, risks } = this.deps;
     const own = this.deps.own();
+    const theirs = answer.status;
     const { round } = theirs;
     // Without a leader, this member may have missed a promotion.
     const isAsked = round !== link.answeredRound && member.cluster.leader !== 0n;
     const mustStop = theirs.role === "active" && replaces(own, { status: theirs, urls: link.urls });
-    if (!(isAsked || mustStop) || !risks.mayLogIn(link.url)) return;
+    if (!(isAsked || mustStop) || !risks.mayLogIn(answer)) return;
     const client = this.clientOf(link, theirs.authRevision === 0n ? "anonymous" : "replication");
     const request = { status: own.status, endpoints: [...own.urls], round: isAsked ? round : 0n };
     await client.standby.fence(request, { signal: link.signal, timeoutMs }).catch(() => {});

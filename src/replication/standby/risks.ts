@@ -75,7 +75,7 @@ export class Risks {
     const { follows, others } = member.access.standby;
     return (follows ? [others] : currentSites(roles.sites)).flatMap((urls) => {
       const related = this.relatedAt(urls);
-      const loginFailed = related.map(({ url }) => url).filter((url) => !this.mayLogIn(url));
+      const loginFailed = related.filter((answer) => !this.mayLogIn(answer)).map(({ url }) => url);
       return [
         ...this.unreachable(urls, related),
         ...loginFailed.slice(0, 1).map((url) => risk("login", loginFailed, this.logins.get(url)!.error)),
@@ -90,8 +90,9 @@ export class Risks {
     return "error" in (this.outcomes.get(url) ?? {});
   }
 
-  mayLogIn(url: string): boolean {
-    return (this.logins.get(url)?.error ?? "") === "";
+  /** False where a login has failed, and for an unrelated cluster, which must not get the password. */
+  mayLogIn(answer: Answer): boolean {
+    return this.isRelated(answer) && (this.logins.get(answer.url)?.error ?? "") === "";
   }
 
   /** `timelines`: of this cluster when it asked. */
@@ -123,7 +124,7 @@ export class Risks {
   private isRelated({ status }: Answer): boolean {
     const own = this.deps.member.timelines.history;
     return (
-      status.role === "standby" ||
+      (status.role === "standby" && status.histories.length === 0) ||
       own.timelines.length === 0 ||
       commonPosition(own, status.histories) !== undefined
     );

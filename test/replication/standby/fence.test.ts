@@ -102,6 +102,87 @@ test("a backup that is restored at the standby's address stops the primary only 
   await expect.poll(() => roleOf(a.local)).toBe("handed over");
 });
 
+test("a primary whose restore is undone keeps its role, and its standby returns to it", async () => {
+  const a = await lastingSite();
+  const original = await server(a);
+  const b = await server({ standbyOf: [original.endpoint] });
+  await replicated(original.client(), b.endpoint);
+  const flags = await restoredFrom(original, a);
+  await original.stop();
+  const restored = await server(flags);
+  await restored.client().kv.put("a", "on the wrong data");
+  await caughtUp(restored.client(), b.client());
+  await restored.stop();
+  const client = (await server(a)).client();
+  await expect.poll(() => outcomeOfPut(client)).toBe("accepted");
+  await caughtUp(client, b.client());
+});
+
+const withPasswords = { bcryptCost: 4, standbyUser: "root:pw" };
+const asRoot = { auth: { user: "root", password: "pw" } };
+
+async function enableAuth({ auth }: QuorateClient): Promise<void> {
+  await auth.userAdd("root", { password: "pw" });
+  await auth.userGrantRole("root", "root");
+  await auth.enable();
+}
+
+test.for(["it", "a third site"])(
+  "with passwords, an old primary meets a site that has handed over to %s",
+  async (to) => {
+    const a = { ...(await lastingSite()), ...withPasswords };
+    const old = await server(a);
+    await enableAuth(old.client());
+    const b = await server({ standbyOf: [old.endpoint], ...withPasswords });
+    await replicated(old.client(asRoot), b.endpoint);
+    await old.stop();
+    const { standby } = b.client(asRoot);
+    await standby.promote();
+    // So it tells nothing, and has to be asked.
+    await standby.forget([old.endpoint]);
+    const successor = to === "it" ? old.endpoint : (await lastingSite()).listenClientUrls;
+    await standby.handOver([successor]);
+    const client = (await server(a)).client(asRoot);
+    await expect
+      .poll(() => outcomeOfPut(client))
+      .toMatch(to === "it" ? /^accepted$/ : new RegExp(`handed over.*${successor}`));
+  },
+);
+
+test.for(["primary", "standby"])("an unrelated %s at a known address gets no password", async (role) => {
+  const [a, b] = [{ ...(await lastingSite()), ...withPasswords }, await lastingSite()];
+  const primary = await server(a);
+  const gone = await server({ ...b, standbyOf: [primary.endpoint] });
+  await replicated(primary.client(), gone.endpoint);
+  await gone.stop();
+  await primary.stop();
+
+  const atAddress = { listenClientUrls: b.listenClientUrls };
+  const first = await server({ ...withPasswords, ...(role === "primary" ? atAddress : {}) });
+  const second = await server({
+    ...withPasswords,
+    standbyOf: [first.endpoint],
+    ...(role === "standby" ? atAddress : {}),
+  });
+  await enableAuth(first.client());
+  await replicated(first.client(asRoot), second.endpoint);
+  if (role === "primary") {
+    // A resume asks the other sites for news, and whoever sees that answers.
+    await first.client(asRoot).standby.handOver([second.endpoint]);
+    await first.client(asRoot).standby.handOver([]);
+  }
+  await (role === "primary" ? second : first).stop();
+  const logins = async (): Promise<string[]> => {
+    const metrics = await (await fetch(`${b.listenClientUrls}/metrics`)).text();
+    return metrics.match(/^grpc_server_started_total.*"Authenticate".*$/gm) ?? [];
+  };
+  const before = await logins();
+  const again = await server(a);
+  await expect.poll(() => typed(again, "why")).toContain("an unrelated cluster answers there");
+  await again.stop();
+  expect(await logins()).toEqual(before);
+});
+
 test("a site that was forgotten cannot stop the primary", async () => {
   const { a, b } = await splitBrain();
   expect(await a.local.standby.forget([b.url])).toBeUndefined();

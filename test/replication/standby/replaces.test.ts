@@ -87,6 +87,10 @@ test("a restored copy stops only the primary that it comes from, and only if tha
   expect(replaces(site(repaired(first, "same backup", 7, 1_000)), here(restored))).toBe(false);
   expect(replaces(afterOutage(site(restored)), here(forced))).toBe(false);
   expect(replaces(afterOutage(site(restored)), here(first))).toBe(true);
+  // "third" may be another name of this site.
+  expect(replaces(afterOutage(site(restored, cutOff)), here(first))).toBe(false);
+  expect(replaces(afterOutage(site(restored, demotedFor("third"))), here(first))).toBe(false);
+  expect(replaces(afterOutage(site(restored, following)), here(first))).toBe(true);
   expect(replaces(site(promoted(restored, 1)), here(first))).toBe(true);
 });
 
@@ -105,7 +109,7 @@ test("a restored site with the flag yields to its primary, but not to one that i
   expect(replaces(site(first), here(repaired(failedOver, "restored"), true))).toBe(false);
 });
 
-const following = { role: "standby", timeMs: 1n, firstRevision: 9n };
+const following = { role: "standby", timeMs: 1n, firstRevision: 9n, others: ["third"] };
 const cutOff = { ...following, firstRevision: 0n };
 const demotedFor = (...others: string[]) => ({ role: "handed over", others });
 
@@ -116,9 +120,28 @@ test.for([
   ["its own standby, after a restore of an older backup", site(failedOver, cutOff), here(restored), false],
   ["a standby that has found a restored copy", site(restored, following), here(first), false],
   ["its own standby, while it yields", site(first, following), here(forced, true), false],
-  ["the loser that begins to follow it", site(failedOver, { role: "standby" }), here(first), false],
+  [
+    "the loser that begins to follow it",
+    site(failedOver, { role: "standby", others: ["third"] }),
+    here(first),
+    false,
+  ],
   ["a site that has handed over to it", site(failedOver, demotedFor("here")), here(first), false],
-  ["a site that has yielded to it", site(restored, { ...demotedFor(), yields: true }), here(first), false],
+  ["a demoted site that hides its successor", site(failedOver, demotedFor()), here(first), false],
+  ["a standby that hides its primary", site(failedOver, { ...following, others: [] }), here(first), false],
+  ["a standby that names only it", site(failedOver, { ...cutOff, others: ["here"] }), here(first), false],
+  [
+    "a third site's standby with an old flag",
+    site(failedOver, { ...cutOff, others: ["here", "third"] }),
+    here(first),
+    true,
+  ],
+  [
+    "a site that has yielded to it",
+    site(restored, { ...demotedFor("third"), yields: true }),
+    here(first),
+    false,
+  ],
 ] as const)("whether a primary is stopped by %s", ([, other, own, stops]) => {
   expect(replaces(other, own)).toBe(stops);
 });
