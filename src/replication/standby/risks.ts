@@ -28,6 +28,8 @@ const loginMsMax = 5_000;
 const clocksDifferMsMax = 1_000;
 /** The share of a quota from which `why` warns about this cluster's own. */
 const fullShare = 0.8;
+const followsDemotedText =
+  "following a demoted site, and gets no writes until 'quorate standby follow' names the new primary";
 
 export interface RisksDeps extends Pick<StandbyPorts, "connect"> {
   readonly member: Member;
@@ -52,6 +54,8 @@ export class Risks {
   private otherPrimaryUrls: readonly string[] = [];
   /** The primary's wall clock minus this member's monotonic one, rounded up. Undefined unless the wall clocks are known to differ. */
   private primaryClockOffsetMs: number | undefined;
+  /** When the writes stopped at the demoted site that this cluster follows, on the clock there. It outlasts that site. */
+  private stoppedMs: EpochMs | undefined;
 
   constructor(private readonly deps: RisksDeps) {}
 
@@ -69,6 +73,11 @@ export class Risks {
     return offsetMs === undefined ? clock.nowMs() : Math.ceil(clock.monotonicMs() + offsetMs);
   }
 
+  /** Set if this standby follows a demoted site, and has heard since when. It lacks all that the successor has written from then on. */
+  get primaryDemotedMs(): EpochMs | undefined {
+    return followsDemoted(this.deps.member) ? this.stoppedMs : undefined;
+  }
+
   /** What would make a failover or a failback fail. A standby depends on its primary alone. */
   list(): readonly TroubleKind[] {
     const { member, roles } = this.deps;
@@ -80,6 +89,7 @@ export class Risks {
         ...this.unreachable(urls, related),
         ...loginFailed.slice(0, 1).map((url) => risk("login", loginFailed, this.logins.get(url)!.error)),
         ...(roles.role.kind === "primary" ? demotedRisk(related, member) : []),
+        ...(followsDemoted(member) ? [risk("standby", clientUrlsOf(member), followsDemotedText)] : []),
         ...clockRisk(related),
         ...quotaRisk(related, member),
       ];
@@ -105,7 +115,10 @@ export class Risks {
     // A site that is silent may still accept writes.
     if ("error" in outcome) return;
     this.otherPrimaryUrls = otherPrimaryAmong(this.relatedAt(roles.sites.flat()), timelines);
-    this.noteClocks(this.relatedAt(member.access.standby.others));
+    const primary = this.relatedAt(member.access.standby.others);
+    this.noteClocks(primary);
+    const demoted = primary.find(({ status }) => status.role === "handed over" && status.timeMs > 0n);
+    if (demoted !== undefined) this.stoppedMs = Number(demoted.status.timeMs);
     if (this.isRelated(outcome)) void this.checkLogin(outcome);
   }
 
@@ -171,6 +184,12 @@ export class Risks {
       else this.logins.delete(url);
     }
   }
+}
+
+/** The log of a demoted site continues, so replication looks sound although no write arrives. */
+function followsDemoted(member: Member): boolean {
+  const { role } = member.access.standby;
+  return role.kind === "standby" && role.primarySwitchover?.isFinal === true;
 }
 
 /** After a switchover or a failback, the former primary replicates nothing until an operator says so. */

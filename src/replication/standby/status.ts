@@ -65,7 +65,7 @@ export class StandbyStatus {
     const { member, clock, roles, replicator, risks } = this.deps;
     const { role, timelines } = member.access.standby;
     if (role.kind !== "standby") return { ageMs: 0, behind: 0 };
-    const { timeMs } = role.logPosition;
+    const timeMs = Math.min(role.logPosition.timeMs, risks.primaryDemotedMs ?? Number.POSITIVE_INFINITY);
     // Without any data, it is as old as the wait for them.
     const byClockMs = timeMs === 0 ? clock.nowMs() - role.begunMs : risks.primaryNowMs - timeMs;
     return {
@@ -114,7 +114,8 @@ export class StandbyStatus {
 
   status(): StandbyStatusResponse {
     const { member, clock, roles, primary, replicator, verification, probe, risks } = this.deps;
-    const { follows, isDemoted, timelines, others, logPosition, divergedWrites } = member.access.standby;
+    const { role, follows, isDemoted, timelines, others, logPosition, divergedWrites } =
+      member.access.standby;
     const isChecked = this.found?.name === divergedWrites?.file;
     const file = isChecked ? this.found?.path : divergedWrites?.file;
     return {
@@ -123,7 +124,7 @@ export class StandbyStatus {
       memberRole: this.deps.roles.role.kind,
       histories: [...timelines],
       others: [...others],
-      timeMs: BigInt(logPosition.timeMs),
+      timeMs: BigInt(role.kind === "demoted" ? role.sinceMs : logPosition.timeMs),
       firstRevision: BigInt(replicator.primaryRevision),
       problem: follows ? replicator.problem : verification.flagProblem,
       readers: primary.standbys(),

@@ -263,6 +263,27 @@ test.for([
   expect((await outcomeOfPut(client)) === "accepted").toBe(isForgotten);
 });
 
+test("a second standby that still follows the demoted site reports that, and ages from the demotion", async () => {
+  const a = await server();
+  const [b, c] = [await server({ standbyOf: [a.endpoint] }), await server({ standbyOf: [a.endpoint] })];
+  for (const standby of [b, c]) await caughtUp(a.client(), standby.client());
+  await b.client().standby.promote({ afterLastWrite: true });
+  const promotedMs = Date.now();
+  const { standby } = c.client();
+  const completeUntilMs = async (): Promise<number> => {
+    const { nowMs, ageMs } = await standby.status();
+    return Number(nowMs - ageMs);
+  };
+  await expect.poll(async () => (await standby.status()).timeMs).toBeGreaterThan(promotedMs + 100);
+  await expect.poll(completeUntilMs).toBeLessThan(promotedMs + 50);
+  expect(await typed(c, "why")).toContain("following a demoted site");
+
+  await standby.begin([b.endpoint]);
+  await a.stop();
+  await expect.poll(completeUntilMs).toBeGreaterThan(promotedMs + 100);
+  expect(await typed(c, "why")).not.toContain("following a demoted site");
+});
+
 test("a primary that was frozen for 2 s holds the first write that it reads, before any timer has run", async () => {
   const { dataDir = "", listenClientUrls: endpoint } = await lastingSite();
   let frozenMs = 0;
