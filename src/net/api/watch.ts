@@ -163,12 +163,10 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     return ++this.handled % limits.watchRequestsPerTurn === 0 ? nextTurn() : undefined;
   }
 
-  /**
-   * A client resumes a watch after its last response, which a compaction may have passed since. Only watches with `progress_notify`
-   * get a progress notification, each with its id: npm's etcd3 throws at one with the watch id -1.
-   */
-  prepareResume(): void {
-    if (this.stream.isCompactedAfter(this.openedRevision)) this.stream.notifyAll();
+  /** A client resumes a watch after its last response, which a compaction may have passed since. */
+  prepareResume(which?: "asked" | "all"): void {
+    if (which !== undefined || this.stream.isCompactedAfter(this.openedRevision))
+      this.stream.notifyNow(which ?? "asked");
   }
 
   events(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): boolean {

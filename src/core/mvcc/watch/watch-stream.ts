@@ -95,11 +95,12 @@ export class WatchStream implements StreamOfWatch {
     }
   }
 
-  /** Sends a progress notification now to each watch that asked for them, as long as the client keeps up. */
-  notifyAll(): void {
+  /** Sends a progress notification now to the watches that asked for them, or to all, as long as the client keeps up. */
+  notifyNow(which: "asked" | "all"): void {
+    if (which === "all" && this.tryProgress()) return;
     for (const watch of this.watches.values()) {
       if (this.behind) return;
-      if (watch.has(WatchOption.ProgressNotify)) this.notify(watch);
+      if (which === "all" || watch.has(WatchOption.ProgressNotify)) this.notify(watch);
     }
   }
 
@@ -142,7 +143,7 @@ export class WatchStream implements StreamOfWatch {
     this.behind = !this.outlet.compacted(watch.id, compactRevision);
   }
 
-  /** For the hub: answers a progress request, unless all watches have ended. Returns false if it is too early. */
+  /** Answers a progress request, unless all watches have ended. Returns false if it is too early. */
   tryProgress(): boolean {
     if (this.behind || this.lagging > 0) return false;
     let running = false;
