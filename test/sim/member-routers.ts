@@ -25,6 +25,7 @@ import { DegradedPolicy } from "../../src/net/api/routing/degraded.js";
 import { ForwardedCall } from "../../src/net/api/routing/forwarded.js";
 import { Forwarder } from "../../src/net/api/routing/forwarder.js";
 import { Router } from "../../src/net/api/routing/router.js";
+import { accepted } from "../../src/net/api/routing/streams.js";
 import type { ServiceMethod } from "../../src/net/api/service.js";
 import { patientCall } from "../support/callers.js";
 import type { Dice } from "./dice.js";
@@ -156,6 +157,9 @@ export class MemberRouters {
         });
         return true;
       };
+      // A stream sends its request once the target has accepted it.
+      if (path.endsWith("/LeaseKeepAlive") && network.reaches(from.machine.id, to.machine.id))
+        scheduler.after(2 * network.conditions.delayUs, from, () => events.onMessage(accepted));
       return { write, end: () => {}, pause: () => {}, resume: () => {}, cancel: () => {} };
     };
     const channel = {

@@ -38,6 +38,9 @@ export interface Handlers<Result> {
   readonly isRepeatable: boolean;
 }
 
+/** Ends a call with this error, in place of a plain `abort`. */
+type End = (error: unknown) => void;
+
 export class CallRouter {
   /** Policies that have chosen to serve the call after all. */
   private passed: readonly RoutingPolicy[] = [];
@@ -90,15 +93,15 @@ export class CallRouter {
     return this.deps.policies.some((policy) => policy.isLateRefusal?.(error) === true);
   }
 
-  /** Begins the call at the target of `plan`. Errors: RefusedStatus. */
-  async open(plan: Plan, sink: ResponseSink<Uint8Array>): Promise<RelayedCall> {
+  /** Begins the call at the target of `plan`. A policy may `end` a long-lived one. Errors: RefusedStatus. */
+  async open(plan: Plan, sink: ResponseSink<Uint8Array>, end?: End): Promise<RelayedCall> {
     const { routed } = this;
     const { relayed, channel } = await plan.policy.forwarder!.open(routed, sink, this.startedMs);
     this.count(plan);
     if (!isLongLived(routed.method)) return relayed;
     const review = (): void => {
       const error = channel.closed ? plan.policy.forwardedInterruption?.(routed) : undefined;
-      if (error !== undefined) routed.call.abort(error);
+      if (error !== undefined) this.interrupt(error, end);
     };
     // The caller awaits the same promise.
     this.reviewing(review, relayed.ended).catch(() => {});
@@ -125,21 +128,21 @@ export class CallRouter {
     }
   }
 
-  /** Returns `work`, the handler of the call at this member. A policy may end a long-lived call meanwhile, after `beforeEnd`. */
-  interruptible<Result>(
-    work: Result | PromiseLike<Result>,
-    beforeEnd?: () => void,
-  ): Result | PromiseLike<Result> {
+  /** Returns `work`, the handler of the call at this member. A policy may `end` a long-lived call meanwhile. */
+  interruptible<Result>(work: Result | PromiseLike<Result>, end?: End): Result | PromiseLike<Result> {
     const { routed, deps } = this;
     if (!isLongLived(routed.method)) return work;
     return this.reviewing(() => {
       for (const policy of deps.policies) {
         const error = policy.isActive ? policy.interruption?.(routed) : undefined;
-        if (error === undefined) continue;
-        beforeEnd?.();
-        return routed.call.abort(error);
+        if (error !== undefined) return this.interrupt(error, end);
       }
     }, work);
+  }
+
+  private interrupt(error: unknown, end: End | undefined): void {
+    if (end === undefined) this.routed.call.abort(error);
+    else end(error);
   }
 
   /** Resolves with a plan to forward once there has been one for `stalledMs`, or with undefined when `wait` has resolved. */

@@ -1,6 +1,14 @@
 /** Which calls may be redirected, and the status that does it. */
 import { StoreError } from "../../../base/etcd/errors.js";
-import { type CallContext, isGoClient, noConnection, RefusedStatus, StatusCode } from "../../../http2/rpc.js";
+import {
+  type CallContext,
+  isGoClient,
+  noConnection,
+  RefusedStatus,
+  RpcStatus,
+  StatusCode,
+} from "../../../http2/rpc.js";
+import { wantsLeader } from "../leader-loss.js";
 import type { ServiceMethod } from "../service.js";
 
 type Sender = Pick<CallContext, "metadata">;
@@ -21,7 +29,14 @@ export function isKeepAlive({ method }: Call): boolean {
   return method.path === "/etcdserverpb.Lease/LeaseKeepAlive";
 }
 
-/** True if the client loses nothing by a redirect of this new call. A reopened watch of clientv3 may miss or repeat events. */
+/** True if the client opens a watch or keep-alive stream again after Unavailable. Python's and npm's clients end their watches for good. */
+export function reopensStreams(call: CallContext): boolean {
+  // Unlike gRPC's libraries, quorate/client sends no user agent.
+  const isOwnClient = call.way === "grpc" && wantsLeader(call) && call.metadata("user-agent") === undefined;
+  return isOwnClient || repeatsUnaryCalls(call);
+}
+
+/** True if the client loses nothing by a redirect of this new call. clientv3 would block in `Watch`, also for events that this member has. */
 export function followsRedirects(routed: Call): boolean {
   const { method, call } = routed;
   return method.kind === "unary" || isKeepAlive(routed) ? repeatsUnaryCalls(call) : wantsRedirects(call);
@@ -31,6 +46,9 @@ export function followsRedirects(routed: Call): boolean {
 export function refused(text: string): RefusedStatus {
   return new RefusedStatus(StatusCode.Unavailable, text);
 }
+
+/** `noConnection` as the end of a watch stream. The member that serves it first tells each watch where to resume (streams.ts). */
+export const resumeWatches = new RpcStatus(noConnection.code, noConnection.message);
 
 /** `noConnection` as the failure of a waiting request that was taken back before it had any effect. */
 export const withdrawn = new StoreError({ code: "Other", status: "Unavailable", text: noConnection.message });

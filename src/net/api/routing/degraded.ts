@@ -1,6 +1,9 @@
 /**
- * The routing policy of a degraded member. While it reaches a healthy member, it forwards calls, but no stream that stays open. While it
- * is cut off, it redirects what a client repeats by itself. Everything else waits, as in etcd.
+ * The routing policy of a degraded member. While it reaches a healthy member, it forwards calls. While it is cut off, it redirects what a
+ * client repeats by itself. Everything else waits, as in etcd.
+ *
+ * No open stream moves. If its client reopens streams, it is ended once the fault has lasted, and the new one is forwarded or goes to
+ * another endpoint. Only such clients have their streams forwarded, because these must end again when this member has recovered.
  *
  * A member that is cut off cannot know whether the others are any better off, or whether a client knows them. So a call that keeps coming
  * back waits here between its attempts, and ends as it would have ended without redirects.
@@ -13,7 +16,9 @@ import {
   followsRedirects,
   isKeepAlive,
   noConnection,
+  reopensStreams,
   repeatsUnaryCalls,
+  resumeWatches,
   wantsRedirects,
   withdrawn,
 } from "./clients.js";
@@ -35,6 +40,9 @@ export class DegradedPolicy implements RoutingPolicy {
   readonly reason = "degraded";
   readonly forwarder: Forwarder;
   isActive = false;
+  /** True if this member has been unable to serve for `stalledMs`. A shorter fault touches no watch. */
+  private isStalled = false;
+  private stopTimer: (() => void) | undefined;
   private readonly retries: Retries;
   private readonly waits: Waits;
   private listener: (() => void) | undefined;
@@ -52,12 +60,11 @@ export class DegradedPolicy implements RoutingPolicy {
   }
 
   routes(routed: RoutedCall): Routes | undefined {
-    const { method, need } = routed;
+    const { need } = routed;
     if (!this.isActive || need === "member" || need === "copy" || this.deps.refusesCalls()) return undefined;
-    const staysOpen = method.kind !== "unary" && isLongLived(method);
     return {
       serve: true,
-      forward: !staysOpen && this.forwarder.isReachable(),
+      forward: this.mayForward(routed) && this.forwarder.isReachable(),
       // A member that only lags still answers, late.
       redirect: this.deps.health.degradation === "cutOff" && followsRedirects(routed),
     };
@@ -70,22 +77,38 @@ export class DegradedPolicy implements RoutingPolicy {
     // It has asked not to wait.
     if (wantsLeader(routed.call)) return "serve";
     const { requestTimeoutMs } = this.options;
-    if (attempts.ageMs >= requestTimeoutMs) {
-      attempts.restart();
-      throw storeError("Timeout");
-    }
-    // The waits grow: a call that was mistaken for a retry loses little, and a retry reaches the timeout within a few dozen attempts.
-    const holdMs = Math.min(attempts.ageMs / 2, requestTimeoutMs / 10);
+    const { ageMs } = attempts;
+    // The waits grow: a call that was mistaken for a retry loses little, and the 100 attempts of clientv3 last for 60 timeouts.
+    const holdMs = Math.min(ageMs / 2, Math.max(ageMs, requestTimeoutMs) / 10, requestTimeoutMs);
     await attempts.hold(this.waits.atMost(holdMs), this.deps.clock);
     const routes = this.routes(routed);
-    if (routes?.redirect === true && !routes.forward) throw noConnection;
-    return "again";
+    if (routes?.redirect !== true || routes.forward) return "again";
+    // clientv3 logs in before it reopens a watch stream, and closes the watches if that times out.
+    const isLogin = routed.method.path === "/etcdserverpb.Auth/Authenticate";
+    throw !isLogin && attempts.timesOut(ageMs + holdMs, requestTimeoutMs)
+      ? storeError("Timeout")
+      : noConnection;
   }
 
-  /** Only keep-alives end: a new stream needs nothing of the old one, and their leases would expire here. */
   interruption(routed: RoutedCall): unknown {
-    const ends = isKeepAlive(routed) && this.routes(routed)?.redirect === true;
-    return ends ? noConnection : undefined;
+    const { method, call, isForwarded } = routed;
+    const routes = method.kind === "bidi" ? this.routes(routed) : undefined;
+    if (routes === undefined) return undefined;
+    // A mere hope of a target is not enough: the login before the new stream would time out here.
+    const hasTarget = this.isStalled && this.forwarder.isConnected && reopensStreams(call);
+    // A member that is cut off renews no lease, so keep-alives leave it at once.
+    if (isKeepAlive(routed)) return routes.redirect || hasTarget ? noConnection : undefined;
+    if (!this.isStalled) return undefined;
+    // The client may know a better member. With "hasleader", a new stream here would fail sooner than this one.
+    const mayFindBetter =
+      this.deps.health.degradation === "cutOff" && reopensStreams(call) && !wantsLeader(call);
+    return isForwarded || hasTarget || mayFindBetter ? resumeWatches : undefined;
+  }
+
+  /** At the target, a stream would depend on two members, and its token would expire while its client uses it here. */
+  forwardedInterruption(routed: RoutedCall): unknown {
+    if (routed.method.kind !== "bidi" || !reopensStreams(routed.call)) return undefined;
+    return isKeepAlive(routed) ? noConnection : resumeWatches;
   }
 
   onChange(listener: () => void): void {
@@ -95,14 +118,37 @@ export class DegradedPolicy implements RoutingPolicy {
   close(): void {
     this.stopListening();
     this.isActive = false;
+    this.stopTimer?.();
     this.forwarder.close();
     this.waits.release();
+  }
+
+  private mayForward(routed: RoutedCall): boolean {
+    const { method, call } = routed;
+    if (method.kind !== "bidi") return method.kind === "unary" || !isLongLived(method);
+    // A keep-alive that waits for its login here would lose its lease.
+    if (isKeepAlive(routed)) return reopensStreams(call) || this.forwarder.lacksLogin(call);
+    return this.isStalled && reopensStreams(call);
+  }
+
+  /** The timer repeats, because a client with several endpoints may have reopened its stream here. */
+  private timeStall(): void {
+    this.isStalled = false;
+    this.stopTimer?.();
+    this.stopTimer = undefined;
+    if (!this.isActive) return;
+    this.stopTimer = this.deps.clock.every(this.forwarder.stalledMs, () => {
+      this.isStalled = true;
+      const review = () => this.listener?.();
+      this.forwarder.connected().then(review, review);
+    });
   }
 
   private update(): void {
     const { health } = this.deps;
     const begins = !health.canServe && !this.isActive;
     this.isActive = !health.canServe;
+    if (begins || !this.isActive) this.timeStall();
     this.forwarder.setEndpoints(this.isActive ? health.healthyPeers.map(String) : []);
     this.listener?.();
     this.waits.release();

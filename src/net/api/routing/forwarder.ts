@@ -4,6 +4,7 @@ import type { CallMetadata, GrpcChannel } from "../../../http2/client.js";
 import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { stretched, type Timers } from "../../../member/settings.js";
+import { tokenOf } from "../auth/identification.js";
 import { refused } from "./clients.js";
 import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
 import { forwardedMetadata, forwardedPath, greetingPath, rejectsToken } from "./forwarded.js";
@@ -53,7 +54,7 @@ export class Forwarder {
     private readonly deps: ForwarderDeps,
   ) {}
 
-  /** A call that already waits here is forwarded only after so long, because it then depends on two members. A short fault is over sooner. */
+  /** A watch, or a call that already waits here, leaves only after so long, because it then depends on two members. A short fault is over sooner. */
   get stalledMs(): number {
     const { heartbeatMs, electionTicks } = this.options.timers;
     return 2 * heartbeatMs * electionTicks;
@@ -74,6 +75,11 @@ export class Forwarder {
   /** False if there is no target, or none took the last connection. Another attempt then begins. */
   isReachable(): boolean {
     return this.link?.mayConnect() ?? false;
+  }
+
+  /** True if a target has taken a connection, and so accepts forwarded calls of this member. */
+  get isConnected(): boolean {
+    return this.link?.channel !== undefined;
   }
 
   /** Rejects with RefusedStatus if no target is reached in time. */
@@ -108,6 +114,11 @@ export class Forwarder {
       },
     );
     return { relayed, channel };
+  }
+
+  /** True if the call has a token that is not valid here. This member may have yet to apply its login. */
+  lacksLogin(call: CallContext): boolean {
+    return tokenOf(call) !== undefined && this.deps.tokens?.use(call) === false;
   }
 
   /**

@@ -52,6 +52,7 @@ export class RelayedCall implements RequestTaker<Uint8Array> {
   readonly ended: Promise<void>;
   private readonly stream: GrpcClientStream;
   private onRoom: (() => void) | undefined;
+  private hasEndedRequests = false;
 
   constructor(channel: GrpcChannel, { path, metadata, call, sink }: Relaying) {
     let settle: (status: RpcStatus) => void;
@@ -96,7 +97,13 @@ export class RelayedCall implements RequestTaker<Uint8Array> {
     });
   }
 
+  /** Sends a small request of this server between those of the client, unless they have ended. */
+  interject(request: Uint8Array): void {
+    if (!this.hasEndedRequests) this.stream.write(request);
+  }
+
   end(): void {
+    this.hasEndedRequests = true;
     this.stream.end();
   }
 

@@ -23,6 +23,8 @@ export class Attempts {
   /** True if the one before the newest was reset, which gRPC repeats once. Whoever resets it sets this. */
   wasReset = false;
   private held = 0;
+  /** The age at which the last one timed out, ms. */
+  private timedOutMs = 0;
   /** True if the last one waited here, and no other came meanwhile. */
   private wasHeldAlone = false;
   private timeoutMsMax = 0;
@@ -61,6 +63,14 @@ export class Attempts {
   restart(): void {
     this.firstMs = this.answeredMs;
     this.ageMs = 0;
+    this.timedOutMs = 0;
+  }
+
+  /** True once in each `timeoutMs` of the age of a call. `ageMs`: that of the attempt which is being answered. */
+  timesOut(ageMs: number, timeoutMs: number): boolean {
+    if (ageMs - this.timedOutMs < timeoutMs) return false;
+    this.timedOutMs = ageMs;
+    return true;
   }
 
   /** Lets an attempt wait here. The pause before the next one counts from the end of the wait. */

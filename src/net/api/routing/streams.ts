@@ -1,16 +1,23 @@
 /** Streams of requests. One is served here or forwarded from its start, and never moves. */
-import { emptyBytes } from "../../../base/bytes.js";
+import { emptyBytes, equalBytes } from "../../../base/bytes.js";
 import type { RequestStream, RequestTaker, ResponseSink } from "../../../http2/rpc.js";
-import type { CallRouter } from "./call-router.js";
+import type { CallRouter, Plan } from "./call-router.js";
+import { isGoClient, resumeWatches } from "./clients.js";
 
 /** The taker that a handler passes to `takeEach`, if its client needs something to resume the stream elsewhere. */
 export interface ResumableTaker<Request> extends RequestTaker<Request> {
-  /** The stream is about to end with an error, after which its client opens it again. */
-  prepareResume?(): void;
+  /**
+   * The stream is about to end with an error, after which its client opens it again. `which` watches get a progress notification: those
+   * that asked for them, or all, which makes npm's etcd3 throw. Default: the former, and only after a compaction.
+   */
+  prepareResume?(which?: "asked" | "all"): void;
 }
 
 /** A member sends this first on a forwarded stream. Until then the other one sends no request, so a refusal loses nothing. */
 export const accepted = emptyBytes;
+
+/** This request asks the target to end a forwarded watch stream, because only it knows the progress. Members of 0.2 ignore it. */
+const endWatches = emptyBytes;
 
 export interface StreamEnds<Request> {
   readonly requests: RequestStream<Request>;
@@ -21,31 +28,58 @@ export interface StreamEnds<Request> {
 }
 
 export function routeStream<Request>(router: CallRouter, ends: StreamEnds<Request>): Promise<void> {
-  const { requests, encodeRequest, sink } = ends;
+  return router.run({
+    serve: () => serve(router, ends),
+    forward: (plan) => forward(router, plan, ends),
+    isRepeatable: false,
+  });
+}
+
+function serve<Request>(router: CallRouter, ends: StreamEnds<Request>): void | PromiseLike<void> {
+  const { requests, encodeRequest } = ends;
+  const { call, need, isForwarded } = router.routed;
   let taker: ResumableTaker<Request> | undefined;
+  const end = (error: unknown): undefined => {
+    // Without progress, clientv3 resumes an idle watch at its start: that may be compacted, or have an event from before the watch.
+    if (error === resumeWatches) taker?.prepareResume?.(isGoClient(call) ? "all" : "asked");
+    else taker?.prepareResume?.();
+    call.abort(error);
+  };
   const observed: RequestStream<Request> = {
     counts: requests.counts,
     takeEach: (local) => {
       taker = local;
-      return requests.takeEach(local);
+      if (!isForwarded || need !== "updates") return requests.takeEach(local);
+      const asksForEnd = (request: Request) => equalBytes(encodeRequest(request), endWatches);
+      return requests.takeEach({
+        take: (request) => (asksForEnd(request) ? end(resumeWatches) : local.take(request)),
+      });
     },
   };
-  return router.run({
-    serve: () => router.interruptible(ends.serve(observed), () => taker?.prepareResume?.()),
-    forward: async (plan) => {
-      let isAccepted = false;
-      const write = (response: Uint8Array): boolean => {
-        if (isAccepted) return sink.write(response);
-        isAccepted = true;
-        requests.takeEach({ take: (request) => relayed.take(encodeRequest(request)) }).then(
-          () => relayed.end(),
-          (error: unknown) => router.routed.call.abort(error),
-        );
-        return true;
-      };
-      const relayed = await router.open(plan, { write, drained: () => sink.drained() });
-      return relayed.ended;
-    },
-    isRepeatable: false,
+  return router.interruptible(ends.serve(observed), end);
+}
+
+async function forward<Request>(router: CallRouter, plan: Plan, ends: StreamEnds<Request>): Promise<void> {
+  const { requests, encodeRequest, sink } = ends;
+  const { call } = router.routed;
+  let isAccepted = false;
+  const write = (response: Uint8Array): boolean => {
+    if (isAccepted) return sink.write(response);
+    isAccepted = true;
+    requests.takeEach({ take: (request) => relayed.take(encodeRequest(request)) }).then(
+      () => relayed.end(),
+      (error: unknown) => call.abort(error),
+    );
+    return true;
+  };
+  const end = (error: unknown): void => {
+    if (error === resumeWatches && isAccepted) relayed.interject(endWatches);
+    else call.abort(error);
+  };
+  const relayed = await router.open(plan, { write, drained: () => sink.drained() }, end);
+  return relayed.ended.catch((error: unknown) => {
+    if (!isAccepted) throw error;
+    // The target has taken requests, so no other route can serve the stream.
+    call.abort(error);
   });
 }

@@ -172,14 +172,14 @@ describe("a member that reaches a healthy one", () => {
     await expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
   });
 
-  test("keeps its watches, old and new", async () => {
+  test("keeps its watches in a short lag, old and new", async () => {
     const { leader, ids, raw, lag, call } = await start();
-    const old = raw.watch();
+    const old = raw.watch(go);
     old.create("k");
     await old.take();
     lag();
     await call(putPath, putOf("a"));
-    const fresh = raw.watch();
+    const fresh = raw.watch(go);
     fresh.create("k");
     await fresh.take();
     await leader.client().kv.put("k", "");
@@ -284,7 +284,7 @@ describe("a member that is cut off", () => {
     expect((await json).status).toBe(200);
   });
 
-  test("keeps the watches of clientv3, and ends its keep-alives with a status", async () => {
+  test("keeps the watches of clientv3 at first, and ends its keep-alives with a status", async () => {
     const { leader, raw, channel, setHealth } = await start();
     const { ID } = await leader.client().leases.grant(60);
     const keepAlive = (metadata: CallMetadata) => {

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { utf8Bytes } from "../../../../src/base/bytes.js";
 import { isStoreError } from "../../../../src/base/etcd/errors.js";
 import type { Clock } from "../../../../src/core/ports/clock.js";
+import type { MethodPath } from "../../../../src/gen/descriptors.js";
 import type { Health } from "../../../../src/member/contract.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import { DegradedPolicy } from "../../../../src/net/api/routing/degraded.js";
@@ -37,10 +38,13 @@ function cutOff() {
     { health, refusesCalls: () => false, clock, forwarder },
   );
   /** One attempt of clientv3. Resolves with its error. */
-  const attempt = (timeoutMs: number | undefined): Promise<unknown> =>
+  const attempt = (
+    timeoutMs: number | undefined,
+    path: MethodPath = "/etcdserverpb.KV/Put",
+  ): Promise<unknown> =>
     policy
       .redirect({
-        method: { kind: "unary", path: "/etcdserverpb.KV/Put" },
+        method: { kind: "unary", path },
         call: {
           ...patientCall,
           timeoutMs,
@@ -68,6 +72,23 @@ test.each([undefined, 60_000])(
     expect(time.nowMs).toBeLessThan(8_000);
   },
 );
+
+test("the 100 attempts of a read last for minutes, although it is repeated after each timeout", async () => {
+  const { time, attempt } = cutOff();
+  for (let attempts = 0; attempts < 100; attempts++) {
+    await attempt(600_000 - time.nowMs, "/etcdserverpb.KV/Range");
+    time.nowMs += 25;
+  }
+  expect(time.nowMs).toBeGreaterThan(60 * 7_000);
+});
+
+test("a login never times out, because that would close the watches which wait for it", async () => {
+  const { time, attempt } = cutOff();
+  for (let attempts = 0; attempts < 100; attempts++) {
+    expect(await attempt(undefined, "/etcdserverpb.Auth/Authenticate")).toBe(noConnection);
+    time.nowMs += 25;
+  }
+});
 
 test.each([1, 25, 100])(
   "equal calls with deadlines of their own, %d ms apart, are all redirected at once",
