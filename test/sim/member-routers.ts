@@ -56,6 +56,8 @@ const breakChance = 0.25;
 const times = new RequestTimes(() => new Histogram([]));
 const ofGo: CallMetadata = { "client-api-version": "3.7" };
 
+const encodeRequest = ({ work }: { readonly work: Work }): Uint8Array => latin1ToBytes(work.text);
+
 interface Front {
   readonly router: Router;
   readonly methods: readonly RpcMethod[];
@@ -94,7 +96,9 @@ export class MemberRouters {
     const rows = [
       ...kvMethods(member, { txnOpsMax: 128 }, { clock, times, rangeTimes: times }),
       ...leaseMethods(member, { ttlSecondsMin: 1 }),
-    ].filter(({ kind }) => kind !== "serverStream");
+    ]
+      .filter(({ kind }) => kind !== "serverStream")
+      .map((row) => (row.kind === "bidi" ? { ...row, encodeRequest } : row));
     this.deps.sabotage.routing({ policy, rows });
     const router = new Router([policy], { clock, registry: new MetricRegistry() });
     const front = {
