@@ -168,7 +168,7 @@ describe("a member that reaches a healthy one", () => {
     const catchUp = vi.spyOn(serverOf(sick).member.requests, "linearize");
     catchUp.mockRejectedValueOnce(new Error("timed out"));
     await expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
-    catchUp.mockImplementationOnce(async () => void use.mockReturnValue(undefined));
+    catchUp.mockImplementationOnce((async () => void use.mockReturnValue(undefined)) as never);
     await expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
   });
 

@@ -10,7 +10,11 @@ function comesBack(opensConnection: boolean): boolean {
   const attempts = Array.from({ length: 10 }, (_, at) => {
     nowMs += 25;
     const call = { peer: `[::1]:${40_000 + at}`, opensConnection, timeoutMs: 5_000 - nowMs };
-    return retries.note({ method: { path: "/put" }, call, request: Uint8Array.of(1) } as RoutedCall);
+    return retries.note({
+      method: { path: "/put" },
+      call,
+      request: Uint8Array.of(1),
+    } as unknown as RoutedCall);
   });
   return attempts.at(-1)!.keepsComingBack;
 }
