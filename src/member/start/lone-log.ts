@@ -8,8 +8,6 @@
 
 import type { Index, MemberId } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
-import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";
-import { anonymous } from "../../core/auth/caller.js";
 import { encodeChangeContext } from "../../core/membership/member-record.js";
 import type { LogAppend } from "../../core/ports/durable-log.js";
 import {
@@ -21,8 +19,8 @@ import {
 import { encodeConfChange, entryConfChange } from "../../core/raft/codec.js";
 import type { MemoryLog } from "../../core/raft/log-store.js";
 import { type ConfState, type Entry, EntryType, type HardState } from "../../core/raft/types.js";
+import { forcedTimelineEntries } from "../../core/replication/forced-timeline.js";
 import { isRoleEntry } from "../../core/replication/store-entries.js";
-import { SiteEntry, StandbyEntry } from "../../gen/quorate.js";
 
 export interface LoneLogOptions {
   readonly memberId: MemberId;
@@ -54,8 +52,7 @@ export function loneLog(
   for (const id of ids) if (id !== memberId) change(ConfChangeType.RemoveNode, id, emptyBytes);
   // Without an id, nobody knows a position on the old timeline.
   if (timeline.hasId || hasRoleEntry(log, applied))
-    for (const data of [...pauseEnd(timeline.nextId), timelineStart(timeline.nextId)])
-      add(EntryType.Normal, data);
+    for (const data of forcedTimelineEntries(timeline.nextId)) add(EntryType.Normal, data);
   return { entries, hardState: { ...hardState, commit: last + entries.length } };
 }
 
@@ -63,26 +60,6 @@ function hasRoleEntry(log: MemoryLog, after: Index): boolean {
   for (let index = after + 1; index <= log.lastIndex(); index++)
     if (isRoleEntry(log.entry(index))) return true;
   return false;
-}
-
-/**
- * Ends the pause of a switchover, in which no timeline can start: the lost members may have ended it, and accepted writes. Only the id of
- * a pause ends it, so the first entry replaces it with one whose id is known. Both have no effect at a standby or a demoted cluster.
- */
-function pauseEnd(id: string): Uint8Array[] {
-  // A pause needs a successor. This one is no URL, so nobody connects to it.
-  return [["/"], []].map((successors) => {
-    const value = { successors, id, isFinal: false, atMs: 0n, ofHistory: "" };
-    const body = StandbyEntry.encode({ step: { $case: "handOver", value } }).finish();
-    return encodeRaftRequest({ id: 0n, identity: anonymous, field: RequestField.Standby, body });
-  });
-}
-
-/** At any revision, and without a gap, as in etcd. It has no effect in a read-only cluster. */
-function timelineStart(history: string): Uint8Array {
-  const value = { history, firstRevision: 0n, divergedRevision: BigInt(Number.MAX_SAFE_INTEGER) };
-  const body = SiteEntry.encode({ step: { $case: "timelineStarted", value } }).finish();
-  return encodeRaftRequest({ id: 0n, identity: anonymous, field: RequestField.Site, body });
 }
 
 /** All members that the log names. Some may have been removed again: to remove them twice changes nothing. */
