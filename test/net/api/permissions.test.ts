@@ -275,13 +275,12 @@ test("a keep-alive stream is checked at each message, as its token is worth then
 
 // Known bug (access): LeaseTimeToLive showed the names of keys (3.5.9).
 test("the keys of a lease are named only to callers who may read them", async () => {
-  const times = { remainingSeconds: 9, grantedSeconds: 60, keys: [key] };
   const member = {
     cluster: { isLearner: false, isWithoutLeader: false },
     access,
     leases: {
-      keyCount: () => times.keys.length,
-      times: async (_id: bigint, { keys }: { keys: boolean }) => (keys ? times : { ...times, keys: [] }),
+      times: async () => ({ remainingSeconds: 9, grantedSeconds: 60 }),
+      keys: async () => [Buffer.from(key).toString("latin1")],
     },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
   } as unknown as Member;
