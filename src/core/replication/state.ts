@@ -16,6 +16,7 @@
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import type { StoreError } from "../../base/etcd/errors.js";
+import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import {
   type FollowedCluster,
@@ -24,6 +25,7 @@ import {
   SiteEntry,
   StandbyEntry,
 } from "../../gen/quorate.js";
+import { decodeLeaseId } from "../apply/lease-requests.js";
 import { decodeRaftRequest, RequestField } from "../apply/raft-request.js";
 import { changesStore } from "../apply/request-table.js";
 import type { ApplyResult } from "../apply/result.js";
@@ -37,6 +39,7 @@ import {
   endResync,
   type ReplicationDeps,
 } from "./incremental-resync.js";
+import { isFreshlyRepaired, isRepaired } from "./precedence.js";
 import {
   decodeReplicationRecord,
   encodeReplicationRecord,
@@ -72,13 +75,10 @@ export class ReplicationState implements Replication, KeptRecord {
   record: ReplicationRecord;
   replacement: Replacement | undefined;
   isSettled = false;
-  /**
-   * Why leases should not expire, as this member sees it (replication/standby/role-machine.ts). "fenced": it holds their keep-alives.
-   * "yields": an expiry would be the first write of a restored store, which would then replace a primary with newer data.
-   */
-  leaseHold: "fenced" | "yields" | undefined;
-  /** A client has asked for a lease or a transaction. It may wait for a lock to expire, and write nothing until then. */
-  private hasClients = false;
+  /** True while this member holds keep-alives (replication/standby/role-machine.ts). */
+  holdsLeases = false;
+  /** Up to this revision, a repaired store has only lost the keys of leases. Not stored: after a start, those count as writes. */
+  private unwrittenRevision: Revision = 0;
   /** Since the start of this member. */
   private readonly arrivals = new Map<string, number>();
 
@@ -100,8 +100,14 @@ export class ReplicationState implements Replication, KeptRecord {
     return !acceptsWrites(this.record.role);
   }
 
-  get holdsLeases(): boolean {
-    return this.leaseHold === "fenced" || (this.leaseHold === "yields" && !this.hasClients);
+  /** True for a repaired store without a write since. The end of a lease is none, because it needs no client. */
+  get isUnwritten(): boolean {
+    const { timelines } = this;
+    const { revision } = this.deps.store;
+    return (
+      isFreshlyRepaired({ timelines, revision }) ||
+      (isRepaired(timelines) && revision <= this.unwrittenRevision)
+    );
   }
 
   /** True while the store is incomplete and cannot be read. */
@@ -154,13 +160,23 @@ export class ReplicationState implements Replication, KeptRecord {
    * `awaited`: the cluster that this one may be about to follow. Errors for a request that would change the store: FailedPrecondition
    * while another cluster is the primary, Unavailable while this one does not know it yet.
    */
-  checkOpen(field: number, body: Uint8Array, awaited?: readonly string[]): void {
-    if ((this.isReadOnly || awaited !== undefined) && changesStore(field, body))
-      throw this.elsewhere(awaited);
-    this.hasClients ||= field === RequestField.Txn || field === RequestField.LeaseGrant;
+  checkWritable(field: number, body: Uint8Array, awaited?: readonly string[]): void {
+    if ((!this.isReadOnly && awaited === undefined) || !changesStore(field, body)) return;
+    throw this.elsewhere(awaited);
   }
 
-  /** The error for a request that another cluster must answer, or may have to: `awaited`, as of `checkOpen`. */
+  checkOpen(field: number, body: Uint8Array): void {
+    this.checkWritable(field, body);
+    const { store, leases } = this.deps;
+    // The last revocation may have been refused.
+    if (this.unwrittenRevision > store.revision) this.unwrittenRevision = store.revision;
+    if (field !== RequestField.LeaseRevoke || !this.isUnwritten) return;
+    const keys = leases.find(decodeLeaseId(body))?.keyCount ?? 0;
+    // Not all members call this for a longer entry (`Applier.prepare`), and they should agree.
+    if (keys > 0 && keys <= limits.applyStepKeys) this.unwrittenRevision = store.revision + 1;
+  }
+
+  /** The error for a request that another cluster must answer, or may have to: `awaited`, as of `checkWritable`. */
   elsewhere(awaited?: readonly string[]): StoreError {
     return awaited === undefined || this.isReadOnly ? writesElsewhere(this) : notDecided(awaited);
   }
@@ -247,8 +263,6 @@ export class ReplicationState implements Replication, KeptRecord {
         switchOver(this, step.value);
         break;
       case "timelineStarted":
-        // The requests before it were those of the timeline that ends.
-        this.hasClients = false;
         if (!this.isReadOnly && deps.store.revision <= step.value.divergedRevision)
           startTimeline(this, { ...step.value, isPractice: false }, 0, deps);
         break;

@@ -65,7 +65,7 @@ export function standbyInstance(
     },
     wrapRequests: (requests) => ({
       propose: (field, body, caller) => {
-        parts?.member.access.standby.checkOpen(field, body, parts.roles.awaited);
+        parts?.member.access.standby.checkWritable(field, body, parts.roles.awaited);
         return requests.propose(field, body, caller);
       },
       linearize: (caller) => requests.linearize(caller),

@@ -2,7 +2,6 @@
 import { assert } from "../../base/assert.js";
 import type { EpochMs } from "../../base/brand.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { isFreshlyRepaired } from "../../core/replication/precedence.js";
 import type { ReplicationRecord } from "../../core/replication/record.js";
 import { acceptsWrites, type Role } from "../../core/replication/role.js";
 import type { ReplicationState } from "../../core/replication/state.js";
@@ -84,8 +83,7 @@ export class RoleMachine {
   /** True if this cluster was restored to be a standby of the one that its flag names, for all that it knows. */
   get yields(): boolean {
     const { flag, urls } = this.options;
-    const { history } = this.deps.member.timelines;
-    return flag === "urls" && isFreshlyRepaired(history) && !this.standby.hasForgotten(urls);
+    return flag === "urls" && this.standby.isUnwritten && !this.standby.hasForgotten(urls);
   }
 
   /** Whom this member asks while it does not know who the primary is; otherwise undefined. */
@@ -188,7 +186,7 @@ export class RoleMachine {
       this.heard = { timeMs: this.standby.logPosition.timeMs, atMs: this.deps.clock.monotonicMs() };
     this.current = state;
     this.standby.isSettled = state.isVerified;
-    this.standby.leaseHold = state.role.kind === "fenced" ? "fenced" : this.yields ? "yields" : undefined;
+    this.standby.holdsLeases = state.role.kind === "fenced";
     for (const effect of effects) this.carryOut(effect);
     for (const listener of this.listeners) listener();
     this.deps.conditions.check();

@@ -13,9 +13,9 @@ function clusterWithLease(): CoreCluster {
 test("a lease gets its full time after a hold", () => {
   const cluster = clusterWithLease();
   const { leases, core } = cluster.leader;
-  core.state.standby.leaseHold = "fenced";
+  core.state.standby.holdsLeases = true;
   cluster.pass(4_900);
-  core.state.standby.leaseHold = undefined;
+  core.state.standby.holdsLeases = false;
   cluster.pass(5_000 + electionTimeoutMs);
   expect(leases.exists(7n)).toBe(true);
   cluster.pass(5 * tickMs);
@@ -24,7 +24,7 @@ test("a lease gets its full time after a hold", () => {
 
 test("a lease can be renewed during a hold that is longer than its time", () => {
   const cluster = clusterWithLease();
-  cluster.leader.core.state.standby.leaseHold = "fenced";
+  cluster.leader.core.state.standby.holdsLeases = true;
   cluster.pass(20_000);
   expect(cluster.renew(7n)).toBe(5);
 });
@@ -35,8 +35,8 @@ test("a hold does not revive a lease whose end is in the log", () => {
   cluster.pass(4_900);
   leader.carriesEntries = false;
   cluster.pass(4 * tickMs);
-  for (const hold of ["fenced", undefined] as const) {
-    leader.core.state.standby.leaseHold = hold;
+  for (const hold of [true, false]) {
+    leader.core.state.standby.holdsLeases = hold;
     cluster.pass(tickMs);
   }
   const outcome = cluster.startRenewal(leader, 7n);

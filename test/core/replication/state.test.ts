@@ -104,7 +104,7 @@ test("a member that was promoted and has just started asks for patience, until i
   const state = freshStandby();
   const refusal = (): unknown => {
     try {
-      state.standby.checkOpen(RequestField.Put, emptyBytes, ["http://old"]);
+      state.standby.checkWritable(RequestField.Put, emptyBytes, ["http://old"]);
     } catch (error) {
       return (error as StoreError).shown[0];
     }

@@ -29,12 +29,11 @@ test("a lease outlasts a fence that is longer than its TTL, and expires afterwar
   expect(performance.now() - startMs).toBeGreaterThan(standbyLimits.fenceMsMax + 2_000);
 });
 
-test("a repaired site with the flag yields although a lease has run out, until a client asks for one", async () => {
+test("a repaired site with the flag expires a lease without any request, and yields until a client writes", async () => {
   const { client } = await restartedWithLease(true);
-  // No event shows that a lease does not expire. The fence has restarted its time.
-  const untilMs = performance.now() + 2_600;
-  await expect.poll(() => performance.now() > untilMs).toBe(true);
-  expect(await client.standby.status()).toMatchObject({ yields: true });
-  await client.leases.grant(60);
   await expect.poll(() => locks(client)).toBe(0n);
+  await client.leases.revoke((await client.leases.grant(60)).ID);
+  expect(await client.standby.status()).toMatchObject({ yields: true });
+  await client.kv.put("written", "");
+  expect(await client.standby.status()).toMatchObject({ yields: false });
 });
