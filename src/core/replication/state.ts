@@ -79,6 +79,8 @@ export class ReplicationState implements Replication, KeptRecord {
   holdsLeases = false;
   /** Up to this revision, a repaired store has only lost the keys of leases. Not stored: after a start, those count as writes. */
   private unwrittenRevision: Revision = 0;
+  /** The URLs that the last entry of `standby follow` has named, until the role machine takes them. */
+  namedPrimary: readonly string[] | undefined;
   /** Since the start of this member. */
   private readonly arrivals = new Map<string, number>();
 
@@ -251,6 +253,7 @@ export class ReplicationState implements Replication, KeptRecord {
         forget(this, step.value);
         break;
       case "followBegun":
+        this.namedPrimary = step.value.endpoints;
         beginToFollow(this, step.value, deps);
         break;
       case "followedCluster":

@@ -130,8 +130,8 @@ type Parts = ReturnType<typeof partsOf>;
 function partsOf(settings: SourceSettings, context: MemberExtensionContext, ports: StandbyPorts) {
   const { urls } = settings;
   const conditions = new Conditions(context.clock);
-  const source = sourceOf(settings, context, ports);
   const roles = new RoleMachine({ flag: flagOf(settings), urls }, { ...context, conditions });
+  const source = sourceOf(settings, context, ports, roles);
   const common = { ...context, ...ports, conditions, source, roles };
   const primary = new Primary(common);
   const replicator = new Replicator(common);
@@ -179,11 +179,14 @@ function sourceOf(
   settings: SourceSettings,
   { clock, member }: MemberExtensionContext,
   { connect }: StandbyPorts,
+  roles: RoleMachine,
 ): Source {
   if (flagOf(settings) === "directory") return new DirectorySource(settings.urls[0]!, clock);
   const remembered = (): Remembered => {
     const { follows, others, timelines } = member.access.standby;
-    return follows ? { urls: others, timelines } : { urls: [], timelines: [] };
+    return follows
+      ? { urls: others, timelines, isFlagOutdated: roles.isFlagOutdated }
+      : { urls: [], timelines: [] };
   };
   return new ClusterSource(settings, { remembered, connect, clock });
 }

@@ -43,6 +43,10 @@ const timerMs: Readonly<Record<Timer, number>> = {
 export class RoleMachine {
   /** The client URLs of each other site, the newest last. Replaced when it changes. */
   sites: readonly (readonly string[])[] = [];
+  /** True if `standby follow` has named none of the flag's URLs, after this member's start. The operator's latest choice counts. */
+  isFlagOutdated = false;
+  /** False while the member may apply entries from before its start. */
+  private hasCaughtUp = false;
   /** When the timer "pulse" last started, on the monotonic clock. */
   private pulseMs = 0;
   /** Undefined before `start` and after `stop`. */
@@ -109,6 +113,7 @@ export class RoleMachine {
   start(tasks: Tasks): void {
     this.tasks = tasks;
     this.record = this.standby.record;
+    this.noteNamedPrimary();
     this.enter(initial(this.stored(), this.options.flag));
     this.turned();
   }
@@ -125,6 +130,7 @@ export class RoleMachine {
     const { record } = this.standby;
     if (record !== this.record || this.role.kind === "joining") {
       this.record = record;
+      this.noteNamedPrimary();
       this.dispatch({ type: "stored", stored: this.stored() });
       this.noteNews();
     }
@@ -173,6 +179,13 @@ export class RoleMachine {
     return { role, hasOtherSite: sites.length > 0, isEmpty };
   }
 
+  private noteNamedPrimary(): void {
+    const { namedPrimary } = this.standby;
+    this.standby.namedPrimary = undefined;
+    if (namedPrimary !== undefined && this.hasCaughtUp)
+      this.isFlagOutdated = !namedPrimary.some((url) => this.options.urls.includes(url));
+  }
+
   private noteNews(): void {
     const { timeMs } = this.standby.logPosition;
     // 0 means that the standby has lost its position, which is no news.
@@ -185,6 +198,7 @@ export class RoleMachine {
     if (state.role.kind === "standby" && this.current?.role.kind !== "standby")
       this.heard = { timeMs: this.standby.logPosition.timeMs, atMs: this.deps.clock.monotonicMs() };
     this.current = state;
+    this.hasCaughtUp ||= state.isVerified;
     this.standby.isSettled = state.isVerified;
     this.standby.holdsLeases = state.role.kind === "fenced";
     for (const effect of effects) this.carryOut(effect);

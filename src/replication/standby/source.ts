@@ -33,6 +33,8 @@ export interface Remembered {
   readonly urls: readonly string[];
   /** Of its data; empty if this cluster has none of them. */
   readonly timelines: readonly StoreHistory[];
+  /** True if `standby follow` has replaced the URLs of --standby-of since this member started. */
+  readonly isFlagOutdated?: boolean;
 }
 
 export interface Source {
@@ -83,8 +85,8 @@ const lookMsMax = 1_000;
  * The members of the primary, as a client reaches them: at the URLs of --standby-of, and at those that the members have named
  * since. Another cluster may have got one of these addresses meanwhile. So whoever is found there must have the same timeline.
  *
- * After `standby follow`, the flag may name a former primary, whose timelines are related too. A resync from it would discard the data
- * of the present one, so `timelines` refuses it.
+ * `standby follow` replaces the flag until the next start. From then on, the flag may name a primary that has moved, or a former one,
+ * whose timelines are related too. A resync from that one would discard the data of the present one, so `timelines` refuses it.
  */
 export class ClusterSource implements Source {
   readonly hasUrls = true;
@@ -109,24 +111,29 @@ export class ClusterSource implements Source {
    */
   get names(): readonly string[] {
     const { urls, timelines } = this.deps.remembered();
-    if (timelines.length === 0) return this.isConfigured ? this.settings.urls : urls;
+    const { flagged } = this;
+    if (timelines.length === 0) return flagged.length > 0 ? flagged : urls;
     const learned = this.named ?? urls;
     const usable = learned.filter((url) => this.allowsPlain || !url.startsWith("http:"));
-    const flagged = this.settings.urls;
     const isOfPrimary = usable.length === 0 || flagged.some((url) => usable.includes(url));
     return isOfPrimary ? [...new Set([...flagged, ...usable])] : usable;
   }
 
-  /** The flag is always tried, because the primary may have moved there. */
+  private get flagged(): readonly string[] {
+    return this.deps.remembered().isFlagOutdated === true ? [] : this.settings.urls;
+  }
+
+  /** The flag comes first, because the primary may have moved there. */
   private get candidates(): readonly string[] {
-    return [...new Set([...this.settings.urls, ...this.names])];
+    return [...new Set([...this.flagged, ...this.names])];
   }
 
   /** Passwords and data that go out with TLS never go to a member that names a URL without it. */
   private get allowsPlain(): boolean {
-    const { urls, connect: options } = this.settings;
+    const { flagged } = this;
+    const { connect: options } = this.settings;
     // Without the flag, the store has the URLs that an operator has typed.
-    const chosen = urls.length > 0 ? urls : this.deps.remembered().urls;
+    const chosen = flagged.length > 0 ? flagged : this.deps.remembered().urls;
     return chosen.some(
       (url) => url.startsWith("http:") || (!url.includes("://") && options.tls === undefined),
     );
