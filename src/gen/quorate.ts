@@ -609,9 +609,14 @@ export interface PlaceEntry {
 
 /** Like PlaceEntry, for steps of feature version 4. */
 export interface SiteEntry {
-  step: { $case: "timelineStarted"; value: TimelineStarted } | //
-  /** The cluster forgets each other site that has one of these client URLs. */
-  { $case: "forgotten"; value: FollowedCluster } | undefined;
+  step: { $case: "timelineStarted"; value: TimelineStarted } | { $case: "forgotten"; value: ForgottenSite } | undefined;
+}
+
+/** The cluster forgets each other site that has one of these client URLs. */
+export interface ForgottenSite {
+  endpoints: string[];
+  /** True: it also lists the site in StandbyState.forgotten. Set only if no member runs release 0.2, which ignores this field. */
+  isListed: boolean;
 }
 
 /** A primary continues above the diverged writes of the other side of a split brain. */
@@ -5470,7 +5475,7 @@ export const SiteEntry: MessageFns<SiteEntry> = {
         TimelineStarted.encode(message.step.value, writer.uint32(10).fork()).join();
         break;
       case "forgotten":
-        FollowedCluster.encode(message.step.value, writer.uint32(18).fork()).join();
+        ForgottenSite.encode(message.step.value, writer.uint32(18).fork()).join();
         break;
     }
     return writer;
@@ -5502,7 +5507,64 @@ export const SiteEntry: MessageFns<SiteEntry> = {
               break;
             }
 
-            message.step = { $case: "forgotten", value: FollowedCluster.decode(reader, reader.uint32()) };
+            message.step = { $case: "forgotten", value: ForgottenSite.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseForgottenSite(): ForgottenSite {
+  return { endpoints: [], isListed: false };
+}
+
+export const ForgottenSite: MessageFns<ForgottenSite> = {
+  encode(message: ForgottenSite, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.endpoints) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.isListed !== false) {
+      writer.uint32(16).bool(message.isListed);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForgottenSite {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForgottenSite();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.endpoints.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isListed = reader.bool();
             continue;
           }
         }

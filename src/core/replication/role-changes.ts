@@ -1,6 +1,6 @@
 /** What the log entries of a failover, a switchover and a failback do to the stored record. */
 import type { EpochMs } from "../../base/brand.js";
-import type { FollowBegun, FollowedCluster, HandOver, Promotion } from "../../gen/quorate.js";
+import type { FollowBegun, FollowedCluster, ForgottenSite, HandOver, Promotion } from "../../gen/quorate.js";
 import { otherSwitchover, writesElsewhere } from "./errors.js";
 import type { ReplicationDeps } from "./incremental-resync.js";
 import type { KeptRecord } from "./record.js";
@@ -104,12 +104,13 @@ export function withSite(sites: readonly FollowedCluster[], endpoints: readonly 
 }
 
 /** Forgets each site that has one of the URLs of `gone`, by all of its URLs. */
-export function forget(kept: KeptRecord, gone: FollowedCluster): void {
+export function forget(kept: KeptRecord, gone: ForgottenSite): void {
   const { relatedSites, forgottenSites } = kept.record;
   const known = relatedSites.filter((site) => hasAnyOf(site, gone.endpoints));
+  const listed = known.length > 0 ? known : [gone];
   kept.update({
     relatedSites: relatedSites.filter((site) => !known.includes(site)),
-    forgottenSites: (known.length > 0 ? known : [gone]).reduce(
+    forgottenSites: (gone.isListed ? listed : []).reduce(
       (sites, { endpoints }) => withSite(sites, endpoints),
       forgottenSites,
     ),

@@ -7,6 +7,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { compareTimelines } from "../../core/replication/precedence.js";
 import type { Timeline } from "../../core/replication/timelines.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
+import type { Member } from "../../member/contract.js";
 import type { StandbyPorts } from "./ports.js";
 
 /** A command waits this long for a member that is down. */
@@ -43,6 +44,16 @@ export async function survey(urls: readonly string[], deps: SurveyDeps): Promise
     return outcome;
   });
   return (await Promise.all(outcomes)).filter((one) => "status" in one);
+}
+
+/** The same for the other members of the own cluster. Another cluster may answer at one of their URLs. */
+export async function surveyMembers(member: Member, deps: SurveyDeps): Promise<readonly Answer[]> {
+  const others = member.cluster.members().filter(({ id }) => id !== member.memberId);
+  const answers = await survey(
+    others.flatMap(({ clientUrls }) => clientUrls.slice(0, 1)),
+    deps,
+  );
+  return answers.filter(({ status }) => status.header?.clusterId === member.clusterId);
 }
 
 /** `open` throws for a malformed URL, which is a failure like any other. */

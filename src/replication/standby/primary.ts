@@ -1,8 +1,10 @@
 /** The calls by which standbys replicate this cluster. The primary never waits for a standby; only a client that asks for it does. */
 import type { EpochMs, Revision } from "../../base/brand.js";
+import { RequestField } from "../../core/apply/raft-request.js";
+import { requestTable } from "../../core/apply/request-table.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import { writesElsewhere } from "../../core/replication/errors.js";
-import { isRepaired, unpromotedId } from "../../core/replication/precedence.js";
+import { unpromotedId } from "../../core/replication/precedence.js";
 import { hasAnyOf } from "../../core/replication/role-changes.js";
 import { commonPosition } from "../../core/replication/timelines.js";
 import {
@@ -21,7 +23,7 @@ import type { Conditions } from "./conditions.js";
 import { Confirmations } from "./confirmations.js";
 import { encodeEntries, LogReader, type SentEntries } from "./log-reader.js";
 import { continueAbove, type TimelineDeps } from "./new-timeline.js";
-import { survey } from "./other-site.js";
+import { survey, surveyMembers } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import { writeSite, writeStep } from "./steps.js";
 import { lackingIn } from "./store-sender.js";
@@ -40,6 +42,7 @@ interface Taker {
   readonly wholeBytes: number;
 }
 
+const siteFeatureVersion = requestTable[RequestField.Site].featureVersion;
 /** A standby that has only lost its connection comes back sooner. */
 const awayMsMin = 3_000;
 /** Entries that a standby replicates in a few seconds. */
@@ -222,12 +225,38 @@ export class Primary {
     for (const reader of this.readers)
       if (reader.request.endpoints.join() === endpoints.join()) this.readers.delete(reader);
     await member.requests.linearize(caller);
-    const { relatedSites, timelines } = member.access.standby;
-    const isKnown = relatedSites.some((site) => hasAnyOf(site, endpoints));
-    // After a restore, an unknown site can stop this one too (probe.ts).
-    if (isKnown || (isRepaired(timelines) && !how.isDrill))
-      await writeSite(member, { $case: "forgotten", value: { endpoints } }, caller);
+    const isKnown = member.access.standby.relatedSites.some((site) => hasAnyOf(site, endpoints));
+    // An unknown site can stop this one too: after a restore (probe.ts), and at the URLs of the flag (verification.ts).
+    const isListed = !how.isDrill && (await this.canListForgotten());
+    if (isKnown || isListed)
+      await writeSite(member, { $case: "forgotten", value: { endpoints, isListed } }, caller);
     return isKnown;
+  }
+
+  /**
+   * A member of 0.2 keeps no list of forgotten sites, so its store would differ. It has the feature version of this release, and a higher
+   * one in the log would prevent a rollback. Its status tells it apart. A member that is down may be one, too.
+   */
+  private async canListForgotten(): Promise<boolean> {
+    const { member, logger } = this.deps;
+    const answers = await surveyMembers(member, this.deps);
+    const unable = member.cluster
+      .members()
+      .filter(
+        ({ id }) =>
+          (member.cluster.about(id).featureVersion ?? 0) < siteFeatureVersion ||
+          answers.some(({ status }) => status.header?.memberId === id && status.memberRole === ""),
+      );
+    if (unable.length === 0) return true;
+    logger.warn(
+      "extras/standby",
+      "cannot record a forgotten site while members are down or run an earlier release",
+      {
+        members: unable.map(({ name }) => name),
+        advice: "repeat 'quorate standby forget' when all members run this release",
+      },
+    );
+    return false;
   }
 
   private wait(): ServiceMethod {

@@ -16,7 +16,7 @@ import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
 import type { Conditions } from "./conditions.js";
 import { standbyLimits } from "./limits.js";
-import { survey, withRemedy } from "./other-site.js";
+import { surveyMembers, withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
@@ -110,15 +110,10 @@ export class Switchover {
   private async checkSpace(): Promise<void> {
     const { member } = this.deps;
     const { storeBytesInUse } = member.upkeep.status();
-    const others = member.cluster.members().filter(({ id }) => id !== member.memberId);
-    const urls = others.flatMap(({ clientUrls }) => clientUrls.slice(0, 1));
-    const answers = await survey(urls, this.deps);
+    const answers = await surveyMembers(member, this.deps);
     const isAboveQuota =
       member.keys.spaceLeftBytes <= 0 ||
-      answers.some(
-        ({ status: { header, quotaBytes } }) =>
-          header?.clusterId === member.clusterId && quotaBytes > 0n && storeBytesInUse >= quotaBytes,
-      );
+      answers.some(({ status: { quotaBytes } }) => quotaBytes > 0n && storeBytesInUse >= quotaBytes);
     const reason = isAboveQuota
       ? `its store of ${storeBytesInUse} bytes is above its quota; raise --quota-backend-bytes`
       : member.upkeep.shortage(0);

@@ -9,9 +9,10 @@ import { anonymous } from "../../../src/core/auth/caller.js";
 import { encodeLease, Lease } from "../../../src/core/lease/lease.js";
 import { leaseRecordKey } from "../../../src/core/lease/lease-table.js";
 import { encodeKeyValue, encodeTombstone } from "../../../src/core/mvcc/key-value.js";
+import { decodeReplicationRecord, replicationKey } from "../../../src/core/replication/record.js";
 import { newTimeline } from "../../../src/core/replication/timelines.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
-import { FollowedEntry, StandbyEntry, StandbyTakeHead } from "../../../src/gen/quorate.js";
+import { FollowedEntry, SiteEntry, StandbyEntry, StandbyTakeHead } from "../../../src/gen/quorate.js";
 import { State } from "../apply/state.js";
 
 type Step = NonNullable<StandbyEntry["step"]>;
@@ -215,3 +216,18 @@ test("a cluster that was promoted again does not give way to the one that it has
   apply(state, { $case: "handOver", value: { ...value, ofHistory: "own" } });
   expect(state.standby.isReadOnly).toBe(true);
 });
+
+test.for([false, true])(
+  "a forgotten site is listed only if the entry says so, which one of 0.2 does not: %s",
+  (isListed) => {
+    const state = new State();
+    const endpoints = ["http://10.0.0.1:2379"];
+    apply(state, { $case: "came", value: { history: "a", endpoints } });
+    const step = { $case: "forgotten", value: { endpoints, isListed } } as const;
+    state.apply(RequestField.Site, SiteEntry.encode({ step }).finish());
+    expect(decodeReplicationRecord(state.records.getState(replicationKey))).toMatchObject({
+      relatedSites: [],
+      forgottenSites: isListed ? [{ endpoints }] : [],
+    });
+  },
+);

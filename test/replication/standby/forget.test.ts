@@ -1,0 +1,42 @@
+/** What `standby forget` records. If this fails, a forgotten site replaces a primary's store, or the stores of its members differ. */
+import { expect, onTestFinished, test } from "vitest";
+import { startCluster } from "../../../src/embedded/testing.js";
+import { lastingSite, outcomeOfPut, replicated, roleOf, server } from "./sites.js";
+
+test("a site that is forgotten by a URL which only the flag names does not stop the primary", async () => {
+  const flags = await lastingSite();
+  const primary = await server(flags);
+  const own = await lastingSite();
+  const { listenClientUrls: advertiseClientUrls } = await lastingSite();
+  const successor = await server({ ...own, advertiseClientUrls, standbyOf: [primary.endpoint] });
+  await replicated(primary.client(), advertiseClientUrls);
+  await primary.client().standby.forget([successor.endpoint]);
+  await primary.stop();
+  await successor.client().standby.promote();
+  await successor.client().standby.forget([primary.endpoint]);
+
+  const client = (await server({ ...flags, standbyOf: [successor.endpoint] })).client();
+  await expect.poll(async () => (await client.standby.status()).memberRole).toBe("primary");
+  expect(await outcomeOfPut(client)).toBe("accepted");
+  expect(await roleOf(client)).toBe("active");
+});
+
+test("a site is recorded only while no member is down, because that one may run an earlier release", async () => {
+  const cluster = await startCluster();
+  onTestFinished(() => cluster.stop());
+  const leader = cluster.leader!;
+  const follower = cluster.members.find((member) => member !== leader)!;
+  /** True if forgetting a new URL changes the store. */
+  const records = async (): Promise<boolean> => {
+    const hash = async (): Promise<unknown> => {
+      const answer = await fetch(`${leader.endpoint}/v3/maintenance/hash`, { method: "POST", body: "{}" });
+      return ((await answer.json()) as { hash: number }).hash;
+    };
+    const before = await hash();
+    await leader.client().standby.forget([(await lastingSite()).listenClientUrls]);
+    return (await hash()) !== before;
+  };
+  await expect.poll(records).toBe(true);
+  await follower.stop();
+  await expect.poll(records).toBe(false);
+});
