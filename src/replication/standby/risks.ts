@@ -28,8 +28,6 @@ const loginMsMax = 5_000;
 const clocksDifferMsMax = 1_000;
 /** The share of a quota from which `why` warns about this cluster's own. */
 const fullShare = 0.8;
-const followsDemotedText =
-  "following a demoted site, and gets no writes until 'quorate standby follow' names the new primary";
 
 export interface RisksDeps extends Pick<StandbyPorts, "connect"> {
   readonly member: Member;
@@ -89,7 +87,7 @@ export class Risks {
         ...this.unreachable(urls, related),
         ...loginFailed.slice(0, 1).map((url) => risk("login", loginFailed, this.logins.get(url)!.error)),
         ...(roles.role.kind === "primary" ? demotedRisk(related, member) : []),
-        ...(followsDemoted(member) ? [risk("standby", clientUrlsOf(member), followsDemotedText)] : []),
+        ...(followsDemoted(member) ? [followsDemotedRisk(related, member)] : []),
         ...clockRisk(related),
         ...quotaRisk(related, member),
       ];
@@ -187,9 +185,23 @@ export class Risks {
 }
 
 /** The log of a demoted site continues, so replication looks sound although no write arrives. */
-function followsDemoted(member: Member): boolean {
+export function followsDemoted(member: Member): boolean {
   const { role } = member.access.standby;
   return role.kind === "standby" && role.primarySwitchover?.isFinal === true;
+}
+
+/** A site that is down names no successor, nor does one with authentication (status.ts). */
+function followsDemotedRisk(related: readonly Answer[], member: Member): TroubleKind {
+  const own = clientUrlsOf(member);
+  const successors = related.flatMap(({ status }) => (status.role === "handed over" ? status.others : []));
+  const promote = "complete the switchover with 'quorate standby promote'";
+  const follow = "and gets no writes until 'quorate standby follow' names the new primary";
+  const advice = successors.some((url) => own.includes(url))
+    ? `which has handed over to it, so neither site accepts writes; ${promote}`
+    : successors.length > 0
+      ? follow
+      : `${follow}; if no site is one, ${promote}`;
+  return risk("standby", own, `following a demoted site, ${advice}`);
 }
 
 /** After a switchover or a failback, the former primary replicates nothing until an operator says so. */

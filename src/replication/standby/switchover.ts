@@ -19,6 +19,7 @@ import { standbyLimits } from "./limits.js";
 import { surveyMembers, withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import type { Replicator } from "./replicator.js";
+import { followsDemoted } from "./risks.js";
 import type { RoleMachine } from "./role-machine.js";
 import { ClusterSource, type Source } from "./source.js";
 import { lackingWrites, type StandbyStatus } from "./status.js";
@@ -57,6 +58,8 @@ export class Switchover {
     await this.checkSpace();
     const primary = await source.openPrimary().catch(beforeAnyChange);
     try {
+      // Its age counts from the demotion, although it has every write.
+      if (followsDemoted(member)) throw await this.demotedBefore(primary).catch(beforeAnyChange);
       await this.checkLag(primary).catch(beforeAnyChange);
       const successors = clientUrlsOf(member);
       const id = randomId(random);

@@ -1,5 +1,6 @@
 /** A switchover that stops halfway. If this fails, an operator waits for writes that never resume, or a revision gets two meanings. */
 import { expect, test } from "vitest";
+import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { lastingSite, roleOf, server, startSites, typed } from "./sites.js";
 
 test("the repeated command says how to continue when the primary was demoted", async () => {
@@ -11,6 +12,19 @@ test("the repeated command says how to continue when the primary was demoted", a
   expect(await repeat()).toContain(
     "neither site accepts writes; to complete the switchover: quorate standby promote",
   );
+});
+
+test("the repeated command and `why` advise a promotion, however long ago the primary was demoted", async () => {
+  const { first, standby } = await startSites();
+  await first.client().standby.handOver([standby.endpoint]);
+  const client = standby.client();
+  await expect
+    .poll(async () => (await client.standby.status()).ageMs)
+    .toBeGreaterThan(standbyLimits.nearMsMax);
+  expect(await typed(standby, "standby", "promote", "--after-last-write")).toContain(
+    "has handed over already",
+  );
+  expect(await typed(standby, "why")).toContain("neither site accepts writes; complete the switchover");
 });
 
 test.for([
