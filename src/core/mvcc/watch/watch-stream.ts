@@ -95,12 +95,17 @@ export class WatchStream implements StreamOfWatch {
     }
   }
 
-  /** Sends a progress notification now to the watches that asked for them, or to all, as long as the client keeps up. */
-  notifyNow(which: "asked" | "all"): void {
-    if (which === "all" && this.tryProgress()) return;
+  /**
+   * Before the client resumes its watches: sends a progress notification to those that asked for them, as long as the client keeps up.
+   * "compacted": also to those that could not resume without one. Older clientv3 resumes at that revision, not after it, so a watch that
+   * has got that revision gets none.
+   */
+  notifyNow(which: "asked" | "compacted"): void {
+    const { deliveredRevision, compactedRevision } = this.hub;
     for (const watch of this.watches.values()) {
       if (this.behind) return;
-      if (which === "all" || watch.has(WatchOption.ProgressNotify)) this.notify(watch);
+      const isWanted = watch.has(WatchOption.ProgressNotify) && watch.told < deliveredRevision;
+      if (isWanted || (which === "compacted" && watch.told < compactedRevision)) this.notify(watch);
     }
   }
 
@@ -136,6 +141,7 @@ export class WatchStream implements StreamOfWatch {
     assert(!this.behind, "a stream that is behind gets no events");
     assert(revision >= watch.next, "a watch gets no revision twice");
     watch.idle = false;
+    watch.told = revision;
     this.behind = !this.outlet.events(watch, events, revision);
   }
 
@@ -143,7 +149,7 @@ export class WatchStream implements StreamOfWatch {
     this.behind = !this.outlet.compacted(watch.id, compactRevision);
   }
 
-  /** Answers a progress request, unless all watches have ended. Returns false if it is too early. */
+  /** For the hub: answers a progress request, unless all watches have ended. Returns false if it is too early. */
   tryProgress(): boolean {
     if (this.behind || this.lagging > 0) return false;
     let running = false;

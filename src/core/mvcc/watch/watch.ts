@@ -56,6 +56,8 @@ export class Watch {
   slot = 0;
   /** True if no event was sent since the last periodic progress notification was due. */
   idle = true;
+  /** The revision of its last events, or the one before its first. */
+  told: Revision;
 
   constructor(
     readonly id: WatchId,
@@ -67,7 +69,9 @@ export class Watch {
     readonly startRevision: Revision,
     /** The oldest revision that the watch may still need. For a live watch this is only a lower bound. */
     public next: Revision,
-  ) {}
+  ) {
+    this.told = next - 1;
+  }
 
   has(option: (typeof WatchOption)[keyof typeof WatchOption]): boolean {
     return (this.options & option) !== 0;

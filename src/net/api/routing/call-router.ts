@@ -67,7 +67,14 @@ export class CallRouter {
   }
 
   /** Resolves with the result of the route that the call has taken in the end. */
-  async run<Result>(handlers: Handlers<Result>): Promise<Result> {
+  run<Result>(handlers: Handlers<Result>): Promise<Result> {
+    return this.tryRoutes(handlers).catch((error: unknown) => {
+      const active = this.deps.policies.filter(({ isActive }) => isActive);
+      throw active.reduce((shown, policy) => policy.finalError?.(this.routed, shown) ?? shown, error);
+    });
+  }
+
+  private async tryRoutes<Result>(handlers: Handlers<Result>): Promise<Result> {
     this.startedMs = performance.now();
     for (let lateRefusals = 0; ; ) {
       if (this.routed.call.cancelled) throw cancelledStatus();

@@ -2,18 +2,19 @@
  * The routing policy of a degraded member. While it reaches a healthy member, it forwards calls. While it is cut off, it redirects what a
  * client repeats by itself. Everything else waits, as in etcd.
  *
- * No open stream moves. If its client reopens streams, it is ended once the fault has lasted, and the new one is forwarded or goes to
- * another endpoint. Only such clients have their streams forwarded, because these must end again when this member has recovered.
+ * No open stream moves. If its client reopens streams, it is ended once the fault has lasted, and another member takes calls: the
+ * new one is forwarded, or goes to another endpoint. Only such clients have their streams forwarded, because these must end again when this member has recovered.
  *
  * A member that is cut off cannot know whether the others are any better off, or whether a client knows them. So a call that keeps coming
  * back waits here between its attempts, and ends as it would have ended without redirects.
  */
-import { storeError } from "../../../base/etcd/errors.js";
+import { StoreError, storeError } from "../../../base/etcd/errors.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import type { Health } from "../../../member/contract.js";
 import { wantsLeader } from "../leader-loss.js";
 import {
   followsRedirects,
+  isGoClient,
   isKeepAlive,
   noConnection,
   reopensStreams,
@@ -79,15 +80,13 @@ export class DegradedPolicy implements RoutingPolicy {
     const { requestTimeoutMs } = this.options;
     const { ageMs } = attempts;
     // The waits grow: a call that was mistaken for a retry loses little, and the 100 attempts of clientv3 last for 60 timeouts.
-    const holdMs = Math.min(ageMs / 2, Math.max(ageMs, requestTimeoutMs) / 10, requestTimeoutMs);
+    // Without a deadline, a loop of equal calls ages like one call.
+    const longMs = isLogin(routed) || routed.call.timeoutMs !== undefined ? ageMs : 0;
+    const holdMs = Math.min(ageMs / 2, Math.max(longMs, requestTimeoutMs) / 10, requestTimeoutMs);
     await attempts.hold(this.waits.atMost(holdMs), this.deps.clock);
     const routes = this.routes(routed);
     if (routes?.redirect !== true || routes.forward) return "again";
-    // clientv3 logs in before it reopens a watch stream, and closes the watches if that times out.
-    const isLogin = routed.method.path === "/etcdserverpb.Auth/Authenticate";
-    throw !isLogin && attempts.timesOut(ageMs + holdMs, requestTimeoutMs)
-      ? storeError("Timeout")
-      : noConnection;
+    throw attempts.timesOut(ageMs + holdMs, requestTimeoutMs) ? storeError("Timeout") : noConnection;
   }
 
   interruption(routed: RoutedCall): unknown {
@@ -98,11 +97,17 @@ export class DegradedPolicy implements RoutingPolicy {
     const hasTarget = this.isStalled && this.forwarder.isConnected && reopensStreams(call);
     // A member that is cut off renews no lease, so keep-alives leave it at once.
     if (isKeepAlive(routed)) return routes.redirect || hasTarget ? noConnection : undefined;
-    if (!this.isStalled) return undefined;
-    // The client may know a better member. With "hasleader", a new stream here would fail sooner than this one.
-    const mayFindBetter =
-      this.deps.health.degradation === "cutOff" && reopensStreams(call) && !wantsLeader(call);
-    return isForwarded || hasTarget || mayFindBetter ? resumeWatches : undefined;
+    // Without a target, a watch stays: here it catches up from the log, and elsewhere its position may be compacted by now.
+    return hasTarget || (isForwarded && this.isStalled) ? resumeWatches : undefined;
+  }
+
+  /** clientv3 logs in before it reopens a watch stream, and closes the watches if that times out. */
+  finalError(routed: RoutedCall, error: unknown): unknown {
+    // That of a target is a status.
+    const text = error instanceof StoreError ? error.shown[1] : String(error);
+    return text.includes("etcdserver: request timed out") && isLogin(routed) && isGoClient(routed.call)
+      ? noConnection
+      : error;
   }
 
   /** At the target, a stream would depend on two members, and its token would expire while its client uses it here. */
@@ -131,7 +136,7 @@ export class DegradedPolicy implements RoutingPolicy {
     return this.isStalled && reopensStreams(call);
   }
 
-  /** The timer repeats, because a client with several endpoints may have reopened its stream here. */
+  /** The timer repeats, because a target may be found later. */
   private timeStall(): void {
     this.isStalled = false;
     this.stopTimer?.();
@@ -159,4 +164,8 @@ export class DegradedPolicy implements RoutingPolicy {
         withdrawn,
       );
   }
+}
+
+function isLogin({ method }: RoutedCall): boolean {
+  return method.path === "/etcdserverpb.Auth/Authenticate";
 }

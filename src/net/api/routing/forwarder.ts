@@ -1,4 +1,6 @@
 /** The members to which this one forwards calls. It connects when the first call needs that. */
+
+import { atMost } from "../../../base/at-most.js";
 import { emptyBytes } from "../../../base/bytes.js";
 import type { CallMetadata, GrpcChannel } from "../../../http2/client.js";
 import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
@@ -128,10 +130,14 @@ export class Forwarder {
   async lacksToken(error: unknown, call: CallContext): Promise<boolean> {
     const { tokens } = this.deps;
     if (!rejectsToken(error) || tokens?.use(call) !== true) return false;
-    return tokens.catchUp().then(
-      () => tokens.use(call),
+    let isValid = false;
+    const judged = tokens.catchUp().then(
+      () => (isValid = tokens.use(call)),
       () => false,
     );
+    // The rejection must reach the client before its deadline, so that it logs in again.
+    await atMost(this.stalledMs / 4, judged, this.deps.clock);
+    return isValid;
   }
 
   /** Notes that a call was refused. Returns the pause before another attempt; undefined if it is not worth one. */

@@ -44,6 +44,8 @@ export interface RoutingPolicy {
   forwardedInterruption?(routed: RoutedCall): unknown;
   /** True if `error` says that the policy took hold after a call was admitted, and before it had any effect. */
   isLateRefusal?(error: unknown): boolean;
+  /** What the client gets in place of `error`, while the policy is active. */
+  finalError?(routed: RoutedCall, error: unknown): unknown;
   /** Calls `listener` when long-lived calls must be looked at again, and after each change of `isActive`. */
   onChange(listener: () => void): void;
 }

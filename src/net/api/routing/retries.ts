@@ -91,9 +91,7 @@ export class Retries {
   /** Counts an attempt, and returns those of its call. */
   note({ method, call, request }: RoutedCall): Attempts {
     const nowMs = this.clock.monotonicMs();
-    // nginx gives each attempt a connection of its own.
-    const client = call.opensConnection === true ? call.peer.replace(/:\d+$/, "") : call.peer;
-    const key = `${client} ${method.path} ${crc32c(request)}`;
+    const key = `${senderOf(call, nowMs)} ${method.path} ${crc32c(request)}`;
     const known = this.calls.get(key);
     const attempts = known === undefined || known.isOver(nowMs) ? new Attempts(nowMs) : known;
     attempts.add(nowMs, call.timeoutMs);
@@ -105,4 +103,10 @@ export class Retries {
     }
     return attempts;
   }
+}
+
+/** nginx gives each attempt a connection of its own, and all its clients one host. There only the deadline tells their calls apart. */
+function senderOf({ peer, opensConnection, timeoutMs }: RoutedCall["call"], nowMs: number): string {
+  if (opensConnection !== true || timeoutMs === undefined) return peer;
+  return `${peer.replace(/:\d+$/, "")} ${Math.round((nowMs + timeoutMs) / comesBackMsMax)}`;
 }

@@ -49,6 +49,12 @@ async function start(flags: ServerFlags = {}) {
   };
   return {
     ...{ cluster, leader, sick, other, raw, setHealth, watch, keepAlive },
+    /** Writes another key, and compacts up to it. Returns the revision. */
+    compactPast: async () => {
+      const revision = await raw.put("other", "");
+      await sick.client().kv.compact(BigInt(revision));
+      return revision;
+    },
     lag: (target = leader) => setHealth("lagging", [serverOf(target)]),
     stall: () => cluster.advance({ seconds: 2 }),
   };
@@ -67,10 +73,10 @@ async function expectOpen(session: WatchSession, at: TestMember): Promise<void> 
 }
 
 describe("a member that lags", () => {
-  test("ends a watch of clientv3 with progress, forwards the next, and has it ended after the recovery", async () => {
-    const { leader, raw, watch, lag, stall, setHealth, sick } = await start();
+  test("ends a compacted watch of clientv3 with progress, forwards the next, and has it ended after the recovery", async () => {
+    const { leader, raw, watch, lag, stall, setHealth, sick, compactPast } = await start();
     const old = await watch(go);
-    const revision = await raw.put("other", "");
+    const revision = await compactPast();
     lag();
     await stall();
     await expectResume(old.session, revision);
@@ -79,18 +85,28 @@ describe("a member that lags", () => {
     expect(forwarded.at).toBe(idOf(leader));
     await raw.put("k", "");
     expect((await forwarded.session.take()).events).toHaveLength(1);
-    const newest = await raw.put("other", "");
+    const newest = await compactPast();
     setHealth(undefined);
     await expectResume(forwarded.session, newest);
     expect((await watch(go)).at).toBe(idOf(sick));
   });
 
-  test("gives an idle watch progress although another one of its stream starts in the future", async () => {
+  test("sends clientv3 no progress that it needs not, and did not ask for", async () => {
     const { raw, watch, lag, stall } = await start();
+    const { session } = await watch(go);
+    await raw.put("other", "");
+    lag();
+    await stall();
+    await session.ended;
+    expect(session.untaken).toEqual([]);
+  });
+
+  test("gives an idle watch progress although another one of its stream starts in the future", async () => {
+    const { compactPast, watch, lag, stall } = await start();
     const { session } = await watch(go);
     session.create("l", { startRevision: 100n });
     await session.take();
-    const revision = await raw.put("other", "");
+    const revision = await compactPast();
     lag();
     await stall();
     await expectResume(session, revision);
@@ -154,7 +170,7 @@ describe("a member that lags", () => {
     expect(at).toBe(idOf(other));
     takeOverHealth(serverOf(other))("lagging");
     await stall();
-    await expectResume(session, 1);
+    expect((await session.ended).code).toBe(StatusCode.Unavailable);
   });
 
   test("forwards new keep-alives at once, ends open ones later, and the forwarded ones after the recovery", async () => {
@@ -189,18 +205,11 @@ describe("a member that lags", () => {
   });
 });
 
-test("a member that is cut off ends the watches of clientv3 again and again, but none that asks for a leader", async () => {
+test("a member that is cut off and has no target keeps the watches of clientv3", async () => {
   const { sick, watch, setHealth, stall } = await start();
-  const [first, withLeader, ofOthers] = [
-    await watch(go),
-    await watch({ ...go, hasleader: "true" }),
-    await watch({}),
-  ];
+  const { session } = await watch(go);
   setHealth("cutOff");
   await stall();
-  await expectResume(first.session, 1);
-  const second = await watch(go);
   await stall();
-  await expectResume(second.session, 1);
-  for (const { session } of [withLeader, ofOthers]) await expectOpen(session, sick);
+  await expectOpen(session, sick);
 });

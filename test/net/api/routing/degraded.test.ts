@@ -143,7 +143,7 @@ describe("a member that reaches a healthy one", () => {
   });
 
   test("serves a call itself whose token has expired only at the other member", async () => {
-    const { leader, sick, ids, lag, call } = await start({ bcryptCost: 4 });
+    const { cluster, leader, sick, ids, lag, call } = await start({ bcryptCost: 4 });
     const { auth } = leader.client();
     await auth.userAdd("root", { password: "pw" });
     await auth.userGrantRole("root", "root");
@@ -168,6 +168,11 @@ describe("a member that reaches a healthy one", () => {
     const catchUp = vi.spyOn(serverOf(sick).member.requests, "linearize");
     catchUp.mockRejectedValueOnce(new Error("timed out"));
     await expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
+    catchUp.mockReturnValueOnce(new Promise(() => {}) as never);
+    const stuck = expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
+    await expect.poll(() => catchUp.mock.calls.length).toBe(2);
+    await cluster.advance({ seconds: 1 });
+    await stuck;
     catchUp.mockImplementationOnce((async () => void use.mockReturnValue(undefined)) as never);
     await expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
   });

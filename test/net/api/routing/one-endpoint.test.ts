@@ -8,6 +8,7 @@ import type { Health } from "../../../../src/member/contract.js";
 import { noConnection } from "../../../../src/net/api/routing/clients.js";
 import { DegradedPolicy } from "../../../../src/net/api/routing/degraded.js";
 import type { Forwarder } from "../../../../src/net/api/routing/forwarder.js";
+import type { RoutedCall } from "../../../../src/net/api/routing/policy.js";
 import { patientCall } from "../../../support/callers.js";
 
 /** A member that is cut off. Each wait moves its time. */
@@ -41,20 +42,20 @@ function cutOff() {
   const attempt = (
     timeoutMs: number | undefined,
     path: MethodPath = "/etcdserverpb.KV/Put",
-  ): Promise<unknown> =>
-    policy
-      .redirect({
-        method: { kind: "unary", path },
-        call: {
-          ...patientCall,
-          timeoutMs,
-          metadata: (key) => (key === "client-api-version" ? "3.7" : undefined),
-        },
-        need: "primary",
-        request: utf8Bytes("k"),
-        isForwarded: false,
-      })
-      .catch((error: unknown) => error);
+  ): Promise<unknown> => {
+    const routed: RoutedCall = {
+      method: { kind: "unary", path },
+      call: {
+        ...patientCall,
+        timeoutMs,
+        metadata: (key) => (key === "client-api-version" ? "3.7" : undefined),
+      },
+      need: "primary",
+      request: utf8Bytes("k"),
+      isForwarded: false,
+    };
+    return policy.redirect(routed).catch((error: unknown) => policy.finalError(routed, error));
+  };
   return { time, attempt };
 }
 
@@ -80,6 +81,16 @@ test("the 100 attempts of a read last for minutes, although it is repeated after
     time.nowMs += 25;
   }
   expect(time.nowMs).toBeGreaterThan(60 * 7_000);
+});
+
+test("a loop of equal reads without deadlines never waits longer than a tenth of the timeout", async () => {
+  const { time, attempt } = cutOff();
+  for (let attempts = 0; attempts < 100; attempts++) {
+    const startedMs = time.nowMs;
+    await attempt(undefined, "/etcdserverpb.KV/Range");
+    expect(time.nowMs - startedMs).toBeLessThanOrEqual(701);
+    time.nowMs += 25;
+  }
 });
 
 test("a login never times out, because that would close the watches which wait for it", async () => {

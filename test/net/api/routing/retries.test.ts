@@ -4,12 +4,15 @@ import type { RoutedCall } from "../../../../src/net/api/routing/policy.js";
 import { Retries } from "../../../../src/net/api/routing/retries.js";
 
 /** Whether ten equal calls from ten ports of one host, 25 ms apart, count as one that keeps coming back. */
-function comesBack(opensConnection: boolean): boolean {
+function comesBack(
+  opensConnection: boolean,
+  timeoutAt = (nowMs: number): number | undefined => 5_000 - nowMs,
+): boolean {
   let nowMs = 0;
   const retries = new Retries({ monotonicMs: () => nowMs });
   const attempts = Array.from({ length: 10 }, (_, at) => {
     nowMs += 25;
-    const call = { peer: `[::1]:${40_000 + at}`, opensConnection, timeoutMs: 5_000 - nowMs };
+    const call = { peer: `[::1]:${40_000 + at}`, opensConnection, timeoutMs: timeoutAt(nowMs) };
     return retries.note({
       method: { path: "/put" },
       call,
@@ -21,4 +24,9 @@ function comesBack(opensConnection: boolean): boolean {
 
 test("attempts through a proxy that opens a connection for each belong together, calls on lasting connections do not", () => {
   expect([comesBack(true), comesBack(false)]).toEqual([true, false]);
+});
+
+test("equal calls of the proxy's other clients do not, without deadlines or with different ones", () => {
+  expect(comesBack(true, () => undefined)).toBe(false);
+  expect(comesBack(true, (nowMs) => 5_000 - 10 * nowMs)).toBe(false);
 });
