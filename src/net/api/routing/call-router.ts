@@ -68,10 +68,13 @@ export class CallRouter {
 
   /** Resolves with the result of the route that the call has taken in the end. */
   run<Result>(handlers: Handlers<Result>): Promise<Result> {
-    return this.tryRoutes(handlers).catch((error: unknown) => {
-      const active = this.deps.policies.filter(({ isActive }) => isActive);
-      throw active.reduce((shown, policy) => policy.finalError?.(this.routed, shown) ?? shown, error);
-    });
+    return this.tryRoutes(handlers).catch((error: unknown) => Promise.reject(this.finalError(error)));
+  }
+
+  /** What the client gets for a call that has failed with `error`. */
+  finalError(error: unknown): unknown {
+    const active = this.deps.policies.filter(({ isActive }) => isActive);
+    return active.reduce((shown, policy) => policy.finalError?.(this.routed, shown) ?? shown, error);
   }
 
   private async tryRoutes<Result>(handlers: Handlers<Result>): Promise<Result> {

@@ -151,7 +151,9 @@ export class Router {
       });
     if (isLongLived(row)) allowQueueing(router);
     if (isLongLived(row) || router.plan() !== undefined) return run();
-    return orElse(serve, (error) => (router.isLateRefusal(error) ? run() : Promise.reject(error)));
+    return orElse(serve, (error) =>
+      router.isLateRefusal(error) ? run() : Promise.reject(router.finalError(error)),
+    );
   }
 
   private serverStream(
