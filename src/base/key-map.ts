@@ -11,9 +11,20 @@ export class KeyMap<Value> {
   private readonly short = new Map<string, Value>();
   /** By checksum. None is empty. */
   private readonly long = new Map<number, Map<string, Value>>();
+  private count = 0;
+  private characters = 0;
+
+  get size(): number {
+    return this.count;
+  }
+
+  /** The length of all keys together. */
+  get keyBytes(): number {
+    return this.characters;
+  }
 
   get isEmpty(): boolean {
-    return this.short.size === 0 && this.long.size === 0;
+    return this.count === 0;
   }
 
   get(key: string): Value | undefined {
@@ -22,26 +33,37 @@ export class KeyMap<Value> {
   }
 
   set(key: string, value: Value): void {
-    if (key.length <= hashedCharactersMax) this.short.set(key, value);
-    else {
+    let map = this.short;
+    if (key.length > hashedCharactersMax) {
       const checksum = checksumOf(key);
-      this.long.set(checksum, (this.long.get(checksum) ?? new Map()).set(key, value));
+      map = this.long.get(checksum) ?? new Map();
+      this.long.set(checksum, map);
     }
+    const { size } = map;
+    if (map.set(key, value).size > size) this.tally(key, 1);
   }
 
   delete(key: string): void {
-    if (key.length <= hashedCharactersMax) this.short.delete(key);
-    else {
-      const checksum = checksumOf(key);
-      const alike = this.long.get(checksum);
-      if (alike?.delete(key) === true && alike.size === 0) this.long.delete(checksum);
+    if (key.length <= hashedCharactersMax) {
+      if (this.short.delete(key)) this.tally(key, -1);
+      return;
     }
+    const checksum = checksumOf(key);
+    const alike = this.long.get(checksum);
+    if (alike?.delete(key) !== true) return;
+    this.tally(key, -1);
+    if (alike.size === 0) this.long.delete(checksum);
   }
 
   /** In no particular order. */
   *[Symbol.iterator](): Generator<readonly [key: string, value: Value]> {
     yield* this.short;
     for (const alike of this.long.values()) yield* alike;
+  }
+
+  private tally(key: string, change: 1 | -1): void {
+    this.count += change;
+    this.characters += change * key.length;
   }
 }
 

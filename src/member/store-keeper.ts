@@ -13,7 +13,7 @@ import { limits } from "../base/limits.js";
 import { memoryShares } from "../base/memory-shares.js";
 import { reusedMemory } from "../base/reused-memory.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
-import { allTombstoneBytes, tombstoneBytes } from "../core/mvcc/tombstone-bytes.js";
+import { allTombstoneBytes, leasedTombstoneBytes, tombstonesOf } from "../core/mvcc/tombstone-bytes.js";
 import type { RevisionStore, StoreSnapshot, StoreView } from "../core/ports/revision-store.js";
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import type { Message } from "../core/raft/message.js";
@@ -71,7 +71,10 @@ export class StoreKeeper {
     private readonly deps: StoreKeeperDeps,
   ) {
     this.current = store;
-    deps.headroom.keepRoomFor(() => this.flushBytes + this.deletingBytes);
+    deps.headroom.keepRoomFor(
+      () => this.flushBytes + this.deletingBytes,
+      () => copiesWritten * leasedTombstoneBytes(deps.core.state.mvcc),
+    );
     deps.driver.on("behind", ({ snapshotMessages }) => {
       for (const message of snapshotMessages) this.streamSnapshot(message);
       this.flushIfDue();
@@ -123,11 +126,15 @@ export class StoreKeeper {
   admitDelete(spans: readonly KeySpan[]): DeleteAdmission {
     const { core, headroom } = this.deps;
     const { mvcc } = core.state;
-    const bytesMax = Math.max(headroom.deleteRoomBytes / copiesWritten, smallDeleteBytesMax);
+    const roomBytes = headroom.deleteRoomBytes / copiesWritten;
+    const bytesMax = Math.max(roomBytes, smallDeleteBytesMax);
     // The keys are unknown while the store is being replaced.
     if (this.busy || allTombstoneBytes(mvcc) <= bytesMax) return "ample";
-    const bytes = tombstoneBytes(mvcc, spans, bytesMax);
+    const { bytes, unleasedBytes } = tombstonesOf(mvcc, spans, bytesMax);
     if (bytes > bytesMax) return "refused";
+    // Other keys leave the space that is kept for leased ones. If the disk lacks it already, deletes are the way to get it back.
+    const spareBytes = roomBytes - leasedTombstoneBytes(mvcc);
+    if (spareBytes >= 0 && unleasedBytes > Math.max(spareBytes, smallDeleteBytesMax)) return "refused";
     const diskBytes = copiesWritten * bytes;
     headroom.countDelete(diskBytes);
     this.deletingBytes += diskBytes;

@@ -7,8 +7,9 @@
  * may need at once: LevelDB writes merged tables before it deletes the old ones. A start, a flush, a compaction and the Raft
  * log get this space when the rest does not suffice. The file grows again when they are done and there is free space.
  *
- * Clients can add no data once the margin is touched, and can again when twice the margin is free. If the store lags so far behind
- * the log that its flush needs more than the reserve, the margin begins that much earlier. Deletes may take the margin and most of the reserve.
+ * Clients can add no data once the margin is touched, and can again when twice the margin is free. If a flush after the end of all
+ * leases would need more than the reserve, because the store lags or has many leased keys, the margin begins that much earlier.
+ * Deletes may take the margin and most of the reserve.
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
@@ -50,14 +51,15 @@ const changedPart = 1 / 8;
 export class ReservedHeadroom implements DiskHeadroom {
   logIsLarge = false;
   private reason: string | undefined;
-  /** The last measurement. `reservedBytes` and `flushBytes` are of the same time. */
+  /** The last measurement. The other fields are of the same time. */
   private space = {
     freeBytes: Number.POSITIVE_INFINITY,
     totalBytes: Number.POSITIVE_INFINITY,
     reservedBytes: 0,
     flushBytes: 0,
+    leaseBytes: 0,
   };
-  private flushBytes = (): number => 0;
+  private needs = () => ({ flushBytes: 0, leaseBytes: 0 });
   /** `wantedBytes` is the size that the reserve should have. */
   private files = { wantedBytes: limits.diskReserveBytesMin, logBytes: 0 };
   /** What clients will write for the requests that were accepted since the last measurement began. */
@@ -115,8 +117,8 @@ export class ReservedHeadroom implements DiskHeadroom {
     return this.reason;
   }
 
-  keepRoomFor(flushBytes: () => number): void {
-    this.flushBytes = flushBytes;
+  keepRoomFor(flushBytes: () => number, leaseBytes: () => number): void {
+    this.needs = () => ({ flushBytes: flushBytes(), leaseBytes: leaseBytes() });
   }
 
   get deleteRoomBytes(): number {
@@ -189,15 +191,16 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   private async look(): Promise<void> {
     const { acceptedBytes } = this;
-    const flushBytes = this.flushBytes();
-    this.space = { ...(await this.disk.space()), reservedBytes: this.disk.reservedBytes, flushBytes };
+    const needs = this.needs();
+    this.space = { ...(await this.disk.space()), reservedBytes: this.disk.reservedBytes, ...needs };
     this.acceptedBytes -= acceptedBytes;
     this.judge();
   }
 
   /** What starts, flushes and compactions need. */
   private get keptBytes(): number {
-    return Math.max(this.files.wantedBytes, limits.diskReserveBytesMin + this.space.flushBytes);
+    const { flushBytes, leaseBytes } = this.space;
+    return Math.max(this.files.wantedBytes, limits.diskReserveBytesMin + flushBytes + leaseBytes);
   }
 
   /** The free space if all that is kept were in the reserve. */

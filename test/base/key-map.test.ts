@@ -24,6 +24,7 @@ test("it behaves as a Map for short keys, long ones, and long ones with the same
       for (const [at, value] of changes) {
         for (const each of [map, model]) value === null ? each.delete(keys[at]!) : each.set(keys[at]!, value);
         expect(map.isEmpty).toBe(model.size === 0);
+        expect([map.size, map.keyBytes]).toEqual([model.size, [...model.keys()].join("").length]);
       }
       expect(keys.map((key) => map.get(key))).toEqual(keys.map((key) => model.get(key)));
       expect(new Map(map)).toEqual(model);

@@ -20,6 +20,16 @@ export class LeasedKeys {
 
   constructor(private readonly book: LeaseBook) {}
 
+  /** The number of keys that have a lease. */
+  get count(): number {
+    return this.leaseByKey.size;
+  }
+
+  /** Their length together. */
+  get keyBytes(): number {
+    return this.leaseByKey.keyBytes;
+  }
+
   exists(lease: LeaseId): boolean {
     return this.book.exists(lease);
   }

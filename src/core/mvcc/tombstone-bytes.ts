@@ -10,18 +10,34 @@ export function allTombstoneBytes({ index }: MvccStore): number {
   return index.liveKeyBytes + index.live * overheadBytes;
 }
 
-/** For a delete of these keys, at most. Looks at each key, but stops counting above `bytesMax`. */
-export function tombstoneBytes(store: MvccStore, spans: readonly KeySpan[], bytesMax: number): number {
+/** For the end of all leases, at most. Takes constant time. */
+export function leasedTombstoneBytes({ leased }: MvccStore): number {
+  return leased.keyBytes + leased.count * overheadBytes;
+}
+
+/**
+ * For a delete of these keys, at most. Looks at each key, but stops counting above `bytesMax`. `unleasedBytes` is the part for keys
+ * without a lease.
+ */
+export function tombstonesOf(
+  store: MvccStore,
+  spans: readonly KeySpan[],
+  bytesMax: number,
+): { readonly bytes: number; readonly unleasedBytes: number } {
   // Spans may overlap.
   const allBytes = allTombstoneBytes(store);
   const stopBytes = Math.min(bytesMax, allBytes);
   let bytes = 0;
+  let unleasedBytes = 0;
   for (const span of spans) {
     if (bytes > stopBytes) break;
     store.index.visit(intervalOf(span), store.revision, Number.POSITIVE_INFINITY, (key) => {
-      bytes += key.length + overheadBytes;
+      const storedBytes = key.length + overheadBytes;
+      bytes += storedBytes;
+      if (store.leased.leaseOf(key) === 0n) unleasedBytes += storedBytes;
       return bytes <= stopBytes;
     });
   }
-  return Math.min(bytes, allBytes);
+  if (bytes <= allBytes) return { bytes, unleasedBytes };
+  return { bytes: allBytes, unleasedBytes: allBytes - leasedTombstoneBytes(store) };
 }

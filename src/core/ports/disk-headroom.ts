@@ -7,9 +7,12 @@
 export interface DiskHeadroom {
   /** The reason why a client can not add `bytes` now; undefined if it can. They count as used from then on. */
   shortage(bytes: number): string | undefined;
-  /** Clients leave room for the next flush, which needs up to `flushBytes()`. Without a flush, nothing on the disk can be freed. */
-  keepRoomFor(flushBytes: () => number): void;
-  /** Disk space that deletes may still take. They may use the margin, and all of the reserve but what a start needs. */
+  /**
+   * Clients leave room for the next flush, which needs up to `flushBytes()`. Without a flush, nothing on the disk can be freed. The end of
+   * all leases would add `leaseBytes()` to it, and cannot be refused.
+   */
+  keepRoomFor(flushBytes: () => number, leaseBytes: () => number): void;
+  /** Disk space that deletes may still take, with the room for leases. They may use the margin, and all of the reserve but what a start needs. */
   readonly deleteRoomBytes: number;
   /** A delete will take so much of that. */
   countDelete(bytes: number): void;

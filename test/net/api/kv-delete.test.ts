@@ -15,10 +15,15 @@ const mib = 1024 * 1024;
 const refusal = /database space exceeded: .* delete them in parts/;
 
 /** A member with 1 MiB of keys under each of the prefixes a to h, and a short key. Deleting one prefix takes 2 MiB. */
-async function memberWith(freeMib: number) {
-  const { store: mvcc } = freshStore();
+async function memberWith(freeMib: number, leasedPrefixes = "") {
+  const { store: mvcc, leases } = freshStore();
+  leases.grant(1n);
   for (const prefix of "abcdefgh")
-    for (let number = 0; number < 16; number++) mvcc.put(put(`${prefix}${number}`.padEnd(mib / 16), ""));
+    for (let number = 0; number < 16; number++)
+      mvcc.put({
+        ...put(`${prefix}${number}`.padEnd(mib / 16), ""),
+        lease: leasedPrefixes.includes(prefix) ? 1n : 0n,
+      });
   mvcc.put(put("short", "v".repeat(mib)));
   const disk: Partial<ReserveDisk> = {
     space: async () => ({ freeBytes: freeMib * mib, totalBytes: 64 * mib }),
@@ -42,6 +47,27 @@ test("a disk without space to delete all keys accepts puts, and deletes that fit
   expect(() => remove([del("a", "z")])).toThrow(refusal);
   expect(() => remove([del("a", "d"), del("d", "g")])).toThrow(refusal);
   expect(await remove([del("a", "e")])).toBe("deleted");
+});
+
+test("puts leave the space that the end of all leases needs, until their keys are gone or have no lease", async () => {
+  const { mvcc, headroom } = await memberWith(18, "abcdef");
+  expect(headroom.shortage(100)).toContain("nearly full");
+  mvcc.deleteRange(del("a", "d"));
+  for (let number = 0; number < 16; number++) mvcc.put(put(`d${number}`.padEnd(mib / 16), ""));
+  await headroom.measure();
+  expect(headroom.shortage(100)).toBeUndefined();
+  expect([mvcc.leased.count, mvcc.leased.keyBytes]).toEqual([32, 2 * mib]);
+});
+
+test("the space for the end of leases goes to a delete of leased keys, and not to one of other keys", async () => {
+  const { remove } = await memberWith(13, "abcd");
+  expect(() => remove([del("e", "h")])).toThrow(refusal);
+  expect(await remove([del("a", "e")])).toBe("deleted");
+});
+
+test("a disk that lacks the space for the end of leases accepts a delete that fits", async () => {
+  const { remove } = await memberWith(9, "abcdef");
+  expect(await remove([del("g", "h")])).toBe("deleted");
 });
 
 test("deletes that are not applied yet keep their space, also across a measurement", async () => {
