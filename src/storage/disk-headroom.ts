@@ -9,7 +9,7 @@
  *
  * Clients can add no data once the margin is touched, and can again when twice the margin is free. If a flush after the end of all
  * leases would need more than the reserve, because the store lags or has many leased keys, the margin begins that much earlier.
- * Deletes may take the margin and most of the reserve.
+ * Deletes may take the margin and the reserve.
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
@@ -35,6 +35,8 @@ export interface ReserveDisk {
 
 const caller = "storage/disk-headroom";
 const mib = 1024 * 1024;
+/** What a flush leaves free when it uses the reserve. */
+const lastBytes = mib;
 /** A client's data is written to the Raft log, to LevelDB's log and to a table. */
 const copiesWritten = 3;
 /** The margin is this part of the disk, within limits. */
@@ -123,7 +125,7 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   get deleteRoomBytes(): number {
     const { freeBytes, reservedBytes, flushBytes } = this.space;
-    return freeBytes + reservedBytes - limits.diskReserveBytesMin - flushBytes - this.acceptedBytes;
+    return freeBytes + reservedBytes - lastBytes - flushBytes - this.acceptedBytes;
   }
 
   countDelete(bytes: number): void {
@@ -154,7 +156,7 @@ export class ReservedHeadroom implements DiskHeadroom {
   fits(bytes: number, reserve: "kept" | "used"): boolean {
     const { freeBytes, reservedBytes } = this.space;
     if (reserve === "kept") return freeBytes >= limits.diskReserveBytesMin + bytes;
-    return freeBytes + reservedBytes >= mib + bytes;
+    return freeBytes + reservedBytes >= lastBytes + bytes;
   }
 
   get isTight(): boolean {

@@ -1,11 +1,14 @@
 /** What a delete adds to the store: a tombstone for each key, which contains the key once more. */
 import { intervalOf, type KeySpan } from "../../base/key-interval.js";
+import { tombstoneBytes } from "./key-value.js";
 import type { MvccStore } from "./store.js";
 
-/** What a stored tombstone takes beside its key, at most. */
-const overheadBytes = 17;
+/** What a record takes in the directory of its block. */
+const entryBytes = 12;
+/** What a stored tombstone takes beside its key, at most: that, a tag and a length. */
+const overheadBytes = entryBytes + 5;
 
-/** For a delete of all keys. Takes constant time. */
+/** For a delete of all keys, at most. Takes constant time. */
 export function allTombstoneBytes({ index }: MvccStore): number {
   return index.liveKeyBytes + index.live * overheadBytes;
 }
@@ -32,7 +35,7 @@ export function tombstonesOf(
   for (const span of spans) {
     if (bytes > stopBytes) break;
     store.index.visit(intervalOf(span), store.revision, Number.POSITIVE_INFINITY, (key) => {
-      const storedBytes = key.length + overheadBytes;
+      const storedBytes = entryBytes + tombstoneBytes(key);
       bytes += storedBytes;
       if (store.leased.leaseOf(key) === 0n) unleasedBytes += storedBytes;
       return bytes <= stopBytes;

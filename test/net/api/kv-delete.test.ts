@@ -2,12 +2,14 @@
 import { expect, test, vi } from "vitest";
 import { Later } from "../../../src/base/later.js";
 import { silentLogger } from "../../../src/base/logger.js";
+import { tombstoneBytes } from "../../../src/core/mvcc/key-value.js";
 import type { DeleteRangeRequest } from "../../../src/core/mvcc/requests.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
 import type { Member } from "../../../src/member/contract.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../../src/member/store-keeper.js";
 import { deleteIfFits, deletesIn } from "../../../src/net/api/kv-delete.js";
 import { type ReserveDisk, ReservedHeadroom } from "../../../src/storage/disk-headroom.js";
+import { directoryEntryBytes } from "../../../src/storage/leveldb/block-codec.js";
 import { del, freshStore, put, txn } from "../../core/mvcc/fakes.js";
 import { fakeDriver } from "../../member/fakes.js";
 
@@ -48,6 +50,19 @@ test("a disk without space to delete all keys accepts puts, and deletes that fit
   expect(() => remove([del("a", "d"), del("d", "g")])).toThrow(refusal);
   expect(await remove([del("a", "e")])).toBe("deleted");
 });
+
+test.each([0, -1])(
+  "a delete is accepted exactly if its flush fits (%i bytes to spare)",
+  async (spareBytes) => {
+    const keys = Array.from({ length: 2_000 }, (_, number) => `k${1_000 + number}`);
+    const flushBytes = 2 * keys.length * (directoryEntryBytes + tombstoneBytes(keys[0]!));
+    const { mvcc, headroom, remove } = await memberWith(1 + (flushBytes + spareBytes) / mib);
+    for (const key of keys) mvcc.put(put(key, ""));
+    expect(headroom.fits(flushBytes, "used")).toBe(spareBytes === 0);
+    if (spareBytes === 0) expect(await remove([del("k", "l")])).toBe("deleted");
+    else expect(() => remove([del("k", "l")])).toThrow(refusal);
+  },
+);
 
 test("puts leave the space that the end of all leases needs, until their keys are gone or have no lease", async () => {
   const { mvcc, headroom } = await memberWith(18, "abcdef");
