@@ -50,6 +50,7 @@ test("a compaction that is decided while an older one runs frees nothing before 
   const compactor = new Compactor({
     driver: fakeDriver(),
     headroom: ampleRoom,
+    memoryShortage: () => undefined,
     keeper: {
       busy: false,
       store,
@@ -88,7 +89,11 @@ test("a compaction that is decided while an older one runs frees nothing before 
 });
 
 /** A compactor over a store of which only compactions matter. They free nothing. */
-function compactorOf(compact: (upTo: Revision) => Promise<void>, clock: Clock = nodeClock) {
+function compactorOf(
+  compact: (upTo: Revision) => Promise<void>,
+  clock: Clock = nodeClock,
+  memoryShortage = (): string | undefined => undefined,
+) {
   const finished = new Map<string, Uint8Array>();
   const mvcc = { compactedRevision: 3, pruneSlice: () => false, held: new HeldRevisions() };
   const store = { compact, setState: (key: string, value: Uint8Array) => finished.set(key, value) };
@@ -104,6 +109,7 @@ function compactorOf(compact: (upTo: Revision) => Promise<void>, clock: Clock = 
     core: { state, applied: 1 } as Parts["core"],
     driver: fakeDriver(),
     headroom: ampleRoom,
+    memoryShortage,
     clock,
     logger: silentLogger,
   };
@@ -169,6 +175,21 @@ test("a compaction that is awaited gives up a watch that has stalled, and waits 
   held.release(range);
   await clock.advance(limits.heldRevisionsIdleMsMax, nextTurn);
   expect([held.renew(slow), held.renew(unaffected), freed]).toEqual([false, true, [3]]);
+});
+
+test("a compaction gives up a watch that has stalled when the memory for keys is full", async () => {
+  const clock = new VirtualClock();
+  const freed: Revision[] = [];
+  const { compactor, mvcc } = compactorOf(
+    async (upTo) => void freed.push(upTo),
+    clock,
+    () => "full",
+  );
+  mvcc.held.hold(2, { yieldsIfStalled: true });
+  compactor.start();
+  await nextTurn();
+  await clock.advance(2 * limits.heldRevisionsIdleMsMax, nextTurn);
+  expect(freed).toEqual([3]);
 });
 
 test("a compaction that failed is not repeated, because the member must stop", async () => {

@@ -233,7 +233,7 @@ A refused call had no effect. It gets Unavailable (JSON: status 503), after whic
 etcdserver: too many requests for the memory of this member: this connection holds about 34.0 MiB
 \`\`\`
 
-Go's clientv3 gets \`there is no connection available\` instead, after which it also repeats writes. **Never refused** are probes, metrics,
+Go's clientv3 gets \`there is no connection available\` instead, after which it also repeats writes. **Never refused** for memory are probes, metrics,
 \`Status\`, \`Alarm\`, keep-alives, \`LeaseRevoke\`, \`DeleteRange\` and \`Compact\`. They end only with their connection.
 
 If work that no connection holds, such as a backlog of long transactions, makes the container's memory critical, all requests that add data get

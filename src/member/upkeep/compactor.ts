@@ -33,7 +33,9 @@ export class Compactor {
   private waiting = 0;
 
   constructor(
-    private readonly deps: PartContext<"core" | "clock" | "logger" | "driver" | "headroom" | "fail"> & {
+    private readonly deps: PartContext<
+      "core" | "clock" | "logger" | "driver" | "headroom" | "memoryShortage" | "fail"
+    > & {
       readonly keeper: StoreKeeper;
     },
   ) {
@@ -77,11 +79,11 @@ export class Compactor {
 
   /** Resolves when no answer needs the revisions below `revision`, or when it has waited too long for slow clients. */
   private async answersSent(held: HeldRevisions, revision: Revision): Promise<void> {
-    const { clock, headroom } = this.deps;
+    const { clock, headroom, memoryShortage } = this.deps;
     const untilMs = clock.monotonicMs() + limits.heldRevisionsMsMax;
     while (held.holdsBelow(revision) && clock.monotonicMs() < untilMs && !this.stopped) {
       await pause(clock, heldPollMs);
-      const isUrgent = this.waiting > 0 || headroom.shortage(0) !== undefined;
+      const isUrgent = this.waiting > 0 || (headroom.shortage(0) ?? memoryShortage("keys")) !== undefined;
       // Not the measured time: while this process stands still, no reader can make progress.
       if (isUrgent) held.releaseStalled(revision, heldPollMs);
     }
