@@ -43,7 +43,9 @@ export interface StreamOfWatch {
   /** Watches that missed events and are not live yet. */
   lagging: number;
   readonly parked: Set<Watch>;
-  /** Sends events. The stream must not be behind. */
+  /** True if the stream takes the `LongEvents` of this revision although it is behind. */
+  queuesLong(revision: Revision): boolean;
+  /** Sends events. The stream must not be behind, unless it queues them. */
   sendEvents(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): void;
   /** Reports that a compaction ended the watch. See `WatchOutlet.compacted`. */
   sendCompacted(watch: Watch, compactRevision: Revision): void;
