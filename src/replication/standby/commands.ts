@@ -28,7 +28,7 @@ import { nameTimeline } from "./primary.js";
 import type { Probe } from "./probe.js";
 import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
-import type { Source } from "./source.js";
+import { ClusterSource, type Source } from "./source.js";
 import type { StandbyStatus } from "./status.js";
 import { beginToFollow, clientUrlsOf, refused, writeRoleStep, writeStep } from "./steps.js";
 import type { Switchover } from "./switchover.js";
@@ -147,6 +147,12 @@ export class StandbyCommands {
     const { member, roles, connect, own } = this.deps;
     if (endpoints.length === 0)
       throw refused("InvalidArgument", "name the client URLs of a cluster to follow");
+    // The source is chosen at the start, so it would resync from the old backups.
+    if (!(this.deps.source instanceof ClusterSource))
+      throw refused(
+        "FailedPrecondition",
+        "--standby-of names a directory; restart the members without it first",
+      );
     await member.requests.linearize(caller);
     try {
       await using other = connect(endpoints);

@@ -196,11 +196,9 @@ function followsDemotedRisk(related: readonly Answer[], member: Member): Trouble
   const successors = related.flatMap(({ status }) => (status.role === "handed over" ? status.others : []));
   const promote = "complete the switchover with 'quorate standby promote'";
   const follow = "and gets no writes until 'quorate standby follow' names the new primary";
-  const advice = successors.some((url) => own.includes(url))
-    ? `which has handed over to it, so neither site accepts writes; ${promote}`
-    : successors.length > 0
-      ? follow
-      : `${follow}; if no site is one, ${promote}`;
+  // Its own URLs prove nothing: it may have been rebuilt, and a third site promoted meanwhile.
+  const mayBeSuccessor = successors.length === 0 || successors.some((url) => own.includes(url));
+  const advice = mayBeSuccessor ? `${follow}; if no site is one, ${promote}` : follow;
   return risk("standby", own, `following a demoted site, ${advice}`);
 }
 

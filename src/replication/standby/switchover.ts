@@ -86,7 +86,7 @@ export class Switchover {
   private async demotedBefore(primary: QuorateClient): Promise<StoreError> {
     const { others } = await primary.standby.status({ timeoutMs });
     const advice = clientUrlsOf(this.deps.member).some((url) => others.includes(url))
-      ? "to this standby, so neither site accepts writes; to complete the switchover: quorate standby promote"
+      ? "to this standby; if no other site was promoted since, complete the switchover: quorate standby promote"
       : shell`to another site; to replicate that one: quorate standby follow ${others.join(",")}`;
     return refused("FailedPrecondition", `the primary has handed over already, ${advice}`);
   }

@@ -10,7 +10,7 @@ test("the repeated command says how to continue when the primary was demoted", a
   expect(await repeat()).toContain("quorate standby follow http://127.0.0.1:1");
   await first.client().standby.handOver([standby.endpoint]);
   expect(await repeat()).toContain(
-    "neither site accepts writes; to complete the switchover: quorate standby promote",
+    "if no other site was promoted since, complete the switchover: quorate standby promote",
   );
 });
 
@@ -24,7 +24,7 @@ test("the repeated command and `why` advise a promotion, however long ago the pr
   expect(await typed(standby, "standby", "promote", "--after-last-write")).toContain(
     "has handed over already",
   );
-  expect(await typed(standby, "why")).toContain("neither site accepts writes; complete the switchover");
+  expect(await typed(standby, "why")).toContain("if no site is one, complete the switchover");
 });
 
 test.for([
