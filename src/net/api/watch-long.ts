@@ -1,6 +1,4 @@
-/** Sends the events of a revision that is too large for memory (core/mvcc/watch/long-events.ts) to the watches of one stream. */
-
-import type { Revision } from "../../base/brand.js";
+/** Sends the events of a revision that is too large for memory (core/mvcc/watch/long-events.ts) to one watch. */
 import { partsBytes } from "../../base/bytes.js";
 import { LongMessage } from "../../base/long-message.js";
 import { nextShare, waitOver } from "../../base/next-turn.js";
@@ -9,8 +7,7 @@ import type { ResponseHeader } from "../../core/mvcc/encode.js";
 import { encodeWatchAnswer, encodeWatchEvents } from "../../core/mvcc/watch/codec.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
 import { type LongEvents, overtaken } from "../../core/mvcc/watch/long-events.js";
-import type { Watch, WatchId } from "../../core/mvcc/watch/watch.js";
-import { WatchOption } from "../../core/mvcc/watch/watch-options.js";
+import type { WatchId } from "../../core/mvcc/watch/watch.js";
 import type { CallContext, ResponseSink } from "../../http2/rpc.js";
 
 export type WatchResponseBytes = Uint8Array | readonly Uint8Array[] | LongMessage;
@@ -20,44 +17,6 @@ export interface LongDelivery {
   readonly watchId: WatchId;
   readonly sink: ResponseSink<WatchResponseBytes>;
   readonly call: Pick<CallContext, "cancelled">;
-}
-
-/** The watches of a stream that get the same large revision, one after the other. */
-export class LongQueue {
-  /** The answers that must follow the revision. */
-  readonly deferred: Exclude<WatchResponseBytes, LongMessage>[] = [];
-  private readonly watches: Watch[] = [];
-  private readonly cursors: LongEvents[] = [];
-
-  constructor(readonly revision: Revision) {}
-
-  /** Call it for all watches in the same step as `send`. */
-  add(watch: Watch, events: LongEvents): void {
-    this.watches.push(watch);
-    this.cursors.push(events);
-  }
-
-  /** Returns the number of events. Closes all cursors, also after an error. */
-  async send(stream: Omit<LongDelivery, "watchId">, fragmentBytesMax: number): Promise<number> {
-    const { watches, cursors } = this;
-    let count = 0;
-    try {
-      for (const watch of watches) {
-        const events = cursors[0]!;
-        const delivery = { ...stream, watchId: watch.id };
-        events.sendBefore(cursors);
-        count += await (watch.has(WatchOption.Fragment)
-          ? sendFragments(events, delivery, fragmentBytesMax)
-          : sendWhole(events, delivery));
-        cursors.shift()!.close();
-        // What it fetched at first may have left the cache.
-        cursors[0]?.rewind();
-      }
-    } finally {
-      for (const events of cursors) events.close();
-    }
-    return count;
-  }
 }
 
 /**

@@ -35,7 +35,7 @@ import { reading } from "./call-row.js";
 import { errorText, goErrorText } from "./error-table.js";
 import type { ResumableTaker } from "./routing/streams.js";
 import type { Admit, BidiService, ServiceMethod } from "./service.js";
-import { LongQueue, type WatchResponseBytes } from "./watch-long.js";
+import { sendFragments, sendWhole, type WatchResponseBytes } from "./watch-long.js";
 import { WatchMemory } from "./watch-memory.js";
 
 export interface WatchOptions {
@@ -119,8 +119,8 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   private hasEnded = false;
   private readonly openedRevision: Revision;
   private readonly memory: WatchMemory;
-  /** While a large revision is being sent. */
-  private long: LongQueue | undefined;
+  /** While a large revision is being sent: the answers that must follow it. */
+  private deferred: Encoded[] | undefined;
 
   constructor(
     private readonly sink: ResponseSink<WatchResponseBytes>,
@@ -169,15 +169,9 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
       this.stream.notifyNow(which ?? "asked");
   }
 
-  get longRevision(): Revision | undefined {
-    return this.long?.revision;
-  }
-
   events(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): boolean {
     if (events instanceof LongEvents) {
-      const queue = this.long ?? new LongQueue(revision);
-      queue.add(watch, events);
-      if (this.long === undefined) this.waitFor(this.sendLong(queue));
+      this.waitFor(this.sendLong(watch, events, revision));
       return false;
     }
     const over = sleepAt("beforeSendWatchResponse");
@@ -200,17 +194,22 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
     return keepsUp;
   }
 
-  private async sendLong(queue: LongQueue): Promise<void> {
+  private async sendLong(watch: Watch, events: LongEvents, revision: Revision): Promise<void> {
     const { member, call } = this.deps;
-    const stream = { header: member.header(queue.revision), sink: this.sink, call };
-    this.long = queue;
+    const delivery = { header: member.header(revision), watchId: watch.id, sink: this.sink, call };
+    const deferred: Encoded[] = [];
+    this.deferred = deferred;
     try {
-      this.eventsSent.add(await queue.send(stream, this.options.fragmentBytes - limits.watchHeadBytesMax));
+      const count = await (watch.has(WatchOption.Fragment)
+        ? sendFragments(events, delivery, this.options.fragmentBytes - limits.watchHeadBytesMax)
+        : sendWhole(events, delivery));
+      this.eventsSent.add(count);
     } catch (error) {
       call.abort(error);
     }
-    this.long = undefined;
-    for (const answer of queue.deferred) this.sink.write(answer);
+    events.close();
+    this.deferred = undefined;
+    for (const answer of deferred) this.sink.write(answer);
     await this.sink.drained();
   }
 
@@ -324,8 +323,8 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   }
 
   private write(parts: Encoded): boolean {
-    if (this.long !== undefined) {
-      this.long.deferred.push(parts);
+    if (this.deferred !== undefined) {
+      this.deferred.push(parts);
       return false;
     }
     if (this.sink.write(parts)) return true;

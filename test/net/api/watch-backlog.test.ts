@@ -4,16 +4,13 @@
 import { expect, test } from "vitest";
 import { concatBytes } from "../../../src/base/bytes.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
-import { limits } from "../../../src/base/limits.js";
-import { nextTurn } from "../../../src/base/next-turn.js";
 import type { WatchRequest } from "../../../src/core/mvcc/watch/codec.js";
-import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
 import { WatchResponse } from "../../../src/gen/etcdserver.js";
 import type { BidiMethod } from "../../../src/http2/rpc.js";
 import type { Member } from "../../../src/member/contract.js";
 import { watchMethods } from "../../../src/net/api/watch.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { del, put } from "../../core/mvcc/fakes.js";
+import { put } from "../../core/mvcc/fakes.js";
 import { WatchBench, watchCreate } from "../../core/mvcc/watch/fixture.js";
 import { patientCall, servedByVoter } from "../../support/callers.js";
 import { requestStream } from "../../support/request-stream.js";
@@ -33,7 +30,7 @@ function call(bench: WatchBench) {
     keys: { watch: (outlet: Parameters<typeof bench.hub.open>[0]) => bench.hub.open(outlet) },
   } as unknown as Member;
   const deps = { clock: nodeClock, registry: new MetricRegistry(), random: () => 0 };
-  const options = { progressNotifyMs: 60_000, fragmentBytes: 10_000 };
+  const options = { progressNotifyMs: 60_000, fragmentBytes: 1 << 20 };
   const [method] = servedByVoter(watchMethods(member, options, deps));
   const written: WatchResponse[] = [];
   const state = { room: Number.POSITIVE_INFINITY, drain: () => {}, waits: 0 };
@@ -98,48 +95,6 @@ test.each([
     expect(received.sort()).toEqual(request.kind === "cancel" ? ["0: 1"] : ["0: 1", "1: 1"]);
   },
 );
-
-/** Two watches on one stream get a large delete in fragments. A compaction passes the delete. */
-async function largeDeleteForTwo() {
-  const bench = new WatchBench();
-  const { store } = bench;
-  bench.eventBytesMax = 20_000;
-  for (let number = 0; number < 3_000; number++) store.put(put(`k${number}`, "v"));
-  const { written, state, ask } = call(bench);
-  for (const rangeEnd of ["l", "m"])
-    await ask({ kind: "create", create: watchCreate("k", { rangeEnd, options: WatchOption.Fragment }) });
-  store.deleteRange(del("k", "l"));
-  store.put(put("other", "v"));
-  bench.settle();
-  store.compact(store.revision);
-  const wait = (idlePart: number) =>
-    store.held.releaseStalled(store.revision, idlePart * limits.heldRevisionsIdleMsMax);
-  return { bench, written, state, wait, isHeld: () => store.held.holdsBelow(store.revision) };
-}
-
-test("two watches of a stream both get a large delete that is compacted meanwhile", async () => {
-  const { bench, written, state, wait, isHeld } = await largeDeleteForTwo();
-  for (let seen = written.length; isHeld(); seen = written.length) {
-    state.drain();
-    await nextTurn();
-    // Sending to the first watch takes longer than a watch may stall.
-    if (written.length > seen) wait(0.4);
-  }
-  state.drain();
-  await nextTurn();
-  bench.settle();
-  const eventsOf = (id: bigint) =>
-    written.filter(({ watchId }) => watchId === id).flatMap(({ events }) => events);
-  expect([eventsOf(0n).length, eventsOf(1n).length]).toEqual([3_000, 3_000]);
-  expect(written.filter(({ canceled }) => canceled)).toEqual([]);
-});
-
-test("a watch that waits for its turn on a stalled stream does not hold up a compaction", async () => {
-  const { state, wait, isHeld } = await largeDeleteForTwo();
-  while (state.waits === 0) await nextTurn();
-  wait(1);
-  expect(isHeld()).toBe(false);
-});
 
 test("a stream with a slow client registers only one wait for room, however many answers it writes", async () => {
   const { state, ask } = call(new WatchBench());

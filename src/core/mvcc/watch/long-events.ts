@@ -62,7 +62,6 @@ export class LongEvents {
   private fetch: Wait | undefined;
   /** The write for whose previous pair a part has last ended. If that is still missing then, it is read without a fetch. */
   private fetchedSub = -1;
-  private queued: readonly LongEvents[] = [];
 
   constructor(
     private readonly source: () => LongSource,
@@ -95,7 +94,6 @@ export class LongEvents {
   next(): EncodedEvents {
     const { store, history, readable } = this.source();
     if (!readable || !store.held.renew(this.hold)) throw overtaken();
-    for (const { hold } of this.queued) store.held.renew(hold);
     const events: Event[] = [];
     let bytes = 0;
     let isMissing = false;
@@ -120,11 +118,6 @@ export class LongEvents {
     const writes = this.sub === from ? undefined : this.fetchWrites(history);
     this.fetch = writes ?? (isMissing ? this.fetchPrevious(history) : undefined);
     return new EncodedEvents(events);
-  }
-
-  /** Each read counts as progress for `queued` too, which wait for their turn on the same stream. The list may change. */
-  sendBefore(queued: readonly LongEvents[]): void {
-    this.queued = queued;
   }
 
   /** The same events come again. */

@@ -27,7 +27,7 @@ import type { MvccStore } from "../store.js";
 import { CatchUp } from "./catch-up.js";
 import type { EventBatch } from "./event-batch.js";
 import { readSlice, type WatchSource } from "./history-slice.js";
-import { LongBatch } from "./long-events.js";
+import type { LongBatch } from "./long-events.js";
 import type { Watch, WatchGroup } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask } from "./watch-options.js";
@@ -239,9 +239,7 @@ export class WatchHub implements StreamHub {
       const watch = group.watches[at]!;
       const { stream } = watch;
       if (watch.next > batch.lastRevision) continue;
-      // A parked watch holds no revision, so a compaction would cancel it although its client keeps up.
-      const hasRoom = !stream.behind || (batch instanceof LongBatch && stream.queuesLong(batch.lastRevision));
-      if (!hasRoom || this.sendsLeft <= 0) {
+      if (stream.behind || this.sendsLeft <= 0) {
         this.fallBehind(watch, Math.max(watch.next, batch.firstRevision));
         continue;
       }

@@ -17,8 +17,6 @@ import { WatchOption } from "./watch-options.js";
  * or the hub.
  */
 export interface WatchOutlet {
-  /** The large revision that is being sent, if the outlet queues its `LongEvents` for further watches meanwhile. */
-  readonly longRevision?: Revision | undefined;
   /** Events of whole revisions. With them the watch has received everything up to `revision` that it asked for. */
   events(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): boolean;
   /** The watch has ended, because the next revision that it needs is compacted. */
@@ -139,12 +137,8 @@ export class WatchStream implements StreamOfWatch {
     this.hub.forget(this);
   }
 
-  queuesLong(revision: Revision): boolean {
-    return this.outlet.longRevision === revision;
-  }
-
   sendEvents(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): void {
-    assert(!this.behind || this.queuesLong(revision), "a stream that is behind gets no events");
+    assert(!this.behind, "a stream that is behind gets no events");
     assert(revision >= watch.next, "a watch gets no revision twice");
     watch.idle = false;
     watch.told = revision;

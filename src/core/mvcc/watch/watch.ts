@@ -43,9 +43,7 @@ export interface StreamOfWatch {
   /** Watches that missed events and are not live yet. */
   lagging: number;
   readonly parked: Set<Watch>;
-  /** True if the stream takes the `LongEvents` of this revision although it is behind. */
-  queuesLong(revision: Revision): boolean;
-  /** Sends events. The stream must not be behind, unless it queues them. */
+  /** Sends events. The stream must not be behind. */
   sendEvents(watch: Watch, events: EncodedEvents | LongEvents, revision: Revision): void;
   /** Reports that a compaction ended the watch. See `WatchOutlet.compacted`. */
   sendCompacted(watch: Watch, compactRevision: Revision): void;
