@@ -9,7 +9,7 @@
  *
  * Clients can add no data once the margin is touched, and can again when twice the margin is free. If a flush after the end of all
  * leases would need more than the reserve, because the store lags or has many leased keys, the margin begins that much earlier.
- * Deletes may take the margin and the reserve.
+ * Deletes may take the margin and most of the reserve.
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
@@ -125,7 +125,10 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   get deleteRoomBytes(): number {
     const { freeBytes, reservedBytes, flushBytes } = this.space;
-    return freeBytes + reservedBytes - lastBytes - flushBytes - this.acceptedBytes;
+    // A lease may have ended since the measurement.
+    const dueBytes = Math.max(flushBytes + this.acceptedBytes, this.needs().flushBytes);
+    // Small deletes are never refused, and must still leave the flush its `lastBytes`.
+    return freeBytes + reservedBytes - limits.diskReserveBytesMin - dueBytes;
   }
 
   countDelete(bytes: number): void {

@@ -12,7 +12,7 @@ export interface DiskHeadroom {
    * all leases would add `leaseBytes()` to it, and cannot be refused.
    */
   keepRoomFor(flushBytes: () => number, leaseBytes: () => number): void;
-  /** Disk space that deletes may still take, with the room for leases. It is all that their flush can use (`fits`). */
+  /** Disk space that deletes may still take, with the room for leases. */
   readonly deleteRoomBytes: number;
   /** A delete will take so much of that. */
   countDelete(bytes: number): void;

@@ -52,17 +52,27 @@ test("a disk without space to delete all keys accepts puts, and deletes that fit
 });
 
 test.each([0, -1])(
-  "a delete is accepted exactly if its flush fits (%i bytes to spare)",
+  "a delete is accepted exactly if its flush leaves 4 MiB, so that small deletes still fit (%i bytes to spare)",
   async (spareBytes) => {
     const keys = Array.from({ length: 2_000 }, (_, number) => `k${1_000 + number}`);
     const flushBytes = 2 * keys.length * (directoryEntryBytes + tombstoneBytes(keys[0]!));
-    const { mvcc, headroom, remove } = await memberWith(1 + (flushBytes + spareBytes) / mib);
+    const { mvcc, headroom, remove } = await memberWith(4 + (flushBytes + spareBytes) / mib);
     for (const key of keys) mvcc.put(put(key, ""));
-    expect(headroom.fits(flushBytes, "used")).toBe(spareBytes === 0);
+    expect(headroom.fits(flushBytes + 2 * mib, "used")).toBe(true);
     if (spareBytes === 0) expect(await remove([del("k", "l")])).toBe("deleted");
     else expect(() => remove([del("k", "l")])).toThrow(refusal);
   },
 );
+
+test("a delete right after the end of a lease leaves the space of that lease's tombstones", async () => {
+  const { headroom } = await memberWith(13);
+  const before = headroom.deleteRoomBytes;
+  headroom.keepRoomFor(
+    () => 5 * mib,
+    () => 0,
+  );
+  expect(headroom.deleteRoomBytes).toBe(before - 5 * mib);
+});
 
 test("puts leave the space that the end of all leases needs, until their keys are gone or have no lease", async () => {
   const { mvcc, headroom } = await memberWith(18, "abcdef");
