@@ -7,7 +7,7 @@ import type { CallContext, ResponseSink } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import { stretched, type Timers } from "../../../member/settings.js";
 import { tokenOf } from "../auth/identification.js";
-import { refused } from "./clients.js";
+import { isGoClient, refused } from "./clients.js";
 import { ClusterLink, type ClusterLinkDeps } from "./cluster-link.js";
 import { forwardedMetadata, forwardedPath, greetingPath, rejectsToken } from "./forwarded.js";
 import { isUnavailable, RelayedCall } from "./relay.js";
@@ -136,7 +136,8 @@ export class Forwarder {
       () => false,
     );
     // The rejection must reach the client before its deadline, so that it logs in again.
-    await atMost(this.stalledMs / 4, judged, this.deps.clock);
+    const waitMs = isGoClient(call) ? this.stalledMs / 4 : call.timeoutMs && call.timeoutMs / 2;
+    await (waitMs === undefined ? judged : atMost(waitMs, judged, this.deps.clock));
     return isValid;
   }
 

@@ -169,7 +169,9 @@ describe("a member that reaches a healthy one", () => {
     catchUp.mockRejectedValueOnce(new Error("timed out"));
     await expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
     catchUp.mockReturnValueOnce(new Promise(() => {}) as never);
-    const stuck = expect(call(putPath, putOf("a"), metadata)).rejects.toThrow("invalid auth token");
+    const stuck = expect(call(putPath, putOf("a"), { ...metadata, ...go })).rejects.toThrow(
+      "invalid auth token",
+    );
     await expect.poll(() => catchUp.mock.calls.length).toBe(2);
     await cluster.advance({ seconds: 1 });
     await stuck;
