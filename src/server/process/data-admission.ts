@@ -54,8 +54,11 @@ const fewRecordsPart = 3 / 16;
 const recordsPartMax = 0.3;
 /** Of the names of users and roles while a snapshot is saved: one to sort them, and one in its pages. */
 const snapshotCopies = 2;
-/** Permissions count so much against keys. Some more than fit are accepted while the heap is collected, and keys need room after them. */
-const permissionPartForKeys = 7 / 8;
+/**
+ * Permissions outside the heap count so much against further records, and against keys. The rest lies in the room for the growth of their
+ * records, which never grow. Some more than fit are accepted while the heap is collected, and keys need room after them.
+ */
+const permissionPart = { records: 3 / 4, keys: 5 / 8 };
 /** A collection in steps can keep the garbage of a whole young generation (bin/etcd), with its gaps. */
 const keptGarbageBytes = 12 * mib;
 /** Whole pages may fill this much more of the limit than the objects in them. */
@@ -215,10 +218,14 @@ export class DataAdmission {
     const gapBytes = this.data.gapBytes();
     const objectBytes = isBusy ? this.startBytes + growingBytes : dataBytes;
     const pageBytes = objectBytes + gapBytes + Math.min(2 * gapBytes, keptGarbageBytes);
-    const heapBytes =
-      Math.max(grownBytes, safeBytes, pageBytes / (dataPart + gapPart)) + deletedKeyBytes * keys;
-    const permissionBytes = (lateness < 1 ? 1 : permissionPartForKeys) * this.data.permissionBytes();
-    return heapBytes + snapshotBytes + copiedBytes + this.externalPart(permissionBytes) * this.limitBytes;
+    const permissionBytes = permissionPart[lateness < 1 ? "records" : "keys"] * this.data.permissionBytes();
+    const outsideBytes = copiedBytes + this.externalPart(permissionBytes) * this.limitBytes;
+    // Gaps count against V8's own limit, which what lies outside the heap does not.
+    const heapBytes = Math.max(
+      Math.max(grownBytes, safeBytes) + outsideBytes,
+      pageBytes / (dataPart + gapPart),
+    );
+    return heapBytes + deletedKeyBytes * keys + snapshotBytes;
   }
 
   /** Keys outside the heap have the container for their limit. The part of it that they take is lost to the heap. */
