@@ -12,6 +12,7 @@ import { utf8Bytes } from "../../src/base/bytes.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { type Random, seededRandom } from "../../src/base/prng.js";
 import * as pb from "../../src/gen/etcdserver.js";
+import { LostStatus } from "../../src/http2/client-call.js";
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { passingShortage } from "../../src/member/context.js";
 import { until } from "../../test/net/api/raw-client.js";
@@ -173,7 +174,7 @@ async function overload(
     for (const method of order) {
       if (await needsRefill(root, options)) {
         for (const crowd of crowds.splice(0)) crowd.close();
-        await withRoom(root, () => repeated(isOverload, () => refill(root, options)));
+        await withRoom(member, () => repeated(isOverload, () => refill(root, options)));
       }
       const { token } = needsAdministrator.test(method.name) ? root : greedyUser;
       // How much a burst draws depends on the member's answers. That must not change the later ones.
@@ -187,7 +188,7 @@ async function overload(
       const statuses = Object.fromEntries(crowd.statuses);
       options.log(`${method.name} ${JSON.stringify({ connections, calls, requests, reads, statuses })}`);
       const startedMs = performance.now();
-      await withRoom(root, () => serveModest(modest, greedyUser));
+      await withRoom(member, () => serveModest(modest, greedyUser));
       modestMsMax = Math.max(modestMsMax, Math.round(performance.now() - startedMs));
       served += crowd.statuses.get("0") ?? 0;
     }
@@ -210,14 +211,14 @@ async function flood(member: RunningMember, dnsPort: number, options: GreedyOpti
   const ends: (() => void)[] = [];
   try {
     if (await needsRefill(root, options))
-      await withRoom(root, () => repeated(isOverload, () => refill(root, options)));
-    await withRoom(root, () => addRecords(root, options.smallKeys / 4));
+      await withRoom(member, () => repeated(isOverload, () => refill(root, options)));
+    await withRoom(member, () => addRecords(root, options.smallKeys / 4));
     const rounds = Array.from({ length: options.bursts }, () => Object.entries(floods));
     for (const [name, begin] of shuffled(random, rounds.flat())) {
       options.log(name);
       if (ends.push(begin({ ...target, token: greedyUser.token })) > 2) ends.shift()!();
       await sleep(options.burstMs);
-      await withRoom(root, () => serveModest(modest, greedyUser));
+      await withRoom(member, () => serveModest(modest, greedyUser));
     }
   } finally {
     for (const end of ends) end();
@@ -291,15 +292,26 @@ async function serveModest(modest: User, greedyUser: User): Promise<void> {
 }
 
 /** The greedy users and roles stay until they leave no room for other data. Any other shortage of that kind is a failure. */
-async function withRoom(root: User, work: () => Promise<unknown>): Promise<void> {
+async function withRoom(member: RunningMember, work: () => Promise<unknown>): Promise<void> {
   const isFull = (error: unknown): boolean =>
     error instanceof RpcStatus && error.message.includes("space exceeded");
   try {
     await work();
   } catch (error) {
-    if (!isFull(error) || (await deleteGreedyNames(root)) === 0) throw error;
+    if (!isFull(error) || !(await freeGreedyNames(member))) throw error;
     await repeated(isFull, work);
   }
+}
+
+/** Returns false if there are none. A name may have a megabyte, and a connection that holds one is closed while memory is critical. */
+async function freeGreedyNames(member: RunningMember): Promise<boolean> {
+  let hasAny = false;
+  const isClosed = (error: unknown): boolean => error instanceof LostStatus;
+  await repeated(isClosed, async () => {
+    const root = await User.connect(member.endpoint, "root");
+    await deleteGreedyNames(root, () => (hasAny = true)).finally(() => root.close());
+  });
+  return hasAny;
 }
 
 /** Entries are applied in the order of the log, so a write can time out behind long transactions. */

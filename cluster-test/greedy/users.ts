@@ -141,12 +141,13 @@ export async function beModest(user: User): Promise<void> {
   await user.call(pb.LeaseDefinition, "leaseRevoke", { ID: lease });
 }
 
-/** Deletes the users and roles that the greedy clients have added. Returns their number. */
-export async function deleteGreedyNames(root: User): Promise<number> {
+/** Deletes the users and roles that the greedy clients have added. `found` is called before the first is deleted. */
+export async function deleteGreedyNames(root: User, found: () => void): Promise<void> {
   const isGreedy = (name: string): boolean => name.startsWith(greedyName);
   const users = (await root.call(pb.AuthDefinition, "userList", {})).users.filter(isGreedy);
+  if (users.length > 0) found();
   for (const name of users) await root.call(pb.AuthDefinition, "userDelete", { name });
   const roles = (await root.call(pb.AuthDefinition, "roleList", {})).roles.filter(isGreedy);
+  if (roles.length > 0) found();
   for (const role of roles) await root.call(pb.AuthDefinition, "roleDelete", { role });
-  return users.length + roles.length;
 }
