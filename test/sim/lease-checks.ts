@@ -267,7 +267,8 @@ export class LeaseChecks {
 
   private ended(index: Index, id: LeaseId, byLeader: boolean): void {
     const { coverage, nowUs } = this.deps;
-    const record = this.living.get(id)!;
+    const record = this.living.get(id);
+    if (record === undefined) throw new Violation("leases", `lease ${id} ended, although it did not exist`);
     if (byLeader && nowUs() < record.promisedUntilUs) {
       const text = `lease ${id} of ${record.ttlSeconds} s ended ${since(nowUs(), record.promisedUntilUs)} too early`;
       throw new Violation("lease ended early", text);
