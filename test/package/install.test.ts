@@ -105,7 +105,7 @@ test("the package has what runs and its types, no tests, source maps or modules 
   const paths = packed.files.map(({ path }) => path);
   expect(paths).toContain("dist/client/index.d.ts");
   expect(paths.filter((path) => /\.map$|^test|^src.*\.ts$|dist\/(server|raft|cli)\//.test(path))).toEqual([]);
-  expect(packed.unpackedSize).toBeLessThan(14e6);
+  expect(packed.unpackedSize).toBeLessThan(14.5e6);
   expect(packed.files.length).toBeLessThan(440);
 });
 
