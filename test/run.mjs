@@ -9,7 +9,7 @@
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join, resolve } from "node:path";
+import { delimiter, join, relative, resolve } from "node:path";
 import { missingPrograms, programNames } from "./programs.mjs";
 
 const root = resolve(import.meta.dirname, "..");
@@ -21,7 +21,8 @@ const all = process.argv.includes("--all");
 const filesAreChosen = args.some((arg) => !arg.startsWith("-"));
 
 let passed = 0;
-let failed = 0;
+/** Named again at the end, because the tail of a long log may be all that is kept. */
+const failures = [];
 let leftOut = 0;
 
 runStep("build", "npm", ["run", "--silent", "build"]);
@@ -44,14 +45,15 @@ if (!all && !filesAreChosen)
   console.log(
     "npm run test:all adds real etcd and its clients, a browser, packages, upgrades and long faults",
   );
-console.log(`${passed} passed, ${failed} failed`);
-process.exitCode = failed === 0 ? 0 : 1;
+for (const failure of failures) console.log(`FAIL ${failure}`);
+console.log(`${passed} passed, ${failures.length} failed`);
+process.exitCode = failures.length === 0 ? 0 : 1;
 
 function runStep(name, command, stepArgs) {
   const started = performance.now();
   const { status } = spawnSync(command, stepArgs, { cwd: root, stdio: ["ignore", "inherit", "inherit"] });
   if (status === 0) passed++;
-  else failed++;
+  else failures.push(name);
   const seconds = ((performance.now() - started) / 1000).toFixed(1);
   console.log(`${status === 0 ? "ok  " : "FAIL"} ${name} (${seconds} s)`);
 }
@@ -80,16 +82,25 @@ function runTests(name, env = {}) {
   try {
     const results = JSON.parse(readFileSync(report, "utf8"));
     passed += results.numPassedTests;
-    failed += results.numFailedTests;
     leftOut += results.numPendingTests;
-    // A file that fails before its first test counts too, and so does a run that broke off.
-    const brokenFiles = results.testResults.filter(
-      (file) => file.status === "failed" && file.assertionResults.length === 0,
-    );
-    failed += brokenFiles.length;
-    if (status !== 0 && results.numFailedTests === 0 && brokenFiles.length === 0) failed++;
+    const found = results.testResults.flatMap(failuresIn);
+    failures.push(...found);
+    if (status !== 0 && found.length === 0) failures.push(`the tests of ${name}.config.ts, outside any test`);
   } catch (error) {
-    console.error(`no report of the tests: ${error.message}`);
-    failed++;
+    failures.push(`no report of the tests: ${error.message}`);
   }
+}
+
+/** A file that fails outside its tests counts as one. */
+function failuresIn(file) {
+  const path = relative(root, file.name);
+  const tests = file.assertionResults.filter(({ status }) => status === "failed");
+  if (file.status === "failed" && tests.length === 0) return [`${path}: ${firstLine(file.message)}`];
+  return tests.map(
+    ({ fullName, failureMessages }) => `${path} > ${fullName}: ${firstLine(failureMessages[0])}`,
+  );
+}
+
+function firstLine(text = "") {
+  return text.split("\n", 1)[0];
 }
