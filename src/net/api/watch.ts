@@ -164,7 +164,7 @@ class WatchCall implements WatchOutlet, ResumableTaker<WatchRequest> {
   }
 
   /** A client resumes a watch after its last response, which a compaction may have passed since. */
-  prepareResume(which?: "asked" | "compacted"): void {
+  prepareResume(which?: "asked" | "all"): void {
     if (which !== undefined || this.stream.isCompactedAfter(this.openedRevision))
       this.stream.notifyNow(which ?? "asked");
   }

@@ -96,16 +96,14 @@ export class WatchStream implements StreamOfWatch {
   }
 
   /**
-   * Before the client resumes its watches: sends a progress notification to those that asked for them, as long as the client keeps up.
-   * "compacted": also to those that could not resume without one. Older clientv3 resumes at that revision, not after it, so a watch that
-   * has got that revision gets none.
+   * Before the client resumes its watches: sends a progress notification to those that asked for them, or to all, as long as the client
+   * keeps up. Older clientv3 resumes at that revision, not after it, so a watch that has got that revision gets none.
    */
-  notifyNow(which: "asked" | "compacted"): void {
-    const { deliveredRevision, compactedRevision } = this.hub;
+  notifyNow(which: "asked" | "all"): void {
     for (const watch of this.watches.values()) {
       if (this.behind) return;
-      const isWanted = watch.has(WatchOption.ProgressNotify) && watch.told < deliveredRevision;
-      if (isWanted || (which === "compacted" && watch.told < compactedRevision)) this.notify(watch);
+      const isWanted = which === "all" || watch.has(WatchOption.ProgressNotify);
+      if (isWanted && watch.told < this.hub.deliveredRevision) this.notify(watch);
     }
   }
 

@@ -8,9 +8,9 @@ import { isGoClient, resumeWatches } from "./clients.js";
 export interface ResumableTaker<Request> extends RequestTaker<Request> {
   /**
    * The stream is about to end with an error, after which its client opens it again. `which` watches get a progress notification: those
-   * that asked for them, or also those whose position is compacted, which makes npm's etcd3 throw. Default: the former, and only after a compaction.
+   * that asked for them, or all, which makes npm's etcd3 throw. Default: the former, and only after a compaction.
    */
-  prepareResume?(which?: "asked" | "compacted"): void;
+  prepareResume?(which?: "asked" | "all"): void;
 }
 
 /** A member sends this first on a forwarded stream. Until then the other one sends no request, so a refusal loses nothing. */
@@ -40,8 +40,8 @@ function serve<Request>(router: CallRouter, ends: StreamEnds<Request>): void | P
   const { call, need, isForwarded } = router.routed;
   let taker: ResumableTaker<Request> | undefined;
   const end = (error: unknown): undefined => {
-    // Without progress, clientv3 resumes an idle watch at its start, which may be compacted.
-    if (error === resumeWatches) taker?.prepareResume?.(isGoClient(call) ? "compacted" : "asked");
+    // Without progress, clientv3 resumes an idle watch at its start, which the next member may have compacted.
+    if (error === resumeWatches) taker?.prepareResume?.(isGoClient(call) ? "all" : "asked");
     else taker?.prepareResume?.();
     call.abort(error);
   };

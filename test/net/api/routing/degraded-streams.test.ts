@@ -49,12 +49,6 @@ async function start(flags: ServerFlags = {}) {
   };
   return {
     ...{ cluster, leader, sick, other, raw, setHealth, watch, keepAlive },
-    /** Writes another key, and compacts up to it. Returns the revision. */
-    compactPast: async () => {
-      const revision = await raw.put("other", "");
-      await sick.client().kv.compact(BigInt(revision));
-      return revision;
-    },
     lag: (target = leader) => setHealth("lagging", [serverOf(target)]),
     stall: () => cluster.advance({ seconds: 2 }),
   };
@@ -73,10 +67,10 @@ async function expectOpen(session: WatchSession, at: TestMember): Promise<void> 
 }
 
 describe("a member that lags", () => {
-  test("ends a compacted watch of clientv3 with progress, forwards the next, and has it ended after the recovery", async () => {
-    const { leader, raw, watch, lag, stall, setHealth, sick, compactPast } = await start();
+  test("ends an idle watch of clientv3 with progress, forwards the next, and has it ended after the recovery", async () => {
+    const { leader, raw, watch, lag, stall, setHealth, sick } = await start();
     const old = await watch(go);
-    const revision = await compactPast();
+    const revision = await raw.put("other", "");
     lag();
     await stall();
     await expectResume(old.session, revision);
@@ -85,16 +79,17 @@ describe("a member that lags", () => {
     expect(forwarded.at).toBe(idOf(leader));
     await raw.put("k", "");
     expect((await forwarded.session.take()).events).toHaveLength(1);
-    const newest = await compactPast();
+    const newest = await raw.put("other", "");
     setHealth(undefined);
     await expectResume(forwarded.session, newest);
     expect((await watch(go)).at).toBe(idOf(sick));
   });
 
-  test("sends clientv3 no progress that it needs not, and did not ask for", async () => {
+  test("sends no progress at the revision of a watch's last event, which older clientv3 would get again", async () => {
     const { raw, watch, lag, stall } = await start();
     const { session } = await watch(go);
-    await raw.put("other", "");
+    await raw.put("k", "");
+    expect((await session.take()).events).toHaveLength(1);
     lag();
     await stall();
     await session.ended;
@@ -102,11 +97,11 @@ describe("a member that lags", () => {
   });
 
   test("gives an idle watch progress although another one of its stream starts in the future", async () => {
-    const { compactPast, watch, lag, stall } = await start();
+    const { raw, watch, lag, stall } = await start();
     const { session } = await watch(go);
     session.create("l", { startRevision: 100n });
     await session.take();
-    const revision = await compactPast();
+    const revision = await raw.put("other", "");
     lag();
     await stall();
     await expectResume(session, revision);
