@@ -68,7 +68,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: etcd
-          image: registry.example.com/quorate/etcd:0.2.1
+          image: registry.example.com/quorate/etcd:0.3.0
           command:
             - etcd
             - --name=$(NAME)
