@@ -495,6 +495,8 @@ export interface StandbyConfirmRequest {
 export interface StandbyConfirmResponse {
   /** The cluster knows no site with a URL of `left`. */
   isUnknown: boolean;
+  /** Names of the members that are not known to run release 0.3 or later. If there are any, `left` was not recorded as forgotten. */
+  blockingMembers: string[];
 }
 
 export interface StandbyWaitRequest {
@@ -4500,13 +4502,16 @@ export const StandbyConfirmRequest: MessageFns<StandbyConfirmRequest> = {
 };
 
 function createBaseStandbyConfirmResponse(): StandbyConfirmResponse {
-  return { isUnknown: false };
+  return { isUnknown: false, blockingMembers: [] };
 }
 
 export const StandbyConfirmResponse: MessageFns<StandbyConfirmResponse> = {
   encode(message: StandbyConfirmResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.isUnknown !== false) {
       writer.uint32(8).bool(message.isUnknown);
+    }
+    for (const v of message.blockingMembers) {
+      writer.uint32(18).string(v!);
     }
     return writer;
   },
@@ -4530,6 +4535,14 @@ export const StandbyConfirmResponse: MessageFns<StandbyConfirmResponse> = {
             }
 
             message.isUnknown = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.blockingMembers.push(reader.string());
             continue;
           }
         }

@@ -1,5 +1,6 @@
 /** `standby`: replication status, failover, switchover and failback. */
 import { switchFlag, textFlag } from "../../base/go/flags.js";
+import { escapeControls } from "../../base/printed-text.js";
 import { writesAfter } from "../../core/replication/timelines.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
@@ -217,7 +218,7 @@ const forgetCommand: Subcommand = {
     const session = await context.session();
     // The request of `forget()`, which returns nothing.
     const request = { history: "", revision: 0n, left: [...endpoints] };
-    const { isUnknown } = await session.client().standby.confirm(request);
+    const { isUnknown, blockingMembers } = await session.client().standby.confirm(request);
     const urls = endpoints.join(",");
     const unknown = `This cluster knows no site at ${urls}: it is forgotten already, or 'quorate why' names it by another URL`;
     session.printer.print({
@@ -225,6 +226,13 @@ const forgetCommand: Subcommand = {
       text: isUnknown ? unknown : `Forgot ${urls}`,
       response: { header: undefined },
     });
+    if (blockingMembers.length === 0) return;
+    context.host.error(
+      `Warning: could not record ${urls} as forgotten. This cluster no longer waits for that site or reports it, but the site may still stop this one through --standby-of, or after a restore.
+These members run an earlier release, or do not answer at their client URLs: ${escapeControls(blockingMembers.join(", "))}
+Repeat the command when all members are up and upgraded. With TLS, they need the --standby-*-file flags to ask each other.
+`,
+    );
   },
 };
 

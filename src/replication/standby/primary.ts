@@ -8,6 +8,7 @@ import { unpromotedId } from "../../core/replication/precedence.js";
 import { hasAnyOf } from "../../core/replication/role-changes.js";
 import { commonPosition } from "../../core/replication/timelines.js";
 import {
+  type StandbyConfirmResponse,
   StandbyDefinition,
   type StandbyFollowRequest,
   type StandbyReader,
@@ -203,60 +204,65 @@ export class Primary {
       logged: "refusals",
       limited: false,
       handle: async ({ history, revision, left, standby, divergedRevision }, caller) => {
-        const isUnknown = left.length > 0 && !(await this.forget(left, { isDrill: history !== "" }, caller));
+        const response =
+          left.length > 0
+            ? await this.forget(left, { isDrill: history !== "" }, caller)
+            : { isUnknown: false, blockingMembers: [] };
         if (divergedRevision !== undefined) await continueAbove(this.deps, Number(divergedRevision), caller);
         this.confirmations.confirm(
           { timeline: history, revision: Number(revision) },
           standby?.endpoints ?? [],
         );
-        return { isUnknown };
+        return response;
       },
     });
   }
 
-  /** The site at `endpoints` does not come back, and is not missed. Its stream may end after this call. Returns false if there is none. */
+  /** The site at `endpoints` does not come back, and is not missed. Its stream may end after this call. */
   private async forget(
     endpoints: string[],
     how: { readonly isDrill: boolean },
     caller: Caller,
-  ): Promise<boolean> {
+  ): Promise<StandbyConfirmResponse> {
     const { member } = this.deps;
     this.left.delete(endpoints.join());
     for (const reader of this.readers)
       if (reader.request.endpoints.join() === endpoints.join()) this.readers.delete(reader);
     await member.requests.linearize(caller);
     const isKnown = member.access.standby.relatedSites.some((site) => hasAnyOf(site, endpoints));
+    const blockingMembers = how.isDrill ? [] : await this.blockingMembers();
     // An unknown site can stop this one too: after a restore (probe.ts), and at the URLs of the flag (verification.ts).
-    const isListed = !how.isDrill && (await this.canListForgotten());
+    const isListed = !how.isDrill && blockingMembers.length === 0;
     if (isKnown || isListed)
       await writeSite(member, { $case: "forgotten", value: { endpoints, isListed } }, caller);
-    return isKnown;
+    return { isUnknown: !isKnown, blockingMembers };
   }
 
   /**
-   * A member of 0.2 keeps no list of forgotten sites, so its store would differ. It has the feature version of this release, and a higher
-   * one in the log would prevent a rollback. Its status tells it apart. A member that is down may be one, too.
+   * Names of the members that may run 0.2, which keeps no list of forgotten sites, so its store would differ. It has the feature version
+   * of this release, and a higher one in the log would prevent a rollback. Only its status tells it apart, so each member must answer.
    */
-  private async canListForgotten(): Promise<boolean> {
+  private async blockingMembers(): Promise<string[]> {
     const { member, logger } = this.deps;
     const answers = await surveyMembers(member, this.deps);
-    const unable = member.cluster
+    const upgraded = answers.filter(({ status }) => status.memberRole !== "");
+    const ids = [member.memberId, ...upgraded.map(({ status }) => status.header?.memberId)];
+    const names = member.cluster
       .members()
       .filter(
-        ({ id }) =>
-          (member.cluster.about(id).featureVersion ?? 0) < siteFeatureVersion ||
-          answers.some(({ status }) => status.header?.memberId === id && status.memberRole === ""),
+        ({ id }) => (member.cluster.about(id).featureVersion ?? 0) < siteFeatureVersion || !ids.includes(id),
+      )
+      .map(({ id, name }) => name || id.toString(16));
+    if (names.length > 0)
+      logger.warn(
+        "extras/standby",
+        "cannot record a forgotten site while members do not answer or run an earlier release",
+        {
+          members: names,
+          advice: "repeat 'quorate standby forget' when all members run this release",
+        },
       );
-    if (unable.length === 0) return true;
-    logger.warn(
-      "extras/standby",
-      "cannot record a forgotten site while members are down or run an earlier release",
-      {
-        members: unable.map(({ name }) => name),
-        advice: "repeat 'quorate standby forget' when all members run this release",
-      },
-    );
-    return false;
+    return names;
   }
 
   private wait(): ServiceMethod {

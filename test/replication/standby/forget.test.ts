@@ -1,6 +1,8 @@
 /** What `standby forget` records. If this fails, a forgotten site replaces a primary's store, or the stores of its members differ. */
 import { expect, onTestFinished, test } from "vitest";
 import { startCluster } from "../../../src/embedded/testing.js";
+import { run } from "../../cli/fake-host.js";
+import { freePorts } from "../../support/ports.js";
 import { lastingSite, outcomeOfPut, replicated, roleOf, server } from "./sites.js";
 
 test("a site that is forgotten by a URL which only the flag names does not stop the primary", async () => {
@@ -39,4 +41,34 @@ test("a site is recorded only while no member is down, because that one may run 
   await expect.poll(records).toBe(true);
   await follower.stop();
   await expect.poll(records).toBe(false);
+
+  const { listenClientUrls: url } = await lastingSite();
+  const { error, exitCode } = await forget(url, leader.endpoint);
+  expect(error).toContain(`Warning: could not record ${url} as forgotten`);
+  expect(error).toContain(follower.name);
+  expect(exitCode).toBe(0);
+  await follower.start();
+  await expect.poll(async () => (await forget(url, leader.endpoint)).error).toBe("");
 });
+
+test("a member that is up but does not answer at its client URL may run an earlier release", async () => {
+  const [a, b, closed] = (await freePorts(3)).map((port) => `http://127.0.0.1:${port}`);
+  const flags = (name: string, url: string) => ({
+    ...{ name, initialCluster: `a=${a},b=${b}` },
+    ...{ listenPeerUrls: url, initialAdvertisePeerUrls: url },
+  });
+  const [asked] = await Promise.all([
+    server(flags("a", a!)),
+    server({ ...flags("b", b!), advertiseClientUrls: closed! }),
+  ]);
+  const { standby, cluster } = asked.client();
+  await expect
+    .poll(async () => (await cluster.memberList()).members.flatMap(({ clientURLs }) => clientURLs))
+    .toContain(closed);
+  const { blockingMembers } = await standby.confirm({ history: "", revision: 0n, left: [closed!] });
+  expect(blockingMembers).toEqual(["b"]);
+});
+
+function forget(url: string, endpoint: string) {
+  return run(["standby", "forget", url, `--endpoints=${endpoint}`], { program: "quorate" });
+}
