@@ -101,7 +101,7 @@ test("a client that knows only the old site is told the new one", async () => {
 
 const rawClientOf = ({ endpoint }: TwoSites["first"]): RawClient => new RawClient(new URL(endpoint).host);
 
-test("a cluster that hands over ends its watches, and takes no new ones", async () => {
+test("a switchover ends the watches at the old primary, which accepts no new ones", async () => {
   const { first, standby } = await startSites();
   const client = rawClientOf(first);
   const open = client.watch();

@@ -128,7 +128,7 @@ async function enableAuth({ auth }: QuorateClient): Promise<void> {
 }
 
 test.for(["it", "a third site"])(
-  "with passwords, an old primary meets a site that has handed over to %s",
+  "with passwords, an old primary meets a site that was demoted in favor of %s",
   async (to) => {
     const a = { ...(await lastingSite()), ...withPasswords };
     const old = await server(a);

@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { lastingSite, replicated, server, splitBrain, startSites } from "./sites.js";
 
-test("a second standby leaves the demoted primary when it is told to, and does not return to it", async () => {
+test("a second standby leaves the demoted primary after 'standby follow', and does not return to it", async () => {
   const { first, standby: promoted } = await startSites();
   const flags = { ...(await lastingSite()), standbyOf: [first.endpoint] };
   const second = await server(flags);

@@ -46,7 +46,7 @@ function site(timelines: Timelines, fields: Partial<StandbyStatusResponse> = {},
 
 const here = (timelines: Timelines, yields = false): SiteState => site(timelines, { yields }, "here");
 
-test("the latest promotion wins, and otherwise the history that left the common timeline first", () => {
+test("the latest promotion wins, and otherwise the timeline that left the common one first", () => {
   for (const [at, one] of ascending.entries())
     for (const [otherAt, other] of ascending.entries())
       expect(Math.sign(compareTimelines(one, other)), `${at} ${otherAt}`).toBe(Math.sign(at - otherAt));

@@ -22,7 +22,7 @@ async function expectSameStore(first: QuorateClient, standby: QuorateClient): Pr
   expect([b.hash, b.compactRevision, b.hashRevision]).toEqual([a.hash, a.compactRevision, a.hashRevision]);
 }
 
-test("a standby has the same revisions, leases and users, refuses writes, and takes them after its promotion", async () => {
+test("a standby has the same revisions, leases and users, refuses writes, and accepts them after its promotion", async () => {
   const first = await server();
   const a = first.client();
   for (let at = 0; at < 20; at++) await a.kv.put(`old/${at % 7}`, `${at}`);

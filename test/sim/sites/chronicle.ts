@@ -95,7 +95,7 @@ export class Chronicle {
     this.isPlanned = isPlanned;
   }
 
-  /** An operator lets a cluster take writes again that has handed over. So its timeline goes on, whatever the other one has. */
+  /** An operator lets a cluster accept writes again that was demoted. So its timeline continues, whatever the other one has. */
   resumed(timelines: readonly StoreHistory[]): void {
     const id = timelines.at(-1)?.id ?? "";
     this.taken.set(id, this.taken.get(id)?.filter(({ isPlanned }) => !isPlanned) ?? []);

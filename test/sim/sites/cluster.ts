@@ -1,4 +1,4 @@
-/** The cluster of one site: its machines, the network between them, and what its members serve to clients. */
+/** The cluster of one site: its hosts, the network between them, and what its members serve to clients. */
 
 import type { MemberId } from "../../../src/base/brand.js";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
@@ -155,7 +155,7 @@ export class SimulatedCluster {
     this.start();
   }
 
-  /** Ends all processes, and starts them with `standbyOf`. */
+  /** Stops all processes, and starts them with `standbyOf`. */
   restart(standbyOf: readonly string[]): void {
     this.standbyOf = standbyOf;
     for (const place of this.machines.places.values())

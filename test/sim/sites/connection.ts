@@ -1,5 +1,5 @@
 /**
- * The connection of a TypeScript client over the simulated network, for all its calls. A call stays in its place or crosses the
+ * The connection of a TypeScript client over the simulated network, for all its calls. A call stays in its site or crosses the
  * link. It reaches the handlers that a server has, as encoded bytes.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The promises of a second site, by name. A run goes on after one of them was broken, because the others may hold. So a run says
+ * The promises of a second site, by name. A run continues after one of them was broken, because the others may hold. So a run says
  * for each promise whether it held, and where it was broken first.
  */
 import type { Trace } from "../trace.js";

@@ -1,4 +1,4 @@
-/** What a standby keeps of the log of the primary while the whole store is on its way. It does not survive a crash. */
+/** What a standby keeps of the log of the primary during a full resync. It does not survive a crash. */
 import { copyBytes } from "../../../src/base/bytes.js";
 import type { KeptLog } from "../../../src/replication/standby/ports.js";
 

@@ -58,7 +58,7 @@ export class Observer {
     this.checkAge(url, after);
   }
 
-  /** Asks whether an earlier write is in the history, waits for it, and compares both answers with the store. */
+  /** Asks whether an earlier write is on the timeline, waits for it, and compares both answers with the store. */
   private async askAboutWrite(url: string): Promise<void> {
     const { world, chronicle, findings } = this.deps;
     const { kv, standby, timelines } = world.client(this.site, [url]);

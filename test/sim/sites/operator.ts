@@ -21,7 +21,7 @@ const commandMs = 10_000;
 const statusMs = 1_000;
 
 export class Operator implements Commands {
-  /** The cluster that shall take the writes. */
+  /** The cluster that shall accept the writes. */
   active: SiteName = "a";
   /** Called as soon as `promote` has succeeded. */
   onPromoted: (site: SiteName) => void = () => {};
@@ -55,7 +55,7 @@ export class Operator implements Commands {
       this.has(name),
     );
     while (!this.stopped) {
-      // The next blow may come while the standby still takes the store.
+      // The next blow may come during the standby's full resync.
       await this.pause(this.dice.pick([50_000, 3_000_000]));
       if (this.stopped) return;
       const standby = await this.status(otherSite(this.active));
@@ -76,7 +76,7 @@ export class Operator implements Commands {
     if (!this.stopped) for (const cluster of Object.values(clusters)) cluster.trouble();
   }
 
-  /** Makes one cluster take the writes, and the other one follow it. All faults have ended. */
+  /** Makes one cluster accept the writes, and the other one follow it. All faults have ended. */
   async settle(): Promise<void> {
     const { world } = this.deps;
     const untilMs = world.nowMs + 2 * patienceMs;
@@ -201,7 +201,7 @@ export class Operator implements Commands {
     const { world } = this.deps;
     const { clusters } = world;
     this.active = next;
-    // The whole store takes a while then, and the next blow may come before it is there.
+    // The full resync takes a while then, and the next blow may come before it is complete.
     if (this.has("slow") && this.dice.chance(0.5)) world.link.conditions.bytesPerSecond = 10_000;
     const follower = clusters[otherSite(next)];
     if (this.dice.chance(0.5)) follower.restart(clusters[next].urls);

@@ -50,7 +50,7 @@ export interface SitesOptions {
   readonly keys: number;
   /** Mean time between two faults, for each cluster and for the link, in ms. */
   readonly faultEveryMs: number;
-  /** The log is cut after this many applied entries. */
+  /** The log is compacted after this many applied entries. */
   readonly snapshotCount: number;
   readonly catchUpEntries: number;
   readonly bug: PlantedSiteBug | undefined;

@@ -9,7 +9,7 @@ import type { MemberProcess } from "../member-process.js";
 import { fenceBugs } from "./planted-fence-bugs.js";
 
 const memberBugs = [
-  /** A promotion after a loss goes on with the next revision, which the lost cluster has given to a lost write. */
+  /** A failover continues with the next revision, which the lost cluster has given to a lost write. */
   "no-gap",
   /** Writes that only one cluster has are dropped without a file. */
   "no-file",

@@ -138,10 +138,10 @@ export class Restores {
     return stateOf(await openStore(world, ordered.afterPowerCut()));
   }
 
-  /** Names an acknowledged write that the state has although its history does not, or the other way round. */
+  /** Names an acknowledged write that the state has although its timeline does not, or the other way round. */
   private wrongWrite({ mvcc, standby }: ReplicatedState): string | undefined {
     const { chronicle, world } = this.deps;
-    // It has no whole store.
+    // Its full resync is incomplete.
     if (standby.isPartial) return undefined;
     const timelines = standby.timelines.length > 0 ? standby.timelines : world.origins.first;
     const expected = new Set(chronicle.expected(timelines, mvcc.revision));

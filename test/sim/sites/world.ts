@@ -75,14 +75,14 @@ export class World {
     return name === "c" ? this.third! : this.clusters[name];
   }
 
-  /** Ends a cluster for ever, and starts one with empty disks at its addresses. */
+  /** Destroys a cluster, and starts one with empty disks at its addresses. */
   replace(name: SiteName): SimulatedCluster {
     const next = this.renew(name);
     next.start();
     return next;
   }
 
-  /** Ends the cluster of a site for ever. Returns one with empty disks at its addresses, which has not started. */
+  /** Destroys the cluster of a site. Returns one with empty disks at its addresses, which has not started. */
   renew(name: AnySite, members?: number): SimulatedCluster {
     const old = name === "c" ? this.third : this.clusters[name];
     old?.calm();
@@ -110,7 +110,7 @@ export class World {
     return startMs + this.scheduler.nowUs / 1_000;
   }
 
-  /** For programs outside of the simulated machines. */
+  /** For programs outside of the simulated hosts. */
   pause(delayUs: number): Promise<void> {
     return new Promise((resolve) => this.scheduler.after(delayUs, undefined, resolve));
   }
