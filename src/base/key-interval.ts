@@ -102,7 +102,7 @@ export class KeySet {
     for (const range of parts.toSorted((a, b) => (a.start < b.start ? -1 : a.start > b.start ? 1 : 0))) {
       const last = merged.at(-1);
       if (last === undefined || (last.end !== undefined && last.end < range.start)) merged.push(range);
-      else merged[merged.length - 1] = { start: last.start, end: laterEnd(last.end, range.end) };
+      else if (endsLater(range, last)) merged[merged.length - 1] = new JoinedRange(last, range);
     }
     this.ranges = merged;
   }
@@ -127,7 +127,26 @@ export class KeySet {
   }
 }
 
-function laterEnd(a: string | undefined, b: string | undefined): string | undefined {
-  if (a === undefined || b === undefined) return undefined;
-  return a > b ? a : b;
+/** From the start of one range to the end of another. It keeps no bounds, because its parts may make theirs on demand. */
+class JoinedRange implements KeyInterval {
+  private readonly first: KeyInterval;
+
+  constructor(
+    first: KeyInterval,
+    private readonly last: KeyInterval,
+  ) {
+    this.first = first instanceof JoinedRange ? first.first : first;
+  }
+
+  get start(): string {
+    return this.first.start;
+  }
+
+  get end(): string | undefined {
+    return this.last.end;
+  }
+}
+
+function endsLater(a: KeyInterval, b: KeyInterval): boolean {
+  return b.end !== undefined && (a.end === undefined || a.end > b.end);
 }

@@ -1,6 +1,7 @@
 /** The keys that one caller may read and write. */
 
-import { clientKeys, type KeyInterval, KeySet, rangeOf } from "../../base/key-interval.js";
+import { bytesToLatin1 } from "../../base/bytes.js";
+import { clientKeys, type KeyInterval, KeySet, type KeySpan, rangeOf } from "../../base/key-interval.js";
 import { Permission_Type } from "../../gen/auth.js";
 import type { Role } from "./records.js";
 
@@ -24,8 +25,9 @@ export const everything: Grants = {
 /** The permissions of several roles unite. */
 export function grantsOfRoles(roles: readonly Role[]): Grants {
   const permissions = roles.flatMap((role) => role.permissions);
+  const ranges = permissions.map((span) => (isCopied(span) ? rangeOf(span) : new LongRange(span)));
   const withoutType = (type: Permission_Type): KeySet =>
-    new KeySet(permissions.filter(({ permType }) => permType !== type).map(rangeOf));
+    new KeySet(ranges.filter((_, at) => permissions[at]!.permType !== type));
   const readable = withoutType(Permission_Type.WRITE);
   const writable = withoutType(Permission_Type.READ);
   return {
@@ -36,13 +38,34 @@ export function grantsOfRoles(roles: readonly Role[]): Grants {
   };
 }
 
-/** The objects of one permission in one of the two sets. */
-const intervalBytes = 120;
+/** Of the bounds of one permission. Nothing can refuse a caller's grants, so they must take little more memory than its roles. */
+const copiedBytesMax = 512;
+
+function isCopied({ key, rangeEnd }: KeySpan): boolean {
+  return key.length + rangeEnd.length <= copiedBytesMax;
+}
+
+/** The range of a long permission. Its bounds are made for each comparison, and not kept. */
+class LongRange implements KeyInterval {
+  constructor(private readonly span: KeySpan) {}
+
+  get start(): string {
+    return bytesToLatin1(this.span.key);
+  }
+
+  get end(): string | undefined {
+    return rangeOf(this.span).end;
+  }
+}
+
+/** The objects of one permission in both sets. */
+const intervalBytes = 240;
 
 /** About the memory that `grantsOfRoles` takes. */
 export function grantsBytes(roles: readonly Role[]): number {
   let bytes = 0;
   for (const { permissions } of roles)
-    for (const { key, rangeEnd } of permissions) bytes += 2 * (intervalBytes + key.length + rangeEnd.length);
+    for (const span of permissions)
+      bytes += intervalBytes + (isCopied(span) ? 2 * span.key.length + span.rangeEnd.length : 0);
   return bytes;
 }
