@@ -128,7 +128,7 @@ export class ReservedHeadroom implements DiskHeadroom {
     // A lease may have ended since the measurement.
     const dueBytes = Math.max(flushBytes + this.acceptedBytes, this.needs().flushBytes);
     // Small deletes are never refused, and must still leave the flush its `lastBytes`.
-    return freeBytes + reservedBytes - limits.diskReserveBytesMin - dueBytes;
+    return freeBytes + reservedBytes - 2 * lastBytes - dueBytes;
   }
 
   countDelete(bytes: number): void {

@@ -52,13 +52,13 @@ test("a disk without space to delete all keys accepts puts, and deletes that fit
 });
 
 test.each([0, -1])(
-  "a delete is accepted exactly if its flush leaves 4 MiB, so that small deletes still fit (%i bytes to spare)",
+  "a delete is accepted exactly if its flush leaves 2 MiB, so that small deletes still fit (%i bytes to spare)",
   async (spareBytes) => {
     const keys = Array.from({ length: 2_000 }, (_, number) => `k${1_000 + number}`);
     const flushBytes = 2 * keys.length * (directoryEntryBytes + tombstoneBytes(keys[0]!));
-    const { mvcc, headroom, remove } = await memberWith(4 + (flushBytes + spareBytes) / mib);
+    const { mvcc, headroom, remove } = await memberWith(2 + (flushBytes + spareBytes) / mib);
     for (const key of keys) mvcc.put(put(key, ""));
-    expect(headroom.fits(flushBytes + 2 * mib, "used")).toBe(true);
+    expect(headroom.fits(flushBytes + mib / 2, "used")).toBe(true);
     if (spareBytes === 0) expect(await remove([del("k", "l")])).toBe("deleted");
     else expect(() => remove([del("k", "l")])).toThrow(refusal);
   },
