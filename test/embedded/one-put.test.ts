@@ -14,9 +14,11 @@ import { Wal } from "../../src/storage/wal/wal.js";
 
 afterEach(() => vi.restoreAllMocks());
 
-/** Pings depend on real time. */
+const pingBytes = 17;
+
+/** Pings depend on real time. A write that only begins with one counts. */
 function isPing(bytes: Uint8Array): boolean {
-  return bytes[3] === FrameType.Ping;
+  return bytes[3] === FrameType.Ping && bytes.length === pingBytes;
 }
 
 /** Counts the work of all members, until the result is called. `port`: where the client gets its answer. */
@@ -71,15 +73,14 @@ test.each([
   for (const value of ["1", "2", "3"]) await client.kv.put("a", value);
   await cluster.advance({ seconds: 5 });
 
-  // On a busy machine, something else may come between two parts that leave in one write otherwise.
+  // On a busy machine, a ping may split a write or join two.
   const counts: Readonly<Record<string, number>>[] = [];
-  for (const value of ["4", "5", "6"]) {
+  for (const value of ["4", "5", "6", "7", "8"]) {
     vi.clearAllMocks();
     const counted = countWork(Number(new URL(member.endpoint).port));
     await client.kv.put("a", value);
     await cluster.advance({ seconds: 0 });
     counts.push(counted());
   }
-  const fewest = Object.keys(work).map((name) => [name, Math.min(...counts.map((count) => count[name]!))]);
-  expect(Object.fromEntries(fewest)).toEqual(work);
+  expect(counts).toContainEqual(work);
 });
