@@ -96,14 +96,17 @@ export class WatchStream implements StreamOfWatch {
   }
 
   /**
-   * Before the client resumes its watches: sends a progress notification to those that asked for them, or to all, as long as the client
-   * keeps up. Older clientv3 resumes at that revision, not after it, so a watch that has got that revision gets none.
+   * Before the client resumes its watches: sends a progress notification to those that asked for them, or to all, unless the client is
+   * behind. Older clientv3 resumes at that revision, not after it, so a watch that has got that revision gets none.
    */
   notifyNow(which: "asked" | "all"): void {
+    if (this.behind) return;
+    const { deliveredRevision } = this.hub;
+    // There is no later chance, so these do not wait for the client. Each is far smaller than its watch.
     for (const watch of this.watches.values()) {
-      if (this.behind) return;
       const isWanted = which === "all" || watch.has(WatchOption.ProgressNotify);
-      if (isWanted && watch.told < this.hub.deliveredRevision) this.notify(watch);
+      if (isWanted && watch.told < deliveredRevision && this.isUpToDate(watch))
+        this.behind = !this.outlet.progress(watch.id, deliveredRevision);
     }
   }
 

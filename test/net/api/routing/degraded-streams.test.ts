@@ -96,6 +96,19 @@ describe("a member that lags", () => {
     expect(session.untaken).toEqual([]);
   });
 
+  test("gives progress to more watches of a stream than its buffer has room for", async () => {
+    const { raw, watch, lag, stall } = await start();
+    const { session } = await watch(go);
+    const more = 12_000;
+    for (let at = 0; at < more; at++) session.create("l");
+    for (let at = 0; at < more; at++) await session.take();
+    await raw.put("other", "");
+    lag();
+    await stall();
+    await session.ended;
+    expect(new Set(session.untaken.map(({ watchId }) => watchId)).size).toBe(more + 1);
+  });
+
   test("gives an idle watch progress although another one of its stream starts in the future", async () => {
     const { raw, watch, lag, stall } = await start();
     const { session } = await watch(go);
