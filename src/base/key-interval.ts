@@ -23,6 +23,14 @@ export function prefixSpan(prefix: Uint8Array): KeySpan {
 export interface KeyInterval {
   readonly start: string;
   readonly end: string | undefined;
+  /** If the bounds are costly to make: the same range for all shorter keys than `length`, with bounds of about that length. */
+  cut?(length: number): KeyInterval;
+}
+
+/** `range`, as far as a comparison with the bounds of `other` needs it. */
+export function cutFor(range: KeyInterval, other: KeyInterval): KeyInterval {
+  // With one more, no end is cut to the single zero byte of an open one.
+  return range.cut?.(Math.max(other.start.length, other.end?.length ?? 0) + 2) ?? range;
 }
 
 export const allKeys: KeyInterval = { start: "", end: undefined };
@@ -113,17 +121,20 @@ export class KeySet {
     let high = this.ranges.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.ranges[middle]!.start <= range.start) low = middle + 1;
+      if (cutFor(this.ranges[middle]!, range).start <= range.start) low = middle + 1;
       else high = middle;
     }
-    const nearest = this.ranges[low - 1];
-    if (nearest === undefined) return false;
-    return nearest.end === undefined || (range.end !== undefined && range.end <= nearest.end);
+    if (low === 0) return false;
+    const { end } = cutFor(this.ranges[low - 1]!, range);
+    return end === undefined || (range.end !== undefined && range.end <= end);
   }
 
   /** True if one of the ranges that the set was made of lies in `gap`. */
   hasPartIn(gap: KeyInterval): boolean {
-    return this.parts.some(({ start, end }) => start >= gap.start && end !== undefined && end <= gap.end!);
+    return this.parts.some((part) => {
+      const { start, end } = cutFor(part, gap);
+      return start >= gap.start && end !== undefined && end <= gap.end!;
+    });
   }
 }
 
@@ -144,6 +155,11 @@ class JoinedRange implements KeyInterval {
 
   get end(): string | undefined {
     return this.last.end;
+  }
+
+  cut(length: number): KeyInterval {
+    const { first, last } = this;
+    return { start: (first.cut?.(length) ?? first).start, end: (last.cut?.(length) ?? last).end };
   }
 }
 

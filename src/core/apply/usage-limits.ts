@@ -13,7 +13,15 @@
 
 import { bytesToLatin1, copyBytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
-import { intervalOf, type KeyInterval, KeySet, overlap, prefixRange } from "../../base/key-interval.js";
+import {
+  cutFor,
+  intervalOf,
+  type KeyInterval,
+  KeySet,
+  keyAlone,
+  overlap,
+  prefixRange,
+} from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import { bytesAsText } from "../../base/printed-text.js";
 import type { StateRecords } from "../../base/state-records.js";
@@ -152,7 +160,8 @@ export class UsageLimits {
     let [keys, bytes] = [0, 0];
     for (const { key, value, ignoreValue } of puts) {
       const text = bytesToLatin1(key);
-      if (!ranges.some(({ start, end }) => start <= text && (end === undefined || text < end))) continue;
+      const alone = keyAlone(text);
+      if (!ranges.some((range) => holds(cutFor(range, alone), text))) continue;
       const before = index.sizeOf(text);
       if (before === 0) keys++;
       if (!ignoreValue) bytes += key.length + value.length - before;
@@ -236,4 +245,8 @@ export function limitReached(subject: Subject, limit: string): StoreError {
 
 function refusal(status: "InvalidArgument" | "ResourceExhausted", reason: string): StoreError {
   return new StoreError({ code: "Other", status, text: `quorate: ${reason}` });
+}
+
+function holds({ start, end }: KeyInterval, key: string): boolean {
+  return start <= key && (end === undefined || key < end);
 }

@@ -45,7 +45,7 @@ function isCopied({ key, rangeEnd }: KeySpan): boolean {
   return key.length + rangeEnd.length <= copiedBytesMax;
 }
 
-/** The range of a long permission. Its bounds are made for each comparison, and not kept. */
+/** The range of a long permission. Its bounds are not kept: a comparison makes the part that it needs. */
 class LongRange implements KeyInterval {
   constructor(private readonly span: KeySpan) {}
 
@@ -55,6 +55,11 @@ class LongRange implements KeyInterval {
 
   get end(): string | undefined {
     return rangeOf(this.span).end;
+  }
+
+  cut(length: number): KeyInterval {
+    const { key, rangeEnd } = this.span;
+    return rangeOf({ key: key.subarray(0, length), rangeEnd: rangeEnd.subarray(0, length) });
   }
 }
 

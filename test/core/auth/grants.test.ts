@@ -1,7 +1,8 @@
 /** If these fail, long permissions allow other keys than short ones, or the first call of their holder fills the heap of every member. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import * as bytes from "../../../src/base/bytes.js";
 import { emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
-import { rangeOf } from "../../../src/base/key-interval.js";
+import { keyAlone, rangeOf } from "../../../src/base/key-interval.js";
 import { grantsOfRoles } from "../../../src/core/auth/grants.js";
 import type { Role } from "../../../src/core/auth/records.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
@@ -9,8 +10,9 @@ import { Dice } from "../../sim/dice.js";
 
 const { READ, WRITE, READWRITE } = Permission_Type;
 
-test.each([1, 300, 600])("permissions with keys of %i bytes unite as sets of keys do", (length) => {
-  const bounds = [..."abcdefgh"].map((letter) => letter.padStart(length, "k"));
+test.each([1, 300, 600])("permissions with keys of up to %i bytes unite as sets of keys do", (length) => {
+  const long = [..."abcd"].map((letter) => letter.padStart(length, "k"));
+  const bounds = [...new Set(["j", "k", "kk", "kl", "l", ...long])].sort();
   // Each bound, and a key between it and the next.
   const keys = bounds.flatMap((bound) => [bound, `${bound}\0`]);
   const dice = Dice.of(length, "permissions");
@@ -54,4 +56,23 @@ test("grants keep no copy of long permissions, also where these overlap", () => 
   ]);
   const kept = JSON.stringify(writable, (name, value) => (name === "span" ? undefined : value));
   expect(kept.length).toBeLessThan(1_000);
+});
+
+test("a check of a short key reads only the start of long permissions", () => {
+  const [key, rangeEnd] = ["b", "c"].map((start) => latin1ToBytes(start.padEnd(100_000, "x")));
+  const grants = grantsOfRoles([
+    { name: "r", permissions: [{ permType: READ, key: key!, rangeEnd: rangeEnd! }] },
+  ]);
+  const made = vi.spyOn(bytes, "bytesToLatin1");
+  expect(["b", "by", "c", "cy"].map((each) => grants.mayRead(keyAlone(each)))).toEqual([
+    false,
+    true,
+    true,
+    false,
+  ]);
+  expect(grants.hasPartIn({ start: "a", end: "d" })).toBe(true);
+  const lengths = made.mock.calls.map(([{ length }]) => length);
+  made.mockRestore();
+  expect(lengths.length).toBeGreaterThan(0);
+  expect(Math.max(...lengths)).toBeLessThan(10);
 });
