@@ -27,7 +27,9 @@ afterAll(() => directory.remove());
 const patience = "--testTimeout=60000";
 
 test("node:test, in a worker thread too", async () => {
-  expect(await succeed(project, "node", "--test", "node.test.mjs")).toContain("# pass 1\n# fail 0");
+  expect(await succeed(project, "node", "--test", "--test-reporter=tap", "node.test.mjs")).toContain(
+    "# pass 1\n# fail 0",
+  );
 });
 
 test("jest, with CommonJS", async () => {

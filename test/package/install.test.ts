@@ -105,7 +105,9 @@ test("the package has what runs and its types, no tests, source maps or modules 
   const paths = packed.files.map(({ path }) => path);
   expect(paths).toContain("dist/client/index.d.ts");
   expect(paths.filter((path) => /\.map$|^test|^src.*\.ts$|dist\/(server|raft|cli)\//.test(path))).toEqual([]);
-  expect(packed.unpackedSize).toBeLessThan(14.5e6);
+  // The size of V8's code cache depends on the version of Node.js.
+  const written = packed.files.filter(({ path }) => !path.endsWith(".code"));
+  expect(written.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(7.7e6);
   expect(packed.files.length).toBeLessThan(440);
 });
 

@@ -28,7 +28,6 @@ export interface PackedPackage {
   /** The packed file. */
   readonly path: string;
   readonly files: readonly { readonly path: string; readonly size: number }[];
-  readonly unpackedSize: number;
 }
 
 /** Packs this checkout into a file in `directory`, as it would be published. */
