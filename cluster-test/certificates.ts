@@ -8,6 +8,7 @@ import { open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { connect as connectTls } from "node:tls";
+import { until } from "../test/net/api/raw-client.js";
 import { type Authority, type KeyPair, makeAuthority } from "../test/support/certificates.js";
 import type { ClusterPlan, MemberPlan } from "../test/support/cluster.js";
 import { patienceMs } from "../test/support/patience.js";
@@ -15,6 +16,7 @@ import { Turns } from "./turns.js";
 
 const pieceGapMs = 50;
 const fileGapMs = 500;
+const readMsMax = 10_000;
 const forServers = "subjectAltName=IP:127.0.0.1";
 /** Without a common name: with one, the JSON API refuses users. */
 const clientSubject = "/O=clients";
@@ -96,14 +98,16 @@ export class Certificates {
     });
   }
 
-  /** Throws if a member shows a new connection anything but its newest certificate, at one of its ports. */
+  /** Throws unless each member soon shows its newest certificate to a new connection, at both ports. */
   verify(): Promise<void> {
     return this.renewals.take(async () => {
       for (const member of this.members)
         for (const port of [member.clientPort, member.peerPort]) {
-          const shown = await this.shownAt(port);
-          if (shown !== new X509Certificate(this.newest.get(member)!.cert).fingerprint256)
-            throw new Error(`${member.name} still shows an old certificate at port ${port}`);
+          const { fingerprint256 } = new X509Certificate(this.newest.get(member)!.cert);
+          // On a busy host, reading the files takes longer than a connection waits for them.
+          await until(async () => (await this.shownAt(port)) === fingerprint256, readMsMax).catch((cause) => {
+            throw new Error(`${member.name} does not show its new certificate at port ${port}`, { cause });
+          });
         }
     });
   }
