@@ -191,11 +191,6 @@ export class GrpcChannel implements ConnectionOwner {
     return this.connection.keepalive.isOverdue;
   }
 
-  /** As `Keepalive.wasUnattended`. */
-  get wasUnattended(): boolean {
-    return this.connection.keepalive.wasUnattended(performance.now());
-  }
-
   /**
    * Starts a call with any number of messages in both directions. `onEnd` is called once, and never before this
    * returns. While the server allows no more streams, the call waits. `timeoutMs` undefined: no deadline.

@@ -46,9 +46,7 @@ export class Keepalive {
   private heard = false;
   /** How long the last ping has been unanswered; undefined if none is. */
   private unansweredMs: number | undefined;
-  private sweptMs: number;
-  /** Between the last two sweeps. */
-  private gapMs = 0;
+  private sweptMs = 0;
   private strikes = 0;
   private forgiven = false;
   private lastPeerPingMs = Number.NEGATIVE_INFINITY;
@@ -58,15 +56,6 @@ export class Keepalive {
     nowMs: number,
   ) {
     this.lastHeardMs = nowMs;
-    this.sweptMs = nowMs;
-  }
-
-  /**
-   * True if this process has just stood still for so long that the peer may have closed the connection. That shows only behind the input
-   * that has piled up, so it stays true until a sweep has come on time.
-   */
-  wasUnattended(nowMs: number): boolean {
-    return Math.max(nowMs - this.sweptMs, this.gapMs) > this.options.timeoutMs;
   }
 
   /** True if a ping has been unanswered for a third of its time. */
@@ -112,10 +101,10 @@ export class Keepalive {
       this.lastHeardMs = nowMs;
       this.unansweredMs = undefined;
     }
-    this.gapMs = nowMs - this.sweptMs;
+    const gapMs = nowMs - this.sweptMs;
     this.sweptMs = nowMs;
     if (this.unansweredMs !== undefined) {
-      this.unansweredMs += Math.min(this.gapMs, sweepGapMsMax);
+      this.unansweredMs += Math.min(gapMs, sweepGapMsMax);
       return this.unansweredMs >= this.options.timeoutMs ? "close" : "none";
     }
     if (nowMs - this.lastHeardMs < this.options.intervalMs) return "none";

@@ -37,17 +37,6 @@ describe("our own pings", () => {
     expect(keepalive.sweep(3_100)).toBe("ping");
   });
 
-  test("a connection counts as unattended after a freeze, until a sweep has come on time", () => {
-    const keepalive = server();
-    keepalive.sweep(100);
-    expect([200, 9_000].map((ms) => keepalive.wasUnattended(ms))).toEqual([false, true]);
-    keepalive.noteHeard();
-    keepalive.sweep(9_000);
-    expect(keepalive.wasUnattended(9_010)).toBe(true);
-    keepalive.sweep(9_050);
-    expect(keepalive.wasUnattended(9_060)).toBe(false);
-  });
-
   test("an answer is overdue after a third of the timeout, until anything is received", () => {
     const keepalive = server();
     const isOverdueAt = (ms: number): boolean => keepalive.sweep(ms) !== "close" && keepalive.isOverdue;

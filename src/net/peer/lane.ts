@@ -92,8 +92,8 @@ export class Lane {
 
   /** As `isOpen`, for a message that nobody repeats. A cut that broke the own call has probably broken the peer's too, which shows only when that has timed out. */
   get isReliable(): boolean {
-    const { own, theirs, brokeMs, deps } = this;
-    if (own?.isAccepted === true) return !own.channel.isOverdue && !this.isCut(own);
+    if (this.own?.isAccepted === true) return !this.own.channel.isOverdue;
+    const { theirs, brokeMs, deps } = this;
     if (theirs === undefined) return false;
     return brokeMs === undefined || deps.clock.monotonicMs() - brokeMs > limits.peerSilentMsMax;
   }
@@ -208,14 +208,10 @@ export class Lane {
     own.channel.drain();
     this.failed(own.url, status.code === StatusCode.Ok ? new Error("the peer has ended the call") : status);
     if (!own.isAccepted) return;
-    if (this.isCut(own)) this.brokeMs = this.deps.clock.monotonicMs();
+    // Silence alone proves no cut: a new leader was silent as a follower.
+    if (own.channel.isOverdue && this.deps.wasSilent()) this.brokeMs = this.deps.clock.monotonicMs();
     this.deps.events.unreachable();
     this.deps.broke();
-  }
-
-  /** A freeze of this member counts as a cut. Silence alone proves neither: a new leader was silent as a follower. */
-  private isCut({ channel }: OwnCall): boolean {
-    return (channel.isOverdue || channel.wasUnattended) && this.deps.wasSilent();
   }
 
   private failed(url: string, error: Error): void {

@@ -684,22 +684,6 @@ describe("members of quorate", () => {
     expect(one.links.carriesEntries(2n)).toBe(true);
   });
 
-  test("carry no entries right after a freeze of this member, which the peer may have used to close them", async () => {
-    let nowMs = 0;
-    const clock: Clock = { ...nodeClock, monotonicMs: () => nowMs };
-    const [one, two] = [await member(1n, { clock, relays: true }), await member(2n, { relays: true })];
-    one.meets(two);
-    two.meets(one);
-    await expect.poll(() => one.links.relayChannel(2n, "long")).toBeDefined();
-    one.links.received(2n, heartbeat(2n, 1n, 0));
-    nowMs += limits.peerSilentMsMax;
-    const unattended = vi.spyOn(one.links.relayChannel(2n, "long") as GrpcChannel, "wasUnattended", "get");
-    for (const wasFrozen of [true, false]) {
-      unattended.mockReturnValue(wasFrozen);
-      expect(one.links.carriesEntries(2n)).toBe(!wasFrozen);
-    }
-  });
-
   test("keep reading the call that a peer has replaced, but no older one", async () => {
     const one = await member(1n);
     one.links.setPeers([{ id: 2n, urls: [] }]);
