@@ -176,6 +176,7 @@ function connect<Peers extends MemberPeers>(
       unreachable: (peer) => driver.push({ type: "unreachable", peer }),
       gone: (peer) => driver.peerGone(peer),
       removed: ports.removed,
+      resumed: () => driver.schedule(),
     },
   });
   driver.onTick((nowMs) => peers.tick(nowMs));

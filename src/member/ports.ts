@@ -27,7 +27,7 @@ export interface OpenedLog {
 /** What the links report to this member, and what they ask it. */
 export interface PeerDeps {
   readonly timers: RouteTimers;
-  readonly events: Pick<PeerEvents, "message" | "unreachable" | "gone" | "removed">;
+  readonly events: Omit<PeerEvents, "snapshot">;
   readonly isRemoved: (member: MemberId) => boolean;
   /** What the log says about a member. */
   readonly member: (member: MemberId) => MemberRecord | undefined;

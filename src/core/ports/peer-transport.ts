@@ -21,6 +21,8 @@ export interface PeerEvents {
   gone(peer: MemberId): void;
   /** Another member says that this one was removed from the cluster. */
   removed(): void;
+  /** After a freeze of this member, it is known again which links carry entries. */
+  resumed(): void;
 }
 
 export interface LinkProblem {

@@ -30,6 +30,7 @@ import type { Link, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
 import { PeerLink } from "./peer-link.js";
 import type { PeerMetrics } from "./peer-metrics.js";
+import { PiledInput } from "./piled-input.js";
 import type { Relaying } from "./routed-link.js";
 import type { CalledLinks } from "./service.js";
 
@@ -60,7 +61,7 @@ export interface PeerLinksDeps<Other extends Link> {
   readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */
   readonly hasQuorum: () => boolean;
-  readonly events: Pick<PeerEvents, "message" | "unreachable" | "gone" | "removed">;
+  readonly events: Omit<PeerEvents, "snapshot">;
 }
 
 export class PeerLinks<Other extends Link = Link> implements PeerTransport, PeerAsker, CalledLinks, Relaying {
@@ -70,6 +71,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   /** As the peers have said. */
   private readonly featureVersions = new Map<MemberId, number>();
   private readonly stopProbes: () => void;
+  private readonly input = new PiledInput(() => this.deps.events.resumed());
   private isClosed = false;
 
   constructor(
@@ -140,6 +142,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   }
 
   tick(nowMs: number): void {
+    this.input.noteAwake(nowMs);
     if (this.relays) for (const link of this.links.values()) link.routed.route.tick(nowMs);
   }
 
@@ -166,7 +169,9 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   }
 
   carriesEntries(id: MemberId): boolean {
-    return id === this.options.memberId || this.links.get(id)?.routed.carriesEntries === true;
+    if (id === this.options.memberId) return true;
+    this.input.noteAwake(this.deps.clock.monotonicMs());
+    return !this.input.isUnread && this.links.get(id)?.routed.carriesEntries === true;
   }
 
   sendSnapshot(message: SnapshotMessage, snapshot: StoreSnapshot): Promise<boolean> {

@@ -104,6 +104,7 @@ export class Member {
   readonly gone = new Mailbox<MemberId>();
   /** One for each time that another member called this one removed. */
   readonly removals = new Mailbox<undefined>();
+  readonly resumptions = new Mailbox<undefined>();
   /** From its log: why it refuses others, and why others refuse it. */
   readonly refusals = new Mailbox<string>();
   readonly refused = new Mailbox<string>();
@@ -252,6 +253,7 @@ export class Member {
           unreachable: (peer) => this.unreachable.put(peer),
           gone: (peer) => this.gone.put(peer),
           removed: () => this.removals.put(undefined),
+          resumed: () => this.resumptions.put(undefined),
         },
       },
     );

@@ -672,15 +672,39 @@ describe("members of quorate", () => {
     const stands = ({ links }: Member, id: MemberId) => links.relayChannel(id, "long") !== undefined;
     await expect.poll(() => stands(one, 2n) && stands(two, 1n)).toBe(true);
     expect(one.links.carriesEntries(2n)).toBe(true);
-    for (nowMs of heardAtMs) one.links.received(2n, heartbeat(2n, 1n, 0));
-    [isCut, nowMs] = [true, breaksMs];
+    // In steps, because a leap is a freeze of this member.
+    const passTo = (endMs: number): void => {
+      while (nowMs < endMs) {
+        nowMs = Math.min(nowMs + 1_000, endMs);
+        one.links.carriesEntries(2n);
+      }
+    };
+    for (const atMs of heardAtMs) {
+      passTo(atMs);
+      one.links.received(2n, heartbeat(2n, 1n, 0));
+    }
+    isCut = true;
+    passTo(breaksMs);
     for (const channel of channels) {
       vi.spyOn(channel, "isOverdue", "get").mockReturnValue(end === "times out");
       channel.close();
     }
     await expect.poll(() => stands(one, 2n)).toBe(false);
     expect(one.links.carriesEntries(2n)).toBe(trustsTheirsAtOnce);
+    passTo(nowMs + limits.peerSilentMsMax + 1);
+    expect(one.links.carriesEntries(2n)).toBe(true);
+  });
+
+  test("carry no entries after a freeze of this member until the sockets were read, and then say so", async () => {
+    let nowMs = 0;
+    const clock: Clock = { ...nodeClock, monotonicMs: () => nowMs };
+    const [one, two] = [await member(1n, { clock }), await member(2n)];
+    one.meets(two);
+    two.meets(one);
+    await expect.poll(() => one.links.carriesEntries(2n)).toBe(true);
     nowMs += limits.peerSilentMsMax + 1;
+    expect([1n, 2n].map((id) => one.links.carriesEntries(id))).toEqual([true, false]);
+    await one.resumptions.take();
     expect(one.links.carriesEntries(2n)).toBe(true);
   });
 
