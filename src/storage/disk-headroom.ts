@@ -127,8 +127,9 @@ export class ReservedHeadroom implements DiskHeadroom {
     const { freeBytes, reservedBytes, flushBytes } = this.space;
     // A lease may have ended since the measurement.
     const dueBytes = Math.max(flushBytes + this.acceptedBytes, this.needs().flushBytes);
-    // Small deletes are never refused, and must still leave the flush its `lastBytes`.
-    return freeBytes + reservedBytes - 2 * lastBytes - dueBytes;
+    // For a start, and for small deletes, which are never refused. A small store has only the least reserve, and may use half of it.
+    const slackBytes = Math.min(limits.diskReserveBytesMin, this.files.wantedBytes / 2);
+    return freeBytes + reservedBytes - slackBytes - dueBytes;
   }
 
   countDelete(bytes: number): void {
