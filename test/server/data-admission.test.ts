@@ -7,7 +7,7 @@ import { interpreterFlags, repositoryRoot, requireOurBinary } from "../support/s
 const built = (path: string): string => JSON.stringify(join(repositoryRoot, "dist", path));
 const admissionModule = built("server/process/data-admission.js");
 
-/** In a heap of 64 MiB, each of 500 turns makes a text of 1 MiB, and the last `kept` of them stay alive. Returns the warnings. */
+/** In a heap of 64 MiB, each of 500 turns makes a text of 1 MB, and the last `kept` of them stay alive. Returns the warnings. */
 function warningsWith(kept: number): string {
   const script = `
     import { setImmediate as nextTurn } from "node:timers/promises";
@@ -15,9 +15,10 @@ function warningsWith(kept: number): string {
     const admission = new DataAdmission("member", { info() {}, warn: (_, text) => console.log(text) });
     let turn = 0;
     const none = () => 0;
-    const addedKeyBytes = () => turn * 2 ** 20;
+    const addedKeyBytes = () => turn * 1_000_000;
     admission.watch({ keys: none, keyBytes: none, addedKeyBytes, externalKeyBytes: none, gapBytes: none, permissionBytes: none, recordBytes: none, nameBytes: none });
-    const bytes = Buffer.alloc(2 ** 20, "x");
+    // Node.js keeps a slightly longer text outside the heap.
+    const bytes = Buffer.alloc(1_000_000, "x");
     const texts = [];
     for (; turn < 500 && admission.shortage("keys") === undefined; turn++) {
       texts[turn % ${kept}] = bytes.toString();

@@ -140,7 +140,7 @@ describe("a collection", () => {
   it("keeps the compiled code of classes that have no objects at the moment", () => {
     const output = collectInProcess("collect()");
     expect(output).toContain("collected, used before true");
-    expect(output).not.toContain("reason: weak objects");
+    expect(output).not.toContain("weak objects");
   });
 
   it("frees what a cache has dropped, although memory has not grown since the last collection", () => {
@@ -182,6 +182,6 @@ describe("a collection", () => {
   });
 
   it("would discard this code if it was forced with gc()", () => {
-    expect(collectInProcess(`runInNewContext("gc")()`)).toContain("reason: weak objects");
+    expect(collectInProcess(`runInNewContext("gc")()`)).toContain("weak objects");
   });
 });

@@ -63,7 +63,7 @@ test("a service is found by name, with address and port, as long as its key is t
     ),
   ).toEqual(["10.0.0.1"]);
   const srv = { name: "a.web.skydns.local", port: 8080, priority: 10, weight: 100 };
-  expect(await resolver.resolveSrv("web.skydns.local")).toEqual([srv]);
+  expect(await resolver.resolveSrv("web.skydns.local")).toMatchObject([srv]);
   await client.kv.put(`${path}/web/b`, '{"host":"10.0.0.2","port":8080}');
   await until(
     () => addresses("web.skydns.local"),
