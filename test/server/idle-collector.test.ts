@@ -137,10 +137,11 @@ function collectInProcess(collect: string): string {
 }
 
 describe("a collection", () => {
-  it("keeps the compiled code of classes that have no objects at the moment", () => {
+  it("frees memory, and before Node.js 24 keeps the code of classes without objects", () => {
     const output = collectInProcess("collect()");
     expect(output).toContain("collected, used before true");
-    expect(output).not.toContain("weak objects");
+    // V8 of Node.js 24 discards it in any collection, so a member compiles it again after a rest.
+    if (Number.parseInt(process.versions.node, 10) < 24) expect(output).not.toContain("weak objects");
   });
 
   it("frees what a cache has dropped, although memory has not grown since the last collection", () => {
