@@ -158,8 +158,12 @@ test("leaked watches of keys that leave half of each page of the heap empty end 
   let count = 0;
   const leak = (): void => create({ key: Buffer.alloc(130_500, `${count++} `) });
   const { ended, create } = await watchStream(leak);
+  // In so small a heap, one collection of the young generation can pass from full to critical. The connection is closed then.
+  const stops = async () => (await metric("refusals_total")) + (await metric("evictions_total"));
+  const before = await stops();
   leak();
-  expect((await ended).message).toContain("too many requests for the memory of this member");
+  expect(await ended).toMatchObject({ code: StatusCode.Unavailable });
+  expect(await stops()).toBeGreaterThan(before);
 });
 
 test.each([false, true])(
