@@ -27,10 +27,15 @@ export interface KeyInterval {
   cut?(length: number): KeyInterval;
 }
 
-/** `range`, as far as a comparison with the bounds of `other` needs it. */
-export function cutFor(range: KeyInterval, other: KeyInterval): KeyInterval {
+/** `range`, as far as a comparison with one or two keys needs it. */
+function cutFor(range: KeyInterval, key: string, other = ""): KeyInterval {
   // With one more, no end is cut to the single zero byte of an open one.
-  return range.cut?.(Math.max(other.start.length, other.end?.length ?? 0) + 2) ?? range;
+  return range.cut?.(Math.max(key.length, other.length) + 2) ?? range;
+}
+
+export function hasKey(range: KeyInterval, key: string): boolean {
+  const { start, end } = cutFor(range, key);
+  return start <= key && (end === undefined || key < end);
 }
 
 export const allKeys: KeyInterval = { start: "", end: undefined };
@@ -110,7 +115,7 @@ export class KeySet {
     for (const range of parts.toSorted((a, b) => (a.start < b.start ? -1 : a.start > b.start ? 1 : 0))) {
       const last = merged.at(-1);
       if (last === undefined || (last.end !== undefined && last.end < range.start)) merged.push(range);
-      else if (endsLater(range, last)) merged[merged.length - 1] = new JoinedRange(last, range);
+      else if (endsLater(range, last)) merged[merged.length - 1] = joined(last, range);
     }
     this.ranges = merged;
   }
@@ -121,24 +126,29 @@ export class KeySet {
     let high = this.ranges.length;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (cutFor(this.ranges[middle]!, range).start <= range.start) low = middle + 1;
+      if (cutFor(this.ranges[middle]!, range.start).start <= range.start) low = middle + 1;
       else high = middle;
     }
     if (low === 0) return false;
-    const { end } = cutFor(this.ranges[low - 1]!, range);
+    const { end } = cutFor(this.ranges[low - 1]!, range.start, range.end);
     return end === undefined || (range.end !== undefined && range.end <= end);
   }
 
   /** True if one of the ranges that the set was made of lies in `gap`. */
   hasPartIn(gap: KeyInterval): boolean {
     return this.parts.some((part) => {
-      const { start, end } = cutFor(part, gap);
+      const { start, end } = cutFor(part, gap.start, gap.end);
       return start >= gap.start && end !== undefined && end <= gap.end!;
     });
   }
 }
 
-/** From the start of one range to the end of another. It keeps no bounds, because its parts may make theirs on demand. */
+/** From the start of one range to the end of another. */
+function joined(first: KeyInterval, last: KeyInterval): KeyInterval {
+  return first.cut || last.cut ? new JoinedRange(first, last) : { start: first.start, end: last.end };
+}
+
+/** It keeps no bounds, because a part makes its own on demand. */
 class JoinedRange implements KeyInterval {
   private readonly first: KeyInterval;
 

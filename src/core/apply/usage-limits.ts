@@ -14,11 +14,10 @@
 import { bytesToLatin1, copyBytes } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import {
-  cutFor,
+  hasKey,
   intervalOf,
   type KeyInterval,
   KeySet,
-  keyAlone,
   overlap,
   prefixRange,
 } from "../../base/key-interval.js";
@@ -160,8 +159,7 @@ export class UsageLimits {
     let [keys, bytes] = [0, 0];
     for (const { key, value, ignoreValue } of puts) {
       const text = bytesToLatin1(key);
-      const alone = keyAlone(text);
-      if (!ranges.some((range) => holds(cutFor(range, alone), text))) continue;
+      if (!ranges.some((range) => hasKey(range, text))) continue;
       const before = index.sizeOf(text);
       if (before === 0) keys++;
       if (!ignoreValue) bytes += key.length + value.length - before;
@@ -245,8 +243,4 @@ export function limitReached(subject: Subject, limit: string): StoreError {
 
 function refusal(status: "InvalidArgument" | "ResourceExhausted", reason: string): StoreError {
   return new StoreError({ code: "Other", status, text: `quorate: ${reason}` });
-}
-
-function holds({ start, end }: KeyInterval, key: string): boolean {
-  return start <= key && (end === undefined || key < end);
 }
