@@ -1,7 +1,7 @@
 /**
  * Programs that keep a copy of all keys, as an API server of Kubernetes does: they list the keys, and watch from the next revision on.
- * If the watch breaks, they resume at any member of any site, after the last event, as Go's clientv3 does. Only if they are told
- * that this revision is compacted, they list again.
+ * If the watch breaks, they resume at any member of any site, after the last event, as Go's clientv3 does. They list again only
+ * if this revision is compacted.
  */
 
 import { utf8Text, zeroByte } from "../../../src/base/bytes.js";
