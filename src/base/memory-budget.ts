@@ -54,13 +54,17 @@ export class MemoryBudget {
   constructor(source: MemorySource) {
     this.limitBytes = Math.min(source.heapLimitBytes, source.containerBytes);
     this.passingBytesMax = Math.min(limits.passingBytesMax, this.limitBytes * limits.passingPart);
-    this.gauge = new MemoryGauge(source, () => this.areClientsTheCause);
+    this.gauge = new MemoryGauge(source, this);
     const roomBytes = (): number => Math.min(this.spareBytes, this.passingBytesMax);
     this.turns = new MemoryTurns({ roomBytes, nowMs: source.nowMs, began: (bytes) => this.note(bytes) });
   }
 
   get usedBytes(): number {
     return this.bytesByUse.reduce((sum, bytes) => sum + bytes);
+  }
+
+  get areClientsTheCause(): boolean {
+    return this.usedBytes > this.limitBytes * causePart;
   }
 
   /** Of the requests and answers that are on their way. */
@@ -144,10 +148,6 @@ export class MemoryBudget {
     const { gauge } = this;
     const tightBytes = tightSparePart * gauge.bytesBelow(Pressure.Critical);
     return Math.max(gauge.bytesBelow(Pressure.Tight), tightBytes);
-  }
-
-  private get areClientsTheCause(): boolean {
-    return this.usedBytes > this.limitBytes * causePart;
   }
 
   private evictLargest(): void {

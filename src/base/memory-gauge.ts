@@ -23,6 +23,13 @@ export interface MemorySource {
   nowMs(): number;
 }
 
+interface Clients {
+  /** What they hold, roughly. */
+  readonly usedBytes: number;
+  /** False if nothing would be refused anyway. Then a full heap is not collected: it may be that of an embedding program. */
+  readonly areClientsTheCause: boolean;
+}
+
 /** A request can take a hundred times its bytes, and many may be at their beginning. */
 const freeBytesPerNoted = 512;
 const notedBytesMin = 32 * 1024;
@@ -31,6 +38,8 @@ const notedBytesMax = 4 * 1024 * 1024;
 const confirmingRest = 4;
 const repeatingRest = 20;
 const repeatingRestMsMin = 500;
+/** When clients have freed this part of the heap, the figure of the last collection is outdated. */
+const freedPartMax = 1 / 32;
 
 /** One of the two figures. */
 class Figure {
@@ -74,13 +83,12 @@ export class MemoryGauge {
   private bytesToMeasurement = 0;
   /** What the last collection found. */
   private confirmed: Pressure = Pressure.None;
-  private collection = { endedMs: Number.NEGATIVE_INFINITY, pauseMs: 0, heapBytes: 0 };
+  private collection = { endedMs: Number.NEGATIVE_INFINITY, pauseMs: 0, heapBytes: 0, clientBytes: 0 };
   private isCollecting = false;
 
   constructor(
     readonly source: MemorySource,
-    /** False if nothing would be refused anyway. Then a full heap is not collected: it may be that of an embedding program. */
-    private readonly needsProof: () => boolean,
+    private readonly clients: Clients,
   ) {
     this.heap = new Figure(() => source.heapLimitBytes, pressureParts.heap);
     this.resident = new Figure(() => source.containerBytes, pressureParts.container, usableContainerPart);
@@ -99,9 +107,11 @@ export class MemoryGauge {
     if (this.isCollectionDue()) this.collect();
   }
 
-  /** The heap without garbage. It is collected now, unless that has just been done. */
+  /** The heap without garbage. It is collected now, unless that has just been done, and clients have freed little since. */
   liveHeapBytes(): number {
-    if (this.hasRested(confirmingRest)) this.collect();
+    const freedBytes = this.collection.clientBytes - this.clients.usedBytes;
+    if (this.hasRested(confirmingRest) || freedBytes > freedPartMax * this.source.heapLimitBytes)
+      this.collect();
     return this.collection.heapBytes;
   }
 
@@ -136,7 +146,8 @@ export class MemoryGauge {
       // The work that has left this garbage continues, and a container that overflows gets no second chance.
       if (before === Pressure.Critical && this.resident.pressure === Pressure.Full)
         this.pressure = Pressure.Critical;
-      this.collection = { endedMs: this.source.nowMs(), pauseMs, heapBytes: this.heap.bytes };
+      const [heapBytes, clientBytes] = [this.heap.bytes, this.clients.usedBytes];
+      this.collection = { endedMs: this.source.nowMs(), pauseMs, heapBytes, clientBytes };
     });
   }
 
@@ -160,7 +171,7 @@ export class MemoryGauge {
     // V8 does not know the container, and lets dead buffers fill it.
     if (resident.pressure >= Pressure.Tight && resident.hasGrown) return true;
     if (measured < Pressure.Full) return false;
-    if (resident.pressure < Pressure.Critical && !this.needsProof()) return false;
+    if (resident.pressure < Pressure.Critical && !this.clients.areClientsTheCause) return false;
     if (measured > confirmed) return heap.hasGrown || this.hasRested(confirmingRest);
     return this.hasRested(repeatingRest, repeatingRestMsMin);
   }

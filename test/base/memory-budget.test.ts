@@ -57,6 +57,15 @@ test("whoever asks for the live heap shares the rest after a collection", () => 
   expect(asked()).toEqual([61, 2]);
 });
 
+test("what a client has freed since the last collection is no part of the live heap", () => {
+  const { budget, open, hold } = heapOf100();
+  const account = open();
+  hold(account, 40 * mib);
+  const before = budget.gauge.liveHeapBytes();
+  hold(account, -40 * mib);
+  expect(before - budget.gauge.liveHeapBytes()).toBe(40 * mib);
+});
+
 test("dead buffers are collected before they fill the container", () => {
   const { memory, budget } = heapOf100();
   memory.live.outside = 120 * mib;
