@@ -19,6 +19,7 @@ import { administration } from "../../net/api/call-row.js";
 import { generatedHeader } from "../../net/api/header.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Conditions } from "./conditions.js";
+import { DirectorySource } from "./directory-source.js";
 import { type Fence, replaces, type SiteState } from "./fence.js";
 import { standbyLimits } from "./limits.js";
 import { promoteWithGap, type TimelineDeps } from "./new-timeline.js";
@@ -28,7 +29,7 @@ import { nameTimeline } from "./primary.js";
 import type { Probe } from "./probe.js";
 import type { Replicator } from "./replicator.js";
 import type { RoleMachine } from "./role-machine.js";
-import { ClusterSource, type Source } from "./source.js";
+import type { Source } from "./source.js";
 import type { StandbyStatus } from "./status.js";
 import { beginToFollow, clientUrlsOf, refused, writeRoleStep, writeStep } from "./steps.js";
 import type { Switchover } from "./switchover.js";
@@ -147,12 +148,6 @@ export class StandbyCommands {
     const { member, roles, connect, own } = this.deps;
     if (endpoints.length === 0)
       throw refused("InvalidArgument", "name the client URLs of a cluster to follow");
-    // The source is chosen at the start, so it would resync from the old backups.
-    if (!(this.deps.source instanceof ClusterSource))
-      throw refused(
-        "FailedPrecondition",
-        "--standby-of names a directory; restart the members without it first",
-      );
     await member.requests.linearize(caller);
     try {
       await using other = connect(endpoints);
@@ -160,6 +155,7 @@ export class StandbyCommands {
       const status = await other.standby.status({ timeoutMs });
       const { role, histories, others } = status;
       if (role === "standby") throw writesElsewhere({ others, follows: true });
+      await this.checkDirectory(histories);
       this.checkRelated(histories);
       const diverged = this.divergedRevision(histories);
       const urls = clientUrlsOf(member);
@@ -180,6 +176,18 @@ export class StandbyCommands {
       if (!(error instanceof QuorateClientError)) throw error;
       throw refused("FailedPrecondition", `the cluster at ${endpoints.join(",")}: ${withRemedy(error)}`);
     }
+  }
+
+  /** The source is chosen at the start, and a resync from the backups of another timeline would roll the store back. */
+  private async checkDirectory(theirs: readonly Timeline[]): Promise<void> {
+    const { source } = this.deps;
+    if (!(source instanceof DirectorySource)) return;
+    const id = await source.newestTimelineId();
+    if (id === undefined || id !== theirs.at(-1)?.id)
+      throw refused(
+        "FailedPrecondition",
+        "--standby-of names a directory without current backups of that cluster; restart the members without the flag first",
+      );
   }
 
   private checkRelated(theirs: readonly Timeline[]): void {

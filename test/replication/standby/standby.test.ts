@@ -314,7 +314,6 @@ test("three members follow the backups of a cluster, and continue when their lea
   await expectSameStore(a, b);
   const { revision } = await b.standby.promote();
   expect((await b.kv.put("x", "1")).header!.revision).toBeGreaterThan(revision);
-  await expect(b.standby.begin([first.endpoint])).rejects.toThrow("--standby-of names a directory");
 });
 
 test("both clusters know each other, and say so when something is wrong", async () => {

@@ -1,0 +1,46 @@
+/** A site that has followed a directory of backups hands the writes back. If this fails, it replicates nothing, or rolls back to old backups. */
+import { expect, onTestFinished, test } from "vitest";
+import type { QuorateClient } from "../../../src/client/index.js";
+import { makeTempDir } from "../../support/temp-dir.js";
+import { caughtUp, server } from "./sites.js";
+
+function hasBackup(client: QuorateClient): Promise<void> {
+  return expect
+    .poll(async () => (await client.maintenance.status()).backup?.ageSeconds)
+    .toBeGreaterThanOrEqual(0n);
+}
+
+/** The first site is lost, rebuilt as a standby of the second, and promoted again. */
+async function failback(rebuiltWith: (backupDir: string) => { backupDir?: string }) {
+  const { path: backupDir, remove } = await makeTempDir("failback");
+  onTestFinished(remove);
+  const lost = await server({ backupDir });
+  await lost.client().kv.put("first", "1");
+  await hasBackup(lost.client());
+  const second = await server({ standbyOf: [backupDir] });
+  await caughtUp(lost.client(), second.client());
+  await lost.stop();
+  await second.client().standby.promote();
+  await second.client().kv.put("second", "1");
+  const rebuilt = await server({ ...rebuiltWith(backupDir), standbyOf: [second.endpoint] });
+  await caughtUp(second.client(), rebuilt.client());
+  await rebuilt.client().standby.promote({ afterLastWrite: true });
+  return {
+    a: rebuilt.client(),
+    b: second.client(),
+    follow: () => second.client().standby.begin([rebuilt.endpoint]),
+  };
+}
+
+test("it follows the new primary through the directory, once that has its backups", async () => {
+  const { a, b, follow } = await failback((backupDir) => ({ backupDir }));
+  await expect.poll(() => follow().then(() => "follows", String)).toBe("follows");
+  await a.kv.put("third", "1");
+  await caughtUp(a, b);
+  expect((await b.kv.get("second", { serializable: true })).count).toBe(1n);
+});
+
+test("it refuses to follow while the directory has only the backups of the lost site", async () => {
+  const { follow } = await failback(() => ({}));
+  await expect(follow()).rejects.toThrow("names a directory without current backups");
+});
