@@ -59,6 +59,8 @@ const snapshotCopies = 2;
  * records, which never grow. Some more than fit are accepted while the heap is collected, and keys need room after them.
  */
 const permissionPart = { records: 3 / 4, keys: 5 / 8 };
+/** Data that another thread has copied also fills the caches of the store. */
+const copyFactor = 1.1;
 /** A collection in steps can keep the garbage of a whole young generation (bin/etcd), with its gaps. */
 const keptGarbageBytes = 12 * mib;
 /** Whole pages may fill this much more of the limit than the objects in them. */
@@ -110,7 +112,7 @@ export class DataAdmission {
     recordBytes: () => 0,
     nameBytes: () => 0,
   };
-  /** With so much `growth`, the heap is looked at before its next second. */
+  /** With so much `processGrowth`, the heap is looked at before its next second. */
   private keysAtNextLook = Number.POSITIVE_INFINITY;
 
   /** `owner`: "member" if the process is a member and nothing else. */
@@ -121,7 +123,7 @@ export class DataAdmission {
 
   /** The reason why the heap has no room for more data of this kind; undefined if it has. To be read before data is added. */
   shortage(kind: DataKind): string | undefined {
-    if (this.growth >= this.keysAtNextLook) {
+    if (this.processGrowth >= this.keysAtNextLook) {
       this.looksToCollection = 0;
       this.look();
     }
@@ -152,6 +154,11 @@ export class DataAdmission {
   private get growth(): number {
     const { keys, addedKeyBytes, recordBytes } = this.data;
     return keys() + (addedKeyBytes() + recordBytes()) / newKeyBytes;
+  }
+
+  /** With the values that another thread has copied. */
+  private get processGrowth(): number {
+    return this.growth + processMemory.copiedBytes / newKeyBytes;
   }
 
   private get hasManyRecords(): boolean {
@@ -211,15 +218,14 @@ export class DataAdmission {
     // Records that come in long requests must not pass the limit that keys have once the member is idle.
     const busyBytes = lateness < 1 ? (this.startBytes + growingBytes) / dataPart : 0;
     const safeBytes = isBusy ? busyBytes : Math.max(dataBytes / dataPart, aliveBytes / safePart);
-    // The limit of a member's heap stands for its container, which other threads share. Their data also fills the caches of the store.
-    const copiedBytes = this.owner === "member" ? growthFactor * processMemory.copiedBytes : 0;
+    const copiedBytes = this.owner === "member" ? copyFactor * processMemory.copiedBytes : 0;
     // Keys and the leases of others may take half of this room: an earlier release may have stored more names.
     const snapshotBytes = (rank === 0 ? 1 : 1 / 2) * snapshotCopies * this.data.nameBytes();
     const gapBytes = this.data.gapBytes();
     const objectBytes = isBusy ? this.startBytes + growingBytes : dataBytes;
     const pageBytes = objectBytes + gapBytes + Math.min(2 * gapBytes, keptGarbageBytes);
     const permissionBytes = permissionPart[lateness < 1 ? "records" : "keys"] * this.data.permissionBytes();
-    const outsideBytes = copiedBytes + this.externalPart(permissionBytes) * this.limitBytes;
+    const outsideBytes = this.externalPart(copiedBytes + permissionBytes) * this.limitBytes;
     // Gaps count against V8's own limit, which what lies outside the heap does not.
     const heapBytes = Math.max(
       Math.max(grownBytes, safeBytes) + outsideBytes,
@@ -228,10 +234,10 @@ export class DataAdmission {
     return heapBytes + deletedKeyBytes * keys + snapshotBytes;
   }
 
-  /** Keys outside the heap have the container for their limit. The part of it that they take is lost to the heap. */
-  private externalPart(permissionBytes: number): number {
+  /** Keys and other data outside the heap have the container for their limit. The part of it that they take is lost to the heap. */
+  private externalPart(otherBytes: number): number {
     const roomBytes = pressureParts.container[0] * dividedBytesOf(processMemory.containerBytes);
-    return (this.data.externalKeyBytes() + permissionBytes) / roomBytes;
+    return (this.data.externalKeyBytes() + otherBytes) / roomBytes;
   }
 
   private decide(aliveBytes: number): void {
@@ -244,7 +250,7 @@ export class DataAdmission {
     const freeBytes = this.limitBytes - this.neededBytes(aliveBytes, refused);
     const stepPart = this.hasManyRecords ? smallestRecordsPart : smallestPart;
     const newKeys = Math.max(freeBytes / 2, this.limitBytes * stepPart) / newKeyBytes;
-    this.keysAtNextLook = areKeysRefused ? Number.POSITIVE_INFINITY : this.growth + newKeys;
+    this.keysAtNextLook = areKeysRefused ? Number.POSITIVE_INFINITY : this.processGrowth + newKeys;
     if (refused === before) return;
     const keys = this.data.keys();
     const limitMib = Math.round(this.limitBytes / mib);
