@@ -77,8 +77,9 @@ function problemOf(
   itemsMax: number,
 ): string | undefined {
   if (program === ours) return failure;
-  const fatal = workload.keepsRoomForSnapshot ? /^(fill|restart|snapshot):/ : /^(fill|restart):/;
-  const isServed = !fatal.test(failure ?? "");
+  const isServed = !["fill", "restart", workload.keepsRoomFor].some((step) =>
+    failure?.startsWith(`${step}:`),
+  );
   if (program === "etcd" || !isServed || items < itemsMax) return undefined;
   return `${program} served ${items}, which is more than ${ours} accepted`;
 }

@@ -15,8 +15,8 @@ export interface Workload {
   readonly itemsPerMibMax?: number;
   /** When these items are refused, a put must still be accepted. */
   readonly leavesRoomForKeys?: true;
-  /** These items are refused early to keep room for a snapshot. So a control has not served them if it dies in its snapshot. */
-  readonly keepsRoomForSnapshot?: true;
+  /** These items are refused early to keep room for this step. So a control has not served them if it dies there. */
+  readonly keepsRoomFor?: "snapshot" | "delete";
   /** The member answers DNS, and so keeps a copy of the records. */
   readonly hasDns?: true;
   write(user: User, step: number): Promise<unknown>;
@@ -204,16 +204,16 @@ export const workloads: Readonly<Record<string, Workload>> = {
   "long-keys": keys(4_000, 32),
   // V8 keeps only one of these in a page of twice its size.
   "half-page-keys": leasedKeys(130_500),
-  "longest-keys": keys(longestBytes, 1),
+  "longest-keys": { ...keys(longestBytes, 1), keepsRoomFor: "snapshot" },
   "longest-leased-keys": leasedKeys(longestBytes),
   "long-histories": longHistories,
   "large-values": { ...keys(8, 1, new Uint8Array(1_500_000).fill(1)), itemsPerMibMax: 1 },
   leases,
   "leaked-leases": leakedLeases,
   "users-with-roles": usersWithRoles,
-  "short-names": { ...shortNames, keepsRoomForSnapshot: true },
-  "longest-names": { ...longestNames, keepsRoomForSnapshot: true },
-  "long-permissions": longPermissions,
+  "short-names": { ...shortNames, keepsRoomFor: "snapshot" },
+  "longest-names": { ...longestNames, keepsRoomFor: "snapshot" },
+  "long-permissions": { ...longPermissions, keepsRoomFor: "snapshot" },
   "dns-records": dnsRecords(10, putsPerTxn),
   "long-dns-records": dnsRecords(10_000, 8),
 };
