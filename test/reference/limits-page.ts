@@ -96,6 +96,7 @@ const data: readonly Row[] = [
     `${size(member.diskMarginBytesMin)} to ${size(member.diskMarginBytesMax)}`,
     "the same, with the space that is left",
   ],
+  ["the keys of one delete", "about half of the free disk space", "the same, with `delete them in parts`"],
   ["learners (`--max-learners`)", count(config.member.learnersMax), error("TooManyLearners")],
   [
     "users and prefixes with a usage limit",
