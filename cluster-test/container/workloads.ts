@@ -214,7 +214,7 @@ export const workloads: Readonly<Record<string, Workload>> = {
   "short-names": { ...shortNames, keepsRoomFor: "snapshot" },
   "longest-names": { ...longestNames, keepsRoomFor: "snapshot" },
   "long-permissions": { ...longPermissions, keepsRoomFor: "snapshot" },
-  "dns-records": dnsRecords(10, putsPerTxn),
+  "dns-records": { ...dnsRecords(10, putsPerTxn), keepsRoomFor: "delete" },
   "long-dns-records": dnsRecords(10_000, 8),
 };
 
