@@ -89,10 +89,9 @@ export class Retries {
   constructor(private readonly clock: Pick<Clock, "monotonicMs">) {}
 
   /** Counts an attempt, and returns those of its call. */
-  note(routed: RoutedCall): Attempts {
-    const { method, call, request } = routed;
+  note({ method, call, request }: RoutedCall): Attempts {
     const nowMs = this.clock.monotonicMs();
-    const key = `${senderOf(routed, nowMs)} ${method.path} ${crc32c(request)}`;
+    const key = `${senderOf(call, nowMs)} ${method.path} ${crc32c(request)}`;
     const known = this.calls.get(key);
     const attempts = known === undefined || known.isOver(nowMs) ? new Attempts(nowMs) : known;
     attempts.add(nowMs, call.timeoutMs);
@@ -106,13 +105,8 @@ export class Retries {
   }
 }
 
-/**
- * nginx gives each attempt a connection of its own, and all its clients one host. There only bytes and deadlines tell their calls apart, and
- * a stream may have neither.
- */
-function senderOf({ method, call }: RoutedCall, nowMs: number): string {
-  const { peer, opensConnection, timeoutMs } = call;
-  if (opensConnection !== true || (timeoutMs === undefined && method.kind === "bidi")) return peer;
-  const deadline = timeoutMs === undefined ? "" : Math.round((nowMs + timeoutMs) / comesBackMsMax);
-  return `${peer.replace(/:\d+$/, "")} ${deadline}`;
+/** nginx gives each attempt a connection of its own, and all its clients one host. There only the deadline tells their calls apart. */
+function senderOf({ peer, opensConnection, timeoutMs }: RoutedCall["call"], nowMs: number): string {
+  if (opensConnection !== true || timeoutMs === undefined) return peer;
+  return `${peer.replace(/:\d+$/, "")} ${Math.round((nowMs + timeoutMs) / comesBackMsMax)}`;
 }

@@ -7,7 +7,6 @@ import { Retries } from "../../../../src/net/api/routing/retries.js";
 function comesBack(
   opensConnection: boolean,
   timeoutAt = (nowMs: number): number | undefined => 5_000 - nowMs,
-  kind = "unary",
 ): boolean {
   let nowMs = 0;
   const retries = new Retries({ monotonicMs: () => nowMs });
@@ -15,7 +14,7 @@ function comesBack(
     nowMs += 25;
     const call = { peer: `[::1]:${40_000 + at}`, opensConnection, timeoutMs: timeoutAt(nowMs) };
     return retries.note({
-      method: { path: "/put", kind },
+      method: { path: "/put" },
       call,
       request: Uint8Array.of(1),
     } as unknown as RoutedCall);
@@ -25,10 +24,9 @@ function comesBack(
 
 test("attempts through a proxy that opens a connection for each belong together, calls on lasting connections do not", () => {
   expect([comesBack(true), comesBack(false)]).toEqual([true, false]);
-  expect([comesBack(true, () => undefined), comesBack(false, () => undefined)]).toEqual([true, false]);
 });
 
-test("equal calls of the proxy's other clients do not, if their deadlines differ, nor their keep-alive streams", () => {
-  expect(comesBack(true, () => undefined, "bidi")).toBe(false);
+test("equal calls of the proxy's other clients do not, without deadlines or with different ones", () => {
+  expect(comesBack(true, () => undefined)).toBe(false);
   expect(comesBack(true, (nowMs) => 5_000 - 10 * nowMs)).toBe(false);
 });
