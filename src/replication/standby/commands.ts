@@ -186,7 +186,7 @@ export class StandbyCommands {
     if (id === undefined || id !== theirs.at(-1)?.id)
       throw refused(
         "FailedPrecondition",
-        "--standby-of names a directory without current backups of that cluster; restart the members without the flag first",
+        "--standby-of names a directory without current backups of that cluster; wait for them, or restart the members without the flag",
       );
   }
 

@@ -12,9 +12,9 @@ import { newTimeline, type Timeline } from "../../core/replication/timelines.js"
 import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision } from "../../gen/quorate.js";
 import { formatId } from "../../member/ids.js";
 import { pause } from "../../member/pause.js";
-import { type BackupFiles, listBackups, newestFirst } from "../../storage/backups/backup-files.js";
+import { type BackupFiles, listBackups } from "../../storage/backups/backup-files.js";
 import { SegmentReader } from "../../storage/backups/segment-reader.js";
-import { EtcdFile } from "../../storage/etcd/etcd-file.js";
+import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
 import { decodeMemberJson } from "../../storage/etcd/etcd-schema.js";
 import { type ImportTarget, importSnapshot } from "../../storage/etcd/import-snapshot.js";
 import { importLimits } from "../../storage/etcd/restore-store.js";
@@ -58,17 +58,15 @@ export class DirectorySource implements Source {
     throw new Error(`no backup in ${this.directory}`);
   }
 
-  /** The id of the timeline on which the newest snapshot was saved; undefined if it has none, or cannot be read. */
+  /** The id of the timeline whose snapshot `take` would read; undefined if it has none, or none can be read. */
   async newestTimelineId(): Promise<string | undefined> {
-    let file: EtcdFile | undefined;
+    const snapshot = await this.backups()
+      .then((backups) => this.snapshots.open(backups))
+      .catch(() => undefined);
     try {
-      const path = newestFirst(await this.backups()).find(({ snapshot }) => snapshot)?.snapshot;
-      file = path === undefined ? undefined : new EtcdFile(path);
-      return file && positionOf(file).timelines.at(-1)?.id;
-    } catch {
-      return undefined;
+      return snapshot && positionOf(snapshot.file).timelines.at(-1)?.id;
     } finally {
-      file?.close();
+      snapshot?.file.close();
     }
   }
 
