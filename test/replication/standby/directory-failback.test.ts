@@ -10,6 +10,10 @@ function hasBackup(client: QuorateClient): Promise<void> {
     .toBeGreaterThanOrEqual(0n);
 }
 
+function hasKey({ kv }: QuorateClient, key: string): Promise<void> {
+  return expect.poll(async () => (await kv.get(key, { serializable: true })).count).toBe(1n);
+}
+
 /** The first site is lost, rebuilt as a standby of the second, and promoted again. */
 async function failback(rebuiltWith: (backupDir: string) => { backupDir?: string }) {
   const { path: backupDir, remove } = await makeTempDir("failback");
@@ -18,7 +22,7 @@ async function failback(rebuiltWith: (backupDir: string) => { backupDir?: string
   await lost.client().kv.put("first", "1");
   await hasBackup(lost.client());
   const second = await server({ standbyOf: [backupDir] });
-  await caughtUp(lost.client(), second.client());
+  await hasKey(second.client(), "first");
   await lost.stop();
   await second.client().standby.promote();
   await second.client().kv.put("second", "1");
@@ -36,8 +40,8 @@ test("it follows the new primary through the directory, once that has its backup
   const { a, b, follow } = await failback((backupDir) => ({ backupDir }));
   await expect.poll(() => follow().then(() => "follows", String)).toBe("follows");
   await a.kv.put("third", "1");
-  await caughtUp(a, b);
-  expect((await b.kv.get("second", { serializable: true })).count).toBe(1n);
+  await hasKey(b, "third");
+  await hasKey(b, "second");
 });
 
 test("it refuses to follow while the directory has only the backups of the lost site", async () => {
