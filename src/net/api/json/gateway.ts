@@ -92,8 +92,13 @@ async function serve(
     hasAsked = true;
     return call.turn(copiesOfText * Math.max(bytes, wholeBytes));
   };
+  const admit = (): void => {
+    if (account.isRefused && !method.essential) throw account.refusal();
+  };
   const hold = (bytes: number): Promise<void> | undefined => {
     body.set(bytes);
+    // Memory may have filled up, or the connection closed. The conversion takes several times the bytes, and many seconds for a long list.
+    if (bytes > limits.largeAccountBytes) admit();
     return turnOfBody(bytes, Number(request.headers["content-length"]) || 0);
   };
   // Its length is unknown, so it takes the turn of the longest request. A short one would hold up others for nothing.
@@ -103,7 +108,7 @@ async function serve(
   meter.started.add();
   try {
     call.begin();
-    if (account.isRefused && !method.essential) throw account.refusal();
+    admit();
     await run(method, call, { requests, decode });
   } catch (error) {
     call.fail(error);

@@ -16,8 +16,8 @@ const stepTextBytes = 4 * 1024;
 /**
  * Yields each request as an encoded message as soon as it is complete. If the caller stops early, the rest of the body stays
  * unread. `textBytesMax` limits the text of one request. Throws RpcStatus: InvalidArgument if there is anything else, or
- * text that is not UTF-8; ResourceExhausted if a request is too long. `hold` is called with the bytes of buffered text;
- * reading continues when its promise has resolved.
+ * text that is not UTF-8; ResourceExhausted if a request is too long. `hold` is called with the bytes of buffered text,
+ * also between the steps of a long conversion. Reading continues when its promise has resolved, and ends if it throws.
  */
 export async function* readRequests(
   request: HttpRequest,
@@ -27,7 +27,8 @@ export async function* readRequests(
 ): AsyncGenerator<Uint8Array> {
   const body = new RequestBody(textBytesMax);
   for await (const chunk of chunks(request)) {
-    const turn = hold(body.heldBytes + chunk.length);
+    const heldBytes = body.heldBytes + chunk.length;
+    const turn = hold(heldBytes);
     if (turn !== undefined) await turn;
     let untilMs = performance.now() + limits.jsonTurnMs;
     for (const text of body.take(chunk)) {
@@ -37,6 +38,8 @@ export async function* readRequests(
         else noteGarbage(stepTextBytes);
         if (performance.now() > untilMs) {
           await nextShare();
+          // A request that was yielded may have had its effect.
+          if (step.done !== true) await hold(heldBytes);
           untilMs = performance.now() + limits.jsonTurnMs;
         }
         if (step.done === true) break;

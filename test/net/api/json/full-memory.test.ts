@@ -1,0 +1,41 @@
+/** Long JSON requests at a member whose memory is full. If this fails, their conversion can exhaust its container. */
+import { Readable } from "node:stream";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Pressure } from "../../../../src/base/memory-gauge.js";
+import { startServer } from "../../../../src/embedded/testing.js";
+import { clientMemory } from "../../../../src/http2/client-memory.js";
+import { messagesOf } from "../../../../src/net/api/json/messages.js";
+import { readRequests } from "../../../../src/net/api/json/requests.js";
+
+test("a long body is refused although its connection held nothing before; short ones and deletes are served", async () => {
+  const server = await startServer();
+  onTestFinished(() => server.stop());
+  const full = vi.spyOn(clientMemory, "pressure", "get").mockReturnValue(Pressure.Full);
+  onTestFinished(() => full.mockRestore());
+  const post = async (path: string, keyBytes: number): Promise<number> => {
+    const body = JSON.stringify({ key: btoa("k".repeat(keyBytes)) });
+    const response = await fetch(`${server.endpoint}/v3/kv/${path}`, { method: "POST", body });
+    await response.text();
+    return response.status;
+  };
+
+  expect(await post("deleterange", 1_000_000)).toBe(200);
+  expect(await post("put", 1_000)).toBe(200);
+  expect(await post("put", 1_000_000)).toBe(503);
+  full.mockRestore();
+  expect((await server.client().kv.get("k", { prefix: true })).count).toBe(1n);
+  expect(await post("put", 1_000_000)).toBe(200);
+});
+
+test("the conversion of a long list ends with a refusal that comes after its last byte", async () => {
+  const text = `{"compare":[${Array(1_000_000).fill("{}")}]}`;
+  const body = Readable.from([Buffer.from(text)], { objectMode: false });
+  const request = Object.assign(body, { headers: {}, socket: {} });
+  const hold = vi.fn<() => undefined>().mockReturnValueOnce(undefined);
+  hold.mockImplementation(() => {
+    throw new Error("refused");
+  });
+  const requests = readRequests(request, messagesOf("/etcdserverpb.KV/Txn").input, text.length, hold);
+  await expect(requests.next()).rejects.toThrow("refused");
+  expect(hold.mock.calls).toEqual([[text.length], [text.length]]);
+});
