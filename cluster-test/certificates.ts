@@ -16,7 +16,7 @@ import { Turns } from "./turns.js";
 
 const pieceGapMs = 50;
 const fileGapMs = 500;
-const readMsMax = 10_000;
+const readMsMax = 30_000;
 const forServers = "subjectAltName=IP:127.0.0.1";
 /** Without a common name: with one, the JSON API refuses users. */
 const clientSubject = "/O=clients";
@@ -104,9 +104,14 @@ export class Certificates {
       for (const member of this.members)
         for (const port of [member.clientPort, member.peerPort]) {
           const { fingerprint256 } = new X509Certificate(this.newest.get(member)!.cert);
-          // On a busy host, reading the files takes longer than a connection waits for them.
-          await until(async () => (await this.shownAt(port)) === fingerprint256, readMsMax).catch((cause) => {
-            throw new Error(`${member.name} does not show its new certificate at port ${port}`, { cause });
+          let shown = "";
+          // On a busy host, reading the files takes longer than a connection waits for them. The old ones may fail the handshake.
+          const isNew = async (): Promise<boolean> => {
+            shown = await this.shownAt(port).catch(String);
+            return shown === fingerprint256;
+          };
+          await until(isNew, readMsMax).catch(() => {
+            throw new Error(`${member.name} does not show its new certificate at port ${port}: ${shown}`);
           });
         }
     });
