@@ -19,6 +19,7 @@ import type { GrpcService, ServedMethod } from "../../../http2/grpc-service.js";
 import { accountOf } from "../../../http2/open-connections.js";
 import { respondError, targetOf } from "../../../http2/respond.js";
 import { type RequestTaker, type RpcMethod, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import { cancelledStatus } from "../../../http2/served-call.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
 import type { CallRow } from "../call-row.js";
 import { JsonCall, refuse } from "./json-call.js";
@@ -97,8 +98,9 @@ async function serve(
   };
   const hold = (bytes: number): Promise<void> | undefined => {
     body.set(bytes);
-    // Memory may have filled up, or the connection closed. The conversion takes several times the bytes, and many seconds for a long list.
-    if (bytes > limits.largeAccountBytes) admit();
+    // The conversion takes several times the bytes, and many seconds for a long list. A client that only half-closes cancels its call too.
+    if (call.cancelled && bytes >= limits.turnBytesMin && account.isCongested) throw cancelledStatus();
+    if (bytes > limits.largeAccountBytes && !account.isClosed) admit();
     return turnOfBody(bytes, Number(request.headers["content-length"]) || 0);
   };
   // Its length is unknown, so it takes the turn of the longest request. A short one would hold up others for nothing.
