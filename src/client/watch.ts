@@ -126,6 +126,8 @@ export class Watches implements WatcherOwner {
     );
     if (watcher.hasEnded) return watcher;
     this.all.add(watcher);
+    // Otherwise a client that only watches would keep a refused token for ever.
+    this.tokenRefusals = 0;
     this.creation.request(watcher);
     this.stream.start();
     return watcher;

@@ -315,17 +315,21 @@ test("if one of many watches is refused, its error gives the reason and the othe
   expect(await other.ready()).toBe(10n);
 });
 
-test("an expired token is renewed a limited number of times", async () => {
+test("an expired token is renewed a limited number of times, and again for the next watch", async () => {
   const { connection, watches, answer } = byHand();
-  const watcher = watches.watch("k");
-  for (let refusal = 0; refusal <= clientLimits.clientTokenRefusalsMax; refusal++) {
+  const refuse = async (): Promise<void> => {
     await opened();
     while (connection.latest.isOver) await new Promise((resolve) => setTimeout(resolve, 5));
     answer({ created: true, canceled: true, cancelReason: "etcdserver: invalid auth token" });
-  }
+  };
+  const watcher = watches.watch("k");
+  for (let refusal = 0; refusal <= clientLimits.clientTokenRefusalsMax; refusal++) await refuse();
   await expect(watcher.ready()).rejects.toThrow("invalid auth token");
+  const next = watches.watch("k");
+  await refuse();
+  next.close();
   const renewals = connection.streams.map((stream) => stream.renewals);
-  expect(renewals).toEqual([1, 1, 1, 0]);
+  expect(renewals).toEqual([1, 1, 1, 0, 1]);
 });
 
 test("a running watch that meets a limit of requests when it moves to another member tries again", async () => {
