@@ -1,6 +1,9 @@
 /** Long JSON requests at a member whose memory is full. If this fails, their conversion can exhaust its container. */
+import { once } from "node:events";
+import { connect } from "node:net";
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { MemoryUse } from "../../../../src/base/memory-budget.js";
 import { Pressure } from "../../../../src/base/memory-gauge.js";
 import { startServer } from "../../../../src/embedded/testing.js";
 import { clientMemory } from "../../../../src/http2/client-memory.js";
@@ -26,6 +29,26 @@ test("a long body is refused although its connection held nothing before; short 
   expect((await server.client().kv.get("k", { prefix: true })).count).toBe(1n);
   expect(await post("put", 1_000_000)).toBe(200);
 });
+
+test.each([false, true])(
+  "a long delete of a client that has closed its side is dropped only in tight memory: %s",
+  async (isTight) => {
+    const server = await startServer();
+    onTestFinished(() => server.stop());
+    const congested = vi.spyOn(clientMemory, "isCongested", "get").mockReturnValue(isTight);
+    onTestFinished(() => congested.mockRestore());
+    const body = `{"key":"aw==","unknown":[${Array(300_000).fill("{}")}]}`;
+    const { hostname, port } = new URL(server.endpoint);
+    const socket = connect(Number(port), hostname).resume();
+    await server.client().kv.put("k", "v");
+    socket.end(
+      `POST /v3/kv/deleterange HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
+    );
+    await once(socket, "close");
+    await expect.poll(() => clientMemory.bytesByUse[MemoryUse.Requests], { timeout: 20_000 }).toBe(0);
+    expect((await server.client().kv.get("k")).count).toBe(isTight ? 1n : 0n);
+  },
+);
 
 test("the conversion of a long list ends with a refusal that comes after its last byte", async () => {
   const text = `{"compare":[${Array(1_000_000).fill("{}")}]}`;
