@@ -24,7 +24,7 @@ export const dnsLimits = {
   waitingBytesMax: 2 * mib,
   /** What a change counts beside its key and value. */
   changeBytes: 100,
-  /** JavaScript heap of the thread that answers DNS, in MiB: more than a container of 1 GiB admits, or about 1.5 million records. */
+  /** JavaScript heap of the thread that answers DNS, in MiB: more than a container of 1 GiB admits, or at least 1.7 million records. */
   heapMibMax: 768,
   /** Its young generation: 8 MiB in use, 16 with Node.js 24. A flood of queries takes that at once, however full the container is. */
   youngMibMax: 12,
