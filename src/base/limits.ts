@@ -119,7 +119,7 @@ export const limits = {
   blockInFileBytesMin: 32 * kib,
   /** Pairs of this size on average have heads (block-heads.ts), which then take at most a sixteenth of the space of their block. */
   headPairBytesMin: 1 * kib,
-  /** Heads of long keys take at most this part of their block. LevelDB writes them twice, and a flush may take twice its bytes. */
+  /** Heads of long keys take at most this part of their block. LevelDB writes them twice, and a flush of values may take twice its bytes. */
   headsPartMax: 1 / 2,
   /** A block of this size has a file to itself: creating and removing a file then costs little beside writing it. */
   loneBlockBytesMin: 256 * kib,

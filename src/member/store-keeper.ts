@@ -28,8 +28,6 @@ const caller = "member/store";
  * of a flush delays that of the log.
  */
 const flushTicks = 20;
-/** LevelDB writes small values into its log, and then into a table. */
-const copiesWritten = 2;
 /** A delete with so many bytes of tombstones passes however full the disk is: a few hundred ordinary keys. */
 const smallDeleteBytesMax = 16 * 1024;
 /**
@@ -72,8 +70,8 @@ export class StoreKeeper {
   ) {
     this.current = store;
     deps.headroom.keepRoomFor(
-      () => this.flushBytes + this.deletingBytes,
-      () => copiesWritten * leasedTombstoneBytes(deps.core.state.mvcc),
+      () => this.current.flushBytes + this.deletingBytes,
+      () => leasedTombstoneBytes(deps.core.state.mvcc),
     );
     deps.driver.on("behind", ({ snapshotMessages }) => {
       for (const message of snapshotMessages) this.streamSnapshot(message);
@@ -126,7 +124,7 @@ export class StoreKeeper {
   admitDelete(spans: readonly KeySpan[]): DeleteAdmission {
     const { core, headroom } = this.deps;
     const { mvcc } = core.state;
-    const roomBytes = headroom.deleteRoomBytes / copiesWritten;
+    const roomBytes = headroom.deleteRoomBytes;
     const bytesMax = Math.max(roomBytes, smallDeleteBytesMax);
     // The keys are unknown while the store is being replaced.
     if (this.busy || allTombstoneBytes(mvcc) <= bytesMax) return "ample";
@@ -135,12 +133,11 @@ export class StoreKeeper {
     // Other keys leave the space that is kept for leased ones. If the disk lacks it already, deletes are the way to get it back.
     const spareBytes = roomBytes - leasedTombstoneBytes(mvcc);
     if (spareBytes >= 0 && unleasedBytes > Math.max(spareBytes, smallDeleteBytesMax)) return "refused";
-    const diskBytes = copiesWritten * bytes;
-    headroom.countDelete(diskBytes);
-    this.deletingBytes += diskBytes;
+    headroom.countDelete(bytes);
+    this.deletingBytes += bytes;
     return {
       release: () => {
-        this.deletingBytes -= diskBytes;
+        this.deletingBytes -= bytes;
       },
     };
   }
@@ -239,11 +236,6 @@ export class StoreKeeper {
     await this.current.close();
   }
 
-  /** The most disk space that a flush takes now. */
-  private get flushBytes(): number {
-    return copiesWritten * this.current.pendingBytes;
-  }
-
   private checkStore(): void {
     if (!this.readable || this.checking) return;
     this.checking = true;
@@ -285,7 +277,7 @@ export class StoreKeeper {
     this.ticksPending = 0;
     // Not even the reserve suffices. The log has the changes, and callers wait for a flush that a later heartbeat starts.
     const { headroom, backlog } = this.deps;
-    const fits = (): boolean => headroom.fits(this.flushBytes, "used");
+    const fits = (): boolean => headroom.fits(this.current.flushBytes, "used");
     if (!fits()) return Promise.resolve();
     const flush = headroom
       // `lend` has measured again.

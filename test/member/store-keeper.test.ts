@@ -41,6 +41,7 @@ function keeperOf(
   };
   const idle: Partial<RevisionStore> = {
     pendingBytes: 1,
+    flushBytes: 2,
     durableApplied: { index: 0, term: 0 },
     check: async () => {},
   };

@@ -56,6 +56,8 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   readonly durableApplied: AppliedPosition;
   /** Bytes appended or set that are not durable yet. Above memoryShares.pendingRevisionBytesMax the driver stops applying. */
   readonly pendingBytes: number;
+  /** The disk space that a flush needs now. A tombstone counts once, as in tombstone-bytes.ts. */
+  readonly flushBytes: number;
   /** Bytes on disk, and the part of them in live blocks and state records. */
   readonly sizeBytes: number;
   readonly sizeInUseBytes: number;

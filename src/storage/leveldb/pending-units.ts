@@ -27,6 +27,8 @@ export class PendingBatch {
   recordBytes = 0;
   /** Bytes of records and state changes. */
   bytes = 0;
+  /** The part of `recordBytes` for the tombstones of deleted keys. */
+  deletedBytes = 0;
   hasDeferredPuts = false;
   readonly state = new Map<string, string | undefined>();
 
@@ -35,11 +37,13 @@ export class PendingBatch {
     this.recordCount += next.recordCount;
     this.recordBytes += next.recordBytes;
     this.bytes += next.bytes;
+    this.deletedBytes += next.deletedBytes;
     this.hasDeferredPuts ||= next.hasDeferredPuts;
     for (const [key, value] of next.state) this.state.set(key, value);
     next.recordCount = 0;
     next.recordBytes = 0;
     next.bytes = 0;
+    next.deletedBytes = 0;
     next.hasDeferredPuts = false;
     next.state.clear();
   }
@@ -54,12 +58,21 @@ export class PendingUnits {
   /** Oldest first, without the one that is being written. */
   private readonly sealed: PendingBatch[] = [];
   private totalBytes = 0;
+  private deletedBytes = 0;
 
   /** `readAny` reads a revision, pending or durable. */
   constructor(private readonly readAny: (revision: RevisionId) => Uint8Array) {}
 
   get bytes(): number {
     return this.totalBytes;
+  }
+
+  /**
+   * See `RevisionStore.flushBytes`. LevelDB writes state and heads into its log, and then into a table. Tombstones go to a file once, and
+   * have no heads. Less than a block of them may go to LevelDB instead.
+   */
+  get diskBytes(): number {
+    return 2 * this.totalBytes - this.deletedBytes;
   }
 
   /** Number of batches that wait to be written. */
@@ -100,7 +113,9 @@ export class PendingUnits {
     const start = tombstones.keys.push(key) - 1;
     const valueBytes = tombstoneBytes(key);
     revisions.append(main, sub, true, tombstones, start, start + valueBytes);
-    this.addRecord(valueBytes);
+    const bytes = this.addRecord(valueBytes);
+    this.open.deletedBytes += bytes;
+    this.deletedBytes += bytes;
   }
 
   /**
@@ -157,17 +172,20 @@ export class PendingUnits {
   }
 
   /** Removes the revisions of a batch once it is durable. */
-  release({ recordCount, bytes }: PendingBatch): void {
+  release({ recordCount, bytes, deletedBytes }: PendingBatch): void {
     for (const memory of this.revisions.dropFirst(recordCount)) this.pages.release(memory);
     this.totalBytes -= bytes;
+    this.deletedBytes -= deletedBytes;
     assert(this.totalBytes >= 0, "no more bytes become durable than were pending");
   }
 
-  private addRecord(valueBytes: number): void {
+  /** Returns what the record takes in a block. */
+  private addRecord(valueBytes: number): number {
     const bytes = directoryEntryBytes + valueBytes;
     this.open.recordCount++;
     this.open.recordBytes += bytes;
     this.addOpenBytes(bytes);
+    return bytes;
   }
 
   private addOpenBytes(bytes: number): void {

@@ -107,6 +107,10 @@ export class LevelRevisionStore implements RevisionStore {
     return this.pending.bytes;
   }
 
+  get flushBytes(): number {
+    return this.pending.diskBytes;
+  }
+
   get cachedBytes(): number {
     return this.content.blocks.cache.sizeBytes;
   }

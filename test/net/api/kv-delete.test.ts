@@ -16,12 +16,12 @@ import { fakeDriver } from "../../member/fakes.js";
 const mib = 1024 * 1024;
 const refusal = /database space exceeded: .* delete them in parts/;
 
-/** A member with 1 MiB of keys under each of the prefixes a to h, and a short key. Deleting one prefix takes 2 MiB. */
+/** A member with 2 MiB of keys under each of the prefixes a to h, and a short key. Deleting one prefix takes 2 MiB. */
 async function memberWith(freeMib: number, leasedPrefixes = "") {
   const { store: mvcc, leases } = freshStore();
   leases.grant(1n);
   for (const prefix of "abcdefgh")
-    for (let number = 0; number < 16; number++)
+    for (let number = 0; number < 32; number++)
       mvcc.put({
         ...put(`${prefix}${number}`.padEnd(mib / 16), ""),
         lease: leasedPrefixes.includes(prefix) ? 1n : 0n,
@@ -35,7 +35,7 @@ async function memberWith(freeMib: number, leasedPrefixes = "") {
   };
   const headroom = new ReservedHeadroom(disk as ReserveDisk, silentLogger);
   const deps = { core: { state: { mvcc } }, driver: fakeDriver(), headroom } as unknown as StoreKeeperDeps;
-  const keeper = new StoreKeeper({ pendingBytes: 0 } as RevisionStore, deps);
+  const keeper = new StoreKeeper({ flushBytes: 0 } as RevisionStore, deps);
   await headroom.measure();
   const member = { upkeep: keeper } as unknown as Member;
   const remove = (spans: readonly DeleteRangeRequest[], outcome = Later.of("deleted")) =>
@@ -55,7 +55,7 @@ test.each([0, -1])(
   "a delete is accepted exactly if its flush leaves 2 MiB, so that small deletes still fit (%i bytes to spare)",
   async (spareBytes) => {
     const keys = Array.from({ length: 2_000 }, (_, number) => `k${1_000 + number}`);
-    const flushBytes = 2 * keys.length * (directoryEntryBytes + tombstoneBytes(keys[0]!));
+    const flushBytes = keys.length * (directoryEntryBytes + tombstoneBytes(keys[0]!));
     const { mvcc, headroom, remove } = await memberWith(2 + (flushBytes + spareBytes) / mib);
     for (const key of keys) mvcc.put(put(key, ""));
     expect(headroom.fits(flushBytes + mib / 2, "used")).toBe(true);
@@ -78,10 +78,10 @@ test("puts leave the space that the end of all leases needs, until their keys ar
   const { mvcc, headroom } = await memberWith(18, "abcdef");
   expect(headroom.shortage(100)).toContain("nearly full");
   mvcc.deleteRange(del("a", "d"));
-  for (let number = 0; number < 16; number++) mvcc.put(put(`d${number}`.padEnd(mib / 16), ""));
+  for (let number = 0; number < 32; number++) mvcc.put(put(`d${number}`.padEnd(mib / 16), ""));
   await headroom.measure();
   expect(headroom.shortage(100)).toBeUndefined();
-  expect([mvcc.leased.count, mvcc.leased.keyBytes]).toEqual([32, 2 * mib]);
+  expect([mvcc.leased.count, mvcc.leased.keyBytes]).toEqual([64, 4 * mib]);
 });
 
 test("the space for the end of leases goes to a delete of leased keys, and not to one of other keys", async () => {
