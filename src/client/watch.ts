@@ -125,9 +125,9 @@ export class Watches implements WatcherOwner {
       this,
     );
     if (watcher.hasEnded) return watcher;
+    // The watches that used up the attempts have ended. Otherwise a client that only watches would keep a refused token for ever.
+    if (this.all.size === this.parked.size) this.tokenRefusals = 0;
     this.all.add(watcher);
-    // Otherwise a client that only watches would keep a refused token for ever.
-    this.tokenRefusals = 0;
     this.creation.request(watcher);
     this.stream.start();
     return watcher;

@@ -332,6 +332,18 @@ test("an expired token is renewed a limited number of times, and again for the n
   expect(renewals).toEqual([1, 1, 1, 0, 1]);
 });
 
+test("new watches do not prolong the attempts of an earlier one to renew the token", async () => {
+  const { connection, watches, answer } = byHand();
+  const watcher = watches.watch("k");
+  for (let refusal = 0; refusal <= clientLimits.clientTokenRefusalsMax; refusal++) {
+    watches.watch("other").close();
+    await opened();
+    await expect.poll(() => connection.latest.isOver, { interval: 5 }).toBe(false);
+    answer({ created: true, canceled: true, cancelReason: "etcdserver: invalid auth token" });
+  }
+  await expect(watcher.ready()).rejects.toThrow("invalid auth token");
+});
+
 test("a running watch that meets a limit of requests when it moves to another member tries again", async () => {
   const { connection, watches, answer, requests } = byHand();
   const cancelReason = "rpc error: code = ResourceExhausted desc = the user a has reached its limit";
