@@ -11,6 +11,7 @@ import { followed } from "../../../base/later.js";
 import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/long-message.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../../base/memory-budget.js";
+import { Pressure } from "../../../base/memory-gauge.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
 import { connectionIdentity } from "../../../http2/connection-identity.js";
 import { decodeFailure } from "../../../http2/grpc-call.js";
@@ -99,7 +100,8 @@ async function serve(
   const hold = (bytes: number): Promise<void> | undefined => {
     body.set(bytes);
     // The conversion takes several times the bytes, and many seconds for a long list. A client that only half-closes cancels its call too.
-    if (call.cancelled && bytes >= limits.turnBytesMin && account.isCongested) throw cancelledStatus();
+    if (call.cancelled && bytes >= limits.turnBytesMin && account.pressure !== Pressure.None)
+      throw cancelledStatus();
     if (bytes > limits.largeAccountBytes && !account.isClosed) admit();
     return turnOfBody(bytes, Number(request.headers["content-length"]) || 0);
   };

@@ -35,8 +35,9 @@ test.each([false, true])(
   async (isTight) => {
     const server = await startServer();
     onTestFinished(() => server.stop());
-    const congested = vi.spyOn(clientMemory, "isCongested", "get").mockReturnValue(isTight);
-    onTestFinished(() => congested.mockRestore());
+    vi.spyOn(clientMemory, "isCongested", "get").mockReturnValue(true);
+    vi.spyOn(clientMemory, "pressure", "get").mockReturnValue(isTight ? Pressure.Tight : Pressure.None);
+    onTestFinished(() => void vi.restoreAllMocks());
     const body = `{"key":"aw==","unknown":[${Array(300_000).fill("{}")}]}`;
     const { hostname, port } = new URL(server.endpoint);
     const socket = connect(Number(port), hostname).resume();
