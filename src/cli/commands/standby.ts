@@ -153,7 +153,11 @@ $ quorate standby follow http://10.1.0.1:2379 --endpoints=http://10.0.0.1:2379`,
   async run(context) {
     const endpoints = urlsIn(context.positional, "follow");
     const session = await context.session();
-    const response = await session.client().standby.begin(endpoints);
+    const { standby } = session.client();
+    // A standby of a directory first reads a whole snapshot. So by default, the timeout only applies until the member answers.
+    const isLimited = context.flags.changed("command-timeout");
+    if (!isLimited) await standby.status();
+    const response = await standby.begin(endpoints, isLimited ? {} : { timeoutMs: Number.POSITIVE_INFINITY });
     session.printer.print({ kind: "done", text: `Follows ${endpoints.join(",")}`, response });
   },
 };
