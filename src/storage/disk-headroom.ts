@@ -9,7 +9,7 @@
  *
  * Clients can add no data once the margin is touched, and can again when twice the margin is free. If a flush after the end of all
  * leases would need more than the reserve, because the store lags or has many leased keys, the margin begins that much earlier.
- * Deletes may take the margin and most of the reserve.
+ * Deletes may take the margin, and up to half of the reserve.
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
@@ -67,6 +67,7 @@ export class ReservedHeadroom implements DiskHeadroom {
   /** What clients will write for the requests that were accepted since the last measurement began. */
   private acceptedBytes = 0;
   private loans = 0;
+  private readonly checkWaiters: (() => void)[] = [];
   private checksToRest = 0;
   /** The free space at the last check; undefined if the member has written since, or the reserve may still grow. */
   private settledBytes: number | undefined;
@@ -86,7 +87,15 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   /** Measures the disk, and lets the reserve grow. To be called now and then. */
   readonly check = oneAtATime(async () => {
-    if (await this.isAsBefore()) return;
+    if (!(await this.isAsBefore())) await this.measureAndGrow();
+    for (const wake of this.checkWaiters.splice(0)) wake();
+  });
+
+  nextCheck(): Promise<void> {
+    return new Promise((resolve) => this.checkWaiters.push(resolve));
+  }
+
+  private async measureAndGrow(): Promise<void> {
     await this.measureFiles();
     await this.tasks.run(async () => {
       await this.look();
@@ -95,7 +104,7 @@ export class ReservedHeadroom implements DiskHeadroom {
       else if (this.reason === undefined && this.acceptedBytes === 0)
         this.settledBytes = this.space.freeBytes;
     });
-  });
+  }
 
   /** True if the member has written nothing since the last check, and other programs little. */
   private async isAsBefore(): Promise<boolean> {
@@ -127,8 +136,9 @@ export class ReservedHeadroom implements DiskHeadroom {
     const { freeBytes, reservedBytes, flushBytes } = this.space;
     // A lease may have ended since the measurement.
     const dueBytes = Math.max(flushBytes + this.acceptedBytes, this.needs().flushBytes);
-    // For a start, and for small deletes, which are never refused. A small store has only the least reserve, and may use half of it.
-    const slackBytes = Math.min(limits.diskReserveBytesMin, this.files.wantedBytes / 2);
+    // For the compaction, a start, and small deletes, which are never refused. With little else left, deletes get half of the space.
+    const { wantedBytes } = this.files;
+    const slackBytes = Math.min(wantedBytes, Math.max(wantedBytes, freeBytes + reservedBytes) / 2);
     return freeBytes + reservedBytes - slackBytes - dueBytes;
   }
 

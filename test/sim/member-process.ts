@@ -13,7 +13,7 @@ import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import type { Effects } from "../../src/core/member/events.js";
 import { Acquaintances } from "../../src/core/membership/lineage.js";
 import type { MemberBackups } from "../../src/core/ports/backups.js";
-import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
+import { ampleRoom, type DiskHeadroom } from "../../src/core/ports/disk-headroom.js";
 import type { LogAppend, RecoveredLog } from "../../src/core/ports/durable-log.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import type { Role } from "../../src/core/raft/node.js";
@@ -77,6 +77,12 @@ export interface ProcessDeps {
 
 /** Short, so that some requests are still under way when the member stops. */
 const drainUs = 5_000;
+/** A compaction has no room to spare, so it empties files after each. */
+const tightRoom: DiskHeadroom = {
+  ...ampleRoom,
+  isTight: true,
+  fits: (bytes, reserve) => reserve === "used" && bytes <= limits.blockReadBytesMax,
+};
 
 export class MemberProcess implements Process {
   alive = true;
@@ -130,7 +136,7 @@ export class MemberProcess implements Process {
       clock: this.clock,
       observer: silentStoreObserver,
       ordered: store.openFor(this.sleep),
-      headroom: { ...ampleRoom, isTight: this.hasFullDisk() },
+      headroom: this.hasFullDisk() ? tightRoom : ampleRoom,
     });
   }
 

@@ -18,11 +18,13 @@ export interface DiskHeadroom {
   countDelete(bytes: number): void;
   /** Measures the disk again. */
   measure(): Promise<void>;
+  /** Resolves after the next periodic measurement. There is none once the member stops. */
+  nextCheck(): Promise<void>;
   /** Measures the disk, and runs `work`, which writes to the store. On a nearly full disk it gets the reserve. */
   lend<Result>(work: () => Promise<Result>): Promise<Result>;
   /** True if the store can write `bytes` and the reserve is kept, or used up. If not, a flush is put off. */
   fits(bytes: number, reserve: "kept" | "used"): boolean;
-  /** True if a compaction must free space before it takes more. */
+  /** True if the free space is less than a compaction may need. */
   readonly isTight: boolean;
   /** Frees a part of the reserve for a write that found the disk full. False if nothing is left. */
   giveUp(): Promise<boolean>;
@@ -37,6 +39,7 @@ export const ampleRoom: DiskHeadroom = {
   deleteRoomBytes: Number.POSITIVE_INFINITY,
   countDelete: () => {},
   measure: async () => {},
+  nextCheck: async () => {},
   lend: (work) => work(),
   fits: () => true,
   isTight: false,

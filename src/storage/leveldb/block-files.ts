@@ -63,11 +63,6 @@ export class BlockFiles {
     return files;
   }
 
-  /** Bytes that come back only with their file. */
-  get garbageBytes(): number {
-    return this.sizeBytes - this.liveBytes;
-  }
-
   /** The size from which on a file takes no more blocks. */
   private get wholeBytes(): number {
     return Math.min(limits.blockFileBytes, Math.max(limits.blockFileBytesMin, this.sizeBytes * filePart));
@@ -187,18 +182,29 @@ export class BlockFiles {
     };
   }
 
-  /** The files of which less than `livePart` is in use, the emptiest first. They take no new blocks from now on. */
+  /** The files with blocks of which less than `livePart` is in use, the emptiest first. */
+  sparse(livePart: number): readonly SparseFile[] {
+    const sparse: SparseFile[] = [];
+    for (const [file, use] of this.uses)
+      if (use.liveBytes > 0 && this.isSparse(file, use, livePart))
+        sparse.push({ file, liveBytes: use.liveBytes });
+    return sparse.sort((a, b) => a.liveBytes - b.liveBytes);
+  }
+
+  /** The same, and they take no new blocks from now on. */
   closeSparse(livePart: number): readonly SparseFile[] {
     this.mayRemove = true;
-    const sparse: SparseFile[] = [];
-    for (const [file, { liveBytes, sizeBytes }] of this.uses) {
-      const garbageMin = file === this.newest ? limits.blockFileBytes / newestGarbagePart : 0;
-      if (liveBytes >= sizeBytes * livePart || sizeBytes - liveBytes <= garbageMin) continue;
+    for (const [file, use] of this.uses) {
+      if (!this.isSparse(file, use, livePart)) continue;
       if (file === this.newest) this.newestIsFull = true;
-      if (liveBytes === 0) this.unused.add(file);
-      else sparse.push({ file, liveBytes });
+      if (use.liveBytes === 0) this.unused.add(file);
     }
-    return sparse.sort((a, b) => a.liveBytes - b.liveBytes);
+    return this.sparse(livePart);
+  }
+
+  private isSparse(file: number, { liveBytes, sizeBytes }: FileUse, livePart: number): boolean {
+    const garbageMin = file === this.newest ? limits.blockFileBytes / newestGarbagePart : 0;
+    return liveBytes < sizeBytes * livePart && sizeBytes - liveBytes > garbageMin;
   }
 
   close(): Promise<void> {

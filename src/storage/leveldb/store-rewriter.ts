@@ -24,8 +24,8 @@ import type { WriteTurns } from "./write-turns.js";
 const livePartMin = 0.5;
 /** The same after a defragmentation, which an operator asks for to get space back, and on a nearly full disk. */
 const densePartMin = 0.9;
-/** On a nearly full disk, files are emptied each time that their garbage has grown by this part of a small file. */
-const tightGarbagePart = 1 / 4;
+/** A start turns LevelDB's log into a table. In a small store, that takes less than this part of its files. */
+const startPart = 1 / 32;
 
 interface RewrittenStore {
   readonly content: DurableContent;
@@ -36,6 +36,12 @@ interface SparseFile {
   readonly file: number;
   /** No block before this is left in it. To search the whole index for each step would take 10 ms at 15 GB. */
   from: CompactionCursor;
+}
+
+/** The files that these exclude are left to `reclaimSome`. */
+interface MoveLimits {
+  readonly isEnough?: () => boolean;
+  readonly spared?: number | undefined;
 }
 
 export class StoreRewriter {
@@ -55,7 +61,9 @@ export class StoreRewriter {
     const startedMs = clock.monotonicMs();
     this.compacting = true;
     try {
-      let garbageBytes = 0;
+      const { files } = this.store.content;
+      const bytesBefore = files.sizeBytes;
+      let copyBytesMax = await this.makeRoom(bytesBefore);
       let revisions = 0;
       let before = 0;
       const counted: RevisionAlive = (record) => {
@@ -71,22 +79,20 @@ export class StoreRewriter {
       const sliceFrom = async (from: CompactionCursor): Promise<CompactionSlice> => {
         sliceStartedMs = clock.monotonicMs();
         await sleepAt("compactAfterAcquiredBatchTxLock");
-        const { yieldTurn, headroom } = this.deps;
-        const copyBytesMax = headroom.isTight
-          ? limits.blockReadBytesMax
-          : memoryShares.compactionCopyBytesMax;
+        const { yieldTurn } = this.deps;
         return compactSlice(this.store.content, { from, upTo, ...decisions, copyBytesMax, yieldTurn });
       };
-      await this.rewrite(sliceFrom, async () => {
+      await this.rewrite(sliceFrom, async (next) => {
         observer.sliceCompacted(clock.monotonicMs() - sliceStartedMs);
         await this.deps.restAfter({ revisions, before }, () => this.store.turns.isStopped);
         before = revisions;
-        garbageBytes = await this.makeRoom(garbageBytes);
+        copyBytesMax = await this.makeRoom(bytesBefore, next);
       });
-      await this.deps.headroom.measure();
-      const { files } = this.store.content;
       if (this.deps.headroom.isTight) await this.moveBlocks(densePartMin);
-      else await this.moveBlocks(livePartMin, () => files.liveBytes >= files.sizeBytes * livePartMin);
+      else
+        await this.moveBlocks(livePartMin, {
+          isEnough: () => files.liveBytes >= files.sizeBytes * livePartMin,
+        });
       await this.reclaimGarbage();
       observer.compacted(clock.monotonicMs() - startedMs);
     } finally {
@@ -129,53 +135,70 @@ export class StoreRewriter {
   /** Rewrites blocks in slices, one in each turn, until `sliceFrom` returns the last one. Calls `between` after each. */
   private async rewrite(
     sliceFrom: (from: CompactionCursor) => Promise<CompactionSlice>,
-    between: () => Promise<unknown>,
+    between: (next: CompactionCursor | undefined) => Promise<unknown>,
   ): Promise<void> {
     let cursor: CompactionCursor | undefined = { main: 0, sub: 0 };
     while (cursor !== undefined) {
       const from: CompactionCursor = cursor;
       cursor = await this.store.turns.write(async () => this.writeSlice(await sliceFrom(from)));
-      await between();
+      await between(cursor);
     }
   }
 
   /**
-   * Between two slices of a compaction. Their live revisions are written again, and the old files stay as long as one of
-   * their blocks is in use: on a nearly full disk, that would take more space than there is. `knownBytes` of garbage were
-   * left in the files last time; returns what is left now.
+   * Before each slice of a compaction that began with `bytesBefore` in the files; returns the bytes that the slice may copy. Live
+   * revisions are written again, and the old files stay as long as one of their blocks is in use. So files are emptied while there still is
+   * the space to move their blocks. If there is not, it waits before it takes the space that a start needs.
    */
-  private async makeRoom(knownBytes: number): Promise<number> {
-    const { files } = this.store.content;
-    const mostBytes = knownBytes + limits.blockFileBytesMin * tightGarbagePart;
-    if (files.garbageBytes < mostBytes) return knownBytes;
-    await this.deps.headroom.measure();
-    if (!this.deps.headroom.isTight) return knownBytes;
-    await this.moveBlocks(densePartMin);
-    return files.garbageBytes;
+  private async makeRoom(bytesBefore: number, next?: CompactionCursor): Promise<number> {
+    const { files, blocks } = this.store.content;
+    // The next slices empty this one anyway. Blocks that move before their turn leave garbage in another file.
+    const spared = next && blocks.index.holderOf(next.main, next.sub)?.location?.file;
+    const { headroom } = this.deps;
+    const [longBytes, shortBytes] = [memoryShares.compactionCopyBytesMax, limits.blockReadBytesMax];
+    const startBytes = Math.min(limits.diskReserveBytesMin, bytesBefore * startPart);
+    const canMoveLater = (): boolean =>
+      headroom.fits((files.sparse(1)[0]?.liveBytes ?? 0) + 2 * shortBytes, "used");
+    for (await headroom.measure(); ; await headroom.nextCheck()) {
+      this.store.turns.check();
+      if (headroom.fits(limits.blockFileBytes + longBytes, "kept")) return longBytes;
+      if (headroom.isTight && files.sparse(densePartMin).some(({ file }) => file !== spared))
+        await this.moveBlocks(densePartMin, { spared });
+      if (!canMoveLater()) await this.moveBlocks(1, { isEnough: canMoveLater });
+      // Keys that were written together die together, and their blocks need no copy.
+      const hasCopiedLittle = files.sizeBytes < bytesBefore + shortBytes / 2;
+      if (canMoveLater() || headroom.fits(hasCopiedLittle ? 0 : shortBytes + startBytes, "used"))
+        return shortBytes;
+    }
   }
 
   /**
    * Removes the files of which less than `livePart` is in use, after it moved their blocks to another. It empties one after
    * the other, so that a nearly full disk needs free space for one only. Large blocks inside LevelDB, where the first release left them,
-   * move to files too. Once `isEnough`, the other files are left to `reclaimSome`.
+   * move to files too.
    */
-  private async moveBlocks(livePart: number, isEnough = () => false): Promise<void> {
+  private async moveBlocks(livePart: number, { isEnough, spared }: MoveLimits = {}): Promise<void> {
     const { content, turns } = this.store;
+    const { headroom } = this.deps;
     const sparse = content.files.closeSparse(livePart);
     await turns.run(() => content.files.removeUnused());
     const inLevel = { file: undefined, liveBytes: largeBytesInLevel(content.blocks.index) };
+    await headroom.measure();
     const left: SparseFile[] = [];
     for (const { file, liveBytes } of [...sparse, inLevel]) {
       if (liveBytes === 0) continue;
-      if (file !== undefined && isEnough()) {
+      if (file !== undefined && (file === spared || isEnough?.())) {
         left.push({ file, from: { main: 0, sub: 0 } });
         continue;
       }
-      await this.deps.headroom.measure();
       // A later compaction tries again.
-      if (!this.deps.headroom.fits(liveBytes, "used")) continue;
-      const bytesMax = this.deps.headroom.isTight ? limits.blockReadBytesMax : memoryShares.reclaimStepBytes;
-      await this.rewrite((from) => moveSlice(content, { from, file, bytesMax }), this.deps.yieldTurn);
+      if (!headroom.fits(liveBytes, "used")) continue;
+      const bytesMax = headroom.isTight ? limits.blockReadBytesMax : memoryShares.reclaimStepBytes;
+      await this.rewrite(
+        (from) => moveSlice(content, { from, file, bytesMax }),
+        () => this.deps.yieldTurn(),
+      );
+      await headroom.measure();
     }
     this.sparse = left.reverse();
   }

@@ -17,7 +17,7 @@ const mib = 1024 * 1024;
 const refusal = /database space exceeded: .* delete them in parts/;
 
 /** A member with 2 MiB of keys under each of the prefixes a to h, and a short key. Deleting one prefix takes 2 MiB. */
-async function memberWith(freeMib: number, leasedPrefixes = "") {
+async function memberWith(freeMib: number, leasedPrefixes = "", mergeMib = 0) {
   const { store: mvcc, leases } = freshStore();
   leases.grant(1n);
   for (const prefix of "abcdefgh")
@@ -30,7 +30,7 @@ async function memberWith(freeMib: number, leasedPrefixes = "") {
   const disk: Partial<ReserveDisk> = {
     space: async () => ({ freeBytes: freeMib * mib, totalBytes: 64 * mib }),
     reservedBytes: 0,
-    mergeBytes: async () => 0,
+    mergeBytes: async () => mergeMib * mib,
     logBytes: async () => 0,
   };
   const headroom = new ReservedHeadroom(disk as ReserveDisk, silentLogger);
@@ -63,6 +63,15 @@ test.each([0, -1])(
     else expect(() => remove([del("k", "l")])).toThrow(refusal);
   },
 );
+
+test.each([
+  { freeMib: 20, roomMib: 10 },
+  { freeMib: 30, roomMib: 15 },
+  { freeMib: 50, roomMib: 30 },
+])("of $freeMib MiB, deletes get $roomMib if a compaction may need 20", async ({ freeMib, roomMib }) => {
+  const { headroom } = await memberWith(freeMib, "", 16);
+  expect(headroom.deleteRoomBytes).toBe(roomMib * mib);
+});
 
 test("a delete right after the end of a lease leaves the space of that lease's tombstones", async () => {
   const { headroom } = await memberWith(13);

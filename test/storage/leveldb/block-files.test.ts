@@ -4,14 +4,12 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { RefusalError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
-import type { RevisionId } from "../../../src/core/mvcc/contract.js";
-import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { BlockDirectory } from "../../../src/storage/leveldb/block-directory.js";
-import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
+import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { bytesOf, deps, fill, openIn, openOn, options, withDirectory } from "./fixture.js";
+import { bytesOf, fill, openIn, openOn, withDirectory } from "./fixture.js";
 
 afterEach(restoreLimits);
 
@@ -165,36 +163,6 @@ describe("a file of blocks", () => {
     await store.check();
     expect([batches, ordered.blockDisk.files.has(1)]).toEqual([3, false]);
     await expectRevisions(await openOn(ordered), counted(2, 41).filter(alive), 40_000);
-  });
-
-  it("is emptied during a compaction on a nearly full disk, which would otherwise take more space than it frees", async () => {
-    changeLimits({ blockFileBytesMin: 200_000, compactionCopyBytesMax: 2 * limits.blockReadBytesMax });
-    const mostExtra = async (isTight: boolean) => {
-      const ordered = new MemoryOrderedStore();
-      const store = await LevelRevisionStore.open(options, {
-        ...deps,
-        ordered,
-        headroom: { ...ampleRoom, isTight },
-      });
-      await fill(store, 2, 1_201, 10_000);
-      const { blockDisk } = ordered;
-      const inFiles = () => [...blockDisk.files.values()].reduce((sum, { length }) => sum + length, 0);
-      const before = inFiles();
-      let most = 0;
-      blockDisk.beforeAppend = () => {
-        most = Math.max(most, inFiles());
-      };
-      // One dead revision in every fourth block.
-      const alive = ({ main }: RevisionId) => main % 24 !== 0;
-      await store.compact(1_201, alive);
-      expect((await storedRecords(store)).map(({ main }) => main)).toEqual(
-        counted(2, 1_201).filter((main) => alive({ main, sub: 0 })),
-      );
-      return most - before;
-    };
-    expect(await mostExtra(false)).toBeGreaterThan(limits.blockReadBytesMax + 200_000);
-    // One slice and one file.
-    expect(await mostExtra(true)).toBeLessThan(limits.blockReadBytesMax + 200_000);
   });
 
   it("stays while an image is read that needs it, although all its blocks are gone", async () => {
