@@ -63,6 +63,11 @@ export class BlockFiles {
     return files;
   }
 
+  /** True while no file can be removed. */
+  get isHeld(): boolean {
+    return this.views > 0;
+  }
+
   /** The size from which on a file takes no more blocks. */
   private get wholeBytes(): number {
     return Math.min(limits.blockFileBytes, Math.max(limits.blockFileBytesMin, this.sizeBytes * filePart));
@@ -213,7 +218,7 @@ export class BlockFiles {
 
   /** Removes the files without blocks. Call only when the batch that deleted the key of their last block is durable. */
   async removeUnused(): Promise<void> {
-    if (this.views > 0 || !this.mayRemove) return;
+    if (this.isHeld || !this.mayRemove) return;
     for (const file of this.unused) {
       const use = this.uses.get(file);
       assert(use?.liveBytes === 0, "only files without blocks are removed");

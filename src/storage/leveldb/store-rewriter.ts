@@ -20,12 +20,12 @@ import type { StoredBlockKey } from "./keys.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
 import type { WriteTurns } from "./write-turns.js";
 
+const caller = "storage/leveldb";
 /** Files with less than this in use are emptied. When a compaction ends, all files together have at least this. */
 const livePartMin = 0.5;
 /** The same after a defragmentation, which an operator asks for to get space back, and on a nearly full disk. */
 const densePartMin = 0.9;
-/** A start turns LevelDB's log into a table. In a small store, that takes less than this part of its files. */
-const startPart = 1 / 32;
+const firstCursor: CompactionCursor = { main: 0, sub: 0 };
 
 interface RewrittenStore {
   readonly content: DurableContent;
@@ -63,7 +63,7 @@ export class StoreRewriter {
     try {
       const { files } = this.store.content;
       const bytesBefore = files.sizeBytes;
-      let copyBytesMax = await this.makeRoom(bytesBefore);
+      let copyBytesMax = await this.makeRoom(bytesBefore, firstCursor);
       let revisions = 0;
       let before = 0;
       const counted: RevisionAlive = (record) => {
@@ -86,8 +86,9 @@ export class StoreRewriter {
         observer.sliceCompacted(clock.monotonicMs() - sliceStartedMs);
         await this.deps.restAfter({ revisions, before }, () => this.store.turns.isStopped);
         before = revisions;
-        copyBytesMax = await this.makeRoom(bytesBefore, next);
+        if (next !== undefined) copyBytesMax = await this.makeRoom(bytesBefore, next);
       });
+      await this.deps.headroom.measure();
       if (this.deps.headroom.isTight) await this.moveBlocks(densePartMin);
       else
         await this.moveBlocks(livePartMin, {
@@ -137,7 +138,7 @@ export class StoreRewriter {
     sliceFrom: (from: CompactionCursor) => Promise<CompactionSlice>,
     between: (next: CompactionCursor | undefined) => Promise<unknown>,
   ): Promise<void> {
-    let cursor: CompactionCursor | undefined = { main: 0, sub: 0 };
+    let cursor: CompactionCursor | undefined = firstCursor;
     while (cursor !== undefined) {
       const from: CompactionCursor = cursor;
       cursor = await this.store.turns.write(async () => this.writeSlice(await sliceFrom(from)));
@@ -146,30 +147,43 @@ export class StoreRewriter {
   }
 
   /**
-   * Before each slice of a compaction that began with `bytesBefore` in the files; returns the bytes that the slice may copy. Live
-   * revisions are written again, and the old files stay as long as one of their blocks is in use. So files are emptied while there still is
-   * the space to move their blocks. If there is not, it waits before it takes the space that a start needs.
+   * Before each slice of a compaction that began with `bytesBefore` in the files; returns the bytes that the slice may copy. If there is
+   * no room, it waits before it takes the space that LevelDB needs to turn its log into a table, as each start does.
    */
-  private async makeRoom(bytesBefore: number, next?: CompactionCursor): Promise<number> {
-    const { files, blocks } = this.store.content;
-    // The next slices empty this one anyway. Blocks that move before their turn leave garbage in another file.
-    const spared = next && blocks.index.holderOf(next.main, next.sub)?.location?.file;
-    const { headroom } = this.deps;
+  private async makeRoom(bytesBefore: number, next: CompactionCursor): Promise<number> {
+    const { content, turns } = this.store;
+    const { headroom, logger } = this.deps;
     const [longBytes, shortBytes] = [memoryShares.compactionCopyBytesMax, limits.blockReadBytesMax];
-    const startBytes = Math.min(limits.diskReserveBytesMin, bytesBefore * startPart);
-    const canMoveLater = (): boolean =>
-      headroom.fits((files.sparse(1)[0]?.liveBytes ?? 0) + 2 * shortBytes, "used");
-    for (await headroom.measure(); ; await headroom.nextCheck()) {
-      this.store.turns.check();
+    await headroom.measure();
+    for (let isFirst = true; ; isFirst = false) {
+      turns.check();
       if (headroom.fits(limits.blockFileBytes + longBytes, "kept")) return longBytes;
-      if (headroom.isTight && files.sparse(densePartMin).some(({ file }) => file !== spared))
-        await this.moveBlocks(densePartMin, { spared });
-      if (!canMoveLater()) await this.moveBlocks(1, { isEnough: canMoveLater });
+      if (await this.emptyFilesInTime(next)) return shortBytes;
       // Keys that were written together die together, and their blocks need no copy.
-      const hasCopiedLittle = files.sizeBytes < bytesBefore + shortBytes / 2;
-      if (canMoveLater() || headroom.fits(hasCopiedLittle ? 0 : shortBytes + startBytes, "used"))
-        return shortBytes;
+      const hasCopiedLittle = content.files.sizeBytes < bytesBefore + shortBytes / 2;
+      const tableBytes = Math.min(limits.diskReserveBytesMin, content.levelBytes.onDisk);
+      if (headroom.fits(hasCopiedLittle ? 0 : shortBytes + tableBytes, "used")) return shortBytes;
+      if (isFirst) logger.warn(caller, "the compaction waits for free disk space");
+      await headroom.nextCheck();
     }
+  }
+
+  /**
+   * A compaction writes live revisions again, and the old files stay as long as one of their blocks is in use. So files are emptied while
+   * there still is the space to move their blocks. True if one can be emptied after the next slice, too.
+   */
+  private async emptyFilesInTime(next: CompactionCursor): Promise<boolean> {
+    const { files, blocks } = this.store.content;
+    const { headroom } = this.deps;
+    if (files.isHeld) return false;
+    // The next slices empty this one anyway. Blocks that move before their turn leave garbage in another file.
+    const spared = blocks.index.holderOf(next.main, next.sub)?.location?.file;
+    if (headroom.isTight && files.sparse(densePartMin).some(({ file }) => file !== spared))
+      await this.moveBlocks(densePartMin, { spared });
+    const isEnough = (): boolean =>
+      headroom.fits((files.sparse(1)[0]?.liveBytes ?? 0) + 2 * limits.blockReadBytesMax, "used");
+    if (!isEnough()) await this.moveBlocks(1, { isEnough });
+    return isEnough();
   }
 
   /**
@@ -188,11 +202,11 @@ export class StoreRewriter {
     for (const { file, liveBytes } of [...sparse, inLevel]) {
       if (liveBytes === 0) continue;
       if (file !== undefined && (file === spared || isEnough?.())) {
-        left.push({ file, from: { main: 0, sub: 0 } });
+        left.push({ file, from: firstCursor });
         continue;
       }
-      // A later compaction tries again.
-      if (!headroom.fits(liveBytes, "used")) continue;
+      // A later compaction tries again. A file that a view holds gives nothing back to the reserve.
+      if (!headroom.fits(liveBytes, content.files.isHeld ? "kept" : "used")) continue;
       const bytesMax = headroom.isTight ? limits.blockReadBytesMax : memoryShares.reclaimStepBytes;
       await this.rewrite(
         (from) => moveSlice(content, { from, file, bytesMax }),
@@ -236,7 +250,7 @@ export class StoreRewriter {
       "bytes-after": content.diskBytes,
       "bytes-in-use": content.bytesInUse,
     };
-    this.deps.logger.info("storage/leveldb", done, fields);
+    this.deps.logger.info(caller, done, fields);
   }
 }
 

@@ -45,12 +45,14 @@ async function storeWith(spareBytes: number) {
   };
   const compact = async (deadEvery: number) => {
     const alive = ({ main }: RevisionId) => main % deadEvery !== 0;
-    const kept = (await storedRecords(store)).filter(alive).map(({ main }) => main);
+    const kept = (await storedRecords(store))
+      .filter((id) => id.main <= last && alive(id))
+      .map(({ main }) => main);
     await store.compact(last, alive);
     expect((await storedRecords(store)).flatMap(({ main }) => (main <= last ? [main] : []))).toEqual(kept);
     expect(disk.leastFreeBytes).toBeGreaterThanOrEqual(0);
   };
-  return { store, disk, compact };
+  return { store, ordered, disk, compact };
 }
 
 test.each([2, 6, 24, 100])("with the space for one file, it drops one revision of %i", async (deadEvery) => {
@@ -68,11 +70,22 @@ test("without the space for one file, it waits and lets flushes pass, and ends w
   const { store, disk, compact } = await storeWith(fileBytes * 0.75);
   const compacted = compact(6);
   const check = await disk.waits;
-  // For a start.
-  expect(disk.leastFreeBytes).toBeGreaterThan(12_000_000 / 32);
   await fill(store, last + 1, last + 1);
   expect(store.durableApplied.index).toBe(last + 1);
   disk.bytes += fileBytes;
+  check();
+  await compacted;
+});
+
+test("while a snapshot holds the files, it leaves the space for LevelDB's next table, and ends after the snapshot", async () => {
+  const { store, ordered, disk, compact } = await storeWith(3 * fileBytes);
+  store.setState("large", new Uint8Array(fileBytes));
+  await fill(store, last + 1, last + 1);
+  const snapshot = await store.openSnapshot();
+  const compacted = compact(6);
+  const check = await disk.waits;
+  expect(disk.leastFreeBytes).toBeGreaterThan(await ordered.diskBytes());
+  await snapshot.close();
   check();
   await compacted;
 });
