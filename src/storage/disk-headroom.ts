@@ -9,7 +9,7 @@
  *
  * Clients can add no data once the margin is touched, and can again when twice the margin is free. If a flush after the end of all
  * leases would need more than the reserve, because the store lags or has many leased keys, the margin begins that much earlier.
- * Deletes may take the margin, and up to half of the reserve.
+ * Deletes may take the margin, or half of what is left with the reserve.
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
@@ -20,9 +20,15 @@ import { oneAtATime } from "../base/one-at-a-time.js";
 import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
 import type { Space } from "./disk-space.js";
 
+/** Of the fuller disk, if the Raft log is on another one than the store. */
+export interface MemberSpace extends Space {
+  /** Of the store's disk, if that is not the fuller one. */
+  readonly storeFreeBytes?: number;
+}
+
 /** The files that matter here (reserve-file.ts). Tests use a simulated disk. */
 export interface ReserveDisk {
-  space(): Promise<Space>;
+  space(): Promise<MemberSpace>;
   readonly reservedBytes: number;
   /** Adds to the reserve. Rejects if the system refuses. */
   reserve(bytes: number): Promise<void>;
@@ -57,6 +63,7 @@ export class ReservedHeadroom implements DiskHeadroom {
   private space = {
     freeBytes: Number.POSITIVE_INFINITY,
     totalBytes: Number.POSITIVE_INFINITY,
+    storeFreeBytes: Number.POSITIVE_INFINITY,
     reservedBytes: 0,
     flushBytes: 0,
     leaseBytes: 0,
@@ -133,13 +140,15 @@ export class ReservedHeadroom implements DiskHeadroom {
   }
 
   get deleteRoomBytes(): number {
-    const { freeBytes, reservedBytes, flushBytes } = this.space;
+    const { storeFreeBytes, reservedBytes, flushBytes } = this.space;
     // A lease may have ended since the measurement.
     const dueBytes = Math.max(flushBytes + this.acceptedBytes, this.needs().flushBytes);
-    // For the compaction, a start, and small deletes, which are never refused. With little else left, deletes get half of the space.
+    const leftBytes = storeFreeBytes + reservedBytes;
     const { wantedBytes } = this.files;
-    const slackBytes = Math.min(wantedBytes, Math.max(wantedBytes, freeBytes + reservedBytes) / 2);
-    return freeBytes + reservedBytes - slackBytes - dueBytes;
+    // For a start, and for small deletes, which are never refused. A small store has only the least reserve, and may use half of it.
+    const startBytes = Math.min(limits.diskReserveBytesMin, wantedBytes / 2);
+    const compactionBytes = Math.min(wantedBytes, leftBytes / 2);
+    return leftBytes - Math.max(startBytes, compactionBytes) - dueBytes;
   }
 
   countDelete(bytes: number): void {
@@ -168,13 +177,13 @@ export class ReservedHeadroom implements DiskHeadroom {
   }
 
   fits(bytes: number, reserve: "kept" | "used"): boolean {
-    const { freeBytes, reservedBytes } = this.space;
-    if (reserve === "kept") return freeBytes >= limits.diskReserveBytesMin + bytes;
-    return freeBytes + reservedBytes >= lastBytes + bytes;
+    const { storeFreeBytes, reservedBytes } = this.space;
+    if (reserve === "kept") return storeFreeBytes >= limits.diskReserveBytesMin + bytes;
+    return storeFreeBytes + reservedBytes >= lastBytes + bytes;
   }
 
   get isTight(): boolean {
-    return this.space.freeBytes < this.files.wantedBytes;
+    return this.space.storeFreeBytes < this.files.wantedBytes;
   }
 
   giveUp(): Promise<boolean> {
@@ -208,7 +217,13 @@ export class ReservedHeadroom implements DiskHeadroom {
   private async look(): Promise<void> {
     const { acceptedBytes } = this;
     const needs = this.needs();
-    this.space = { ...(await this.disk.space()), reservedBytes: this.disk.reservedBytes, ...needs };
+    const space = await this.disk.space();
+    this.space = {
+      storeFreeBytes: space.freeBytes,
+      ...space,
+      reservedBytes: this.disk.reservedBytes,
+      ...needs,
+    };
     this.acceptedBytes -= acceptedBytes;
     this.judge();
   }

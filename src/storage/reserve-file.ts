@@ -5,7 +5,7 @@ import { appendFile, readdir, rm, stat, truncate } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { allocateBytes } from "../base/bytes.js";
 import { limits } from "../base/limits.js";
-import type { ReserveDisk } from "./disk-headroom.js";
+import type { MemberSpace, ReserveDisk } from "./disk-headroom.js";
 import { type Space, spaceOf } from "./disk-space.js";
 import { sortedSegments } from "./wal/segment-name.js";
 
@@ -33,11 +33,10 @@ export class ReserveFile implements ReserveDisk {
     return this.sizeBytes;
   }
 
-  /** The figures of the fuller disk, if the Raft log is on another one. */
-  async space(): Promise<Space> {
+  async space(): Promise<MemberSpace> {
     const { storeDir, walDir } = this.paths;
     const [store, log] = [await spaceAt(storeDir), await spaceAt(walDir)];
-    return log.freeBytes < store.freeBytes ? log : store;
+    return log.freeBytes < store.freeBytes ? { ...log, storeFreeBytes: store.freeBytes } : store;
   }
 
   async reserve(bytes: number): Promise<void> {

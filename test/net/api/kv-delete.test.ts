@@ -40,7 +40,7 @@ async function memberWith(freeMib: number, leasedPrefixes = "", mergeMib = 0) {
   const member = { upkeep: keeper } as unknown as Member;
   const remove = (spans: readonly DeleteRangeRequest[], outcome = Later.of("deleted")) =>
     deleteIfFits(member, spans, () => outcome);
-  return { mvcc, headroom, remove };
+  return { mvcc, disk, headroom, remove };
 }
 
 test("a disk without space to delete all keys accepts puts, and deletes that fit", async () => {
@@ -65,12 +65,23 @@ test.each([0, -1])(
 );
 
 test.each([
+  { freeMib: 6, roomMib: 2 },
+  { freeMib: 14, roomMib: 7 },
   { freeMib: 20, roomMib: 10 },
   { freeMib: 30, roomMib: 15 },
   { freeMib: 50, roomMib: 30 },
 ])("of $freeMib MiB, deletes get $roomMib if a compaction may need 20", async ({ freeMib, roomMib }) => {
   const { headroom } = await memberWith(freeMib, "", 16);
   expect(headroom.deleteRoomBytes).toBe(roomMib * mib);
+});
+
+test("a full disk of the Raft log stops puts, but no delete, flush or compaction", async () => {
+  const { disk, headroom, remove } = await memberWith(0);
+  disk.space = async () => ({ freeBytes: mib, totalBytes: 64 * mib, storeFreeBytes: 1_000 * mib });
+  await headroom.measure();
+  expect(headroom.shortage(100)).toContain("nearly full");
+  expect(await remove([del("a", "z")])).toBe("deleted");
+  expect([headroom.fits(100 * mib, "kept"), headroom.isTight]).toEqual([true, false]);
 });
 
 test("a delete right after the end of a lease leaves the space of that lease's tombstones", async () => {
