@@ -122,6 +122,10 @@ describe.skipIf(refusal !== undefined)(title, () => {
     expect((await stat(reserve)).size).toBeGreaterThanOrEqual(limits.diskReserveBytesMin);
     const keys = ["k0", "k1", "k2", "k3", "k4", "k5"];
     for (const key of keys) await put(key);
+    // A hash waits for the flush. One of several MiB that runs while the disk fills would use up the reserve.
+    await client!.call("/etcdserverpb.Maintenance/HashKV", pb.HashKVRequest, pb.HashKVResponse, {
+      revision: 0n,
+    });
 
     await fillDisk(other);
     keys.push(...(await putUntilRefused("l")));
