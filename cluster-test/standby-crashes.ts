@@ -56,6 +56,14 @@ export async function runStandbyCrashes(
   }
 }
 
+/** Follows the runbook for a standby that crashed in a switchover. Whether the primary was demoted by then depends on timing. */
+export async function repeatSwitchover(standby: QuorateClient): Promise<void> {
+  await standby.standby.promote({ afterLastWrite: true }).catch((error: Error) => {
+    if (!error.message.endsWith("complete the switchover: quorate standby promote")) throw error;
+    return standby.standby.promote();
+  });
+}
+
 /** A cluster of one member. */
 interface Site {
   readonly plan: MemberPlan;
@@ -184,12 +192,9 @@ class CrashRun {
     this.died.inPromotion++;
     await this.start(site, followed);
     const { role } = await client.standby.status();
+    // After a slow start, it is too far behind for a switchover at first.
     if (role === "standby")
-      await client.standby.promote({ afterLastWrite }).catch((error: Error) => {
-        // It died after the primary's demotion. The runbook completes that with a failover.
-        if (!error.message.endsWith("has handed over already")) throw error;
-        return client.standby.promote();
-      });
+      await (afterLastWrite ? accepted(() => repeatSwitchover(client)) : client.standby.promote());
     await site.running!.process.kill();
     if (!afterLastWrite) await this.diverge(followed);
     await this.start(site, followed);

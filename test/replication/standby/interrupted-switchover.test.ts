@@ -1,7 +1,8 @@
 /** A switchover that stops halfway. If this fails, an operator waits for writes that never resume, or a revision gets two meanings. */
 import { expect, test } from "vitest";
+import { repeatSwitchover } from "../../../cluster-test/standby-crashes.js";
 import { standbyLimits } from "../../../src/replication/standby/limits.js";
-import { lastingSite, roleOf, server, startSites, typed } from "./sites.js";
+import { lastingSite, outcomeOfPut, roleOf, server, startSites, typed } from "./sites.js";
 
 test("the repeated command says how to continue when the primary was demoted", async () => {
   const { first, standby } = await startSites();
@@ -12,6 +13,17 @@ test("the repeated command says how to continue when the primary was demoted", a
   expect(await repeat()).toContain(
     "if no other site was promoted since, complete the switchover: quorate standby promote",
   );
+});
+
+test.for([
+  ["paused", { id: "interrupted" }],
+  ["demoted", {}],
+] as const)("the runbook completes a switchover that has %s the primary", async ([, step]) => {
+  const { first, standby } = await startSites();
+  await first.client().standby.handOver([standby.endpoint], step);
+  await repeatSwitchover(standby.client());
+  expect(await outcomeOfPut(standby.client())).toBe("accepted");
+  expect(await outcomeOfPut(first.client())).toContain("has handed over");
 });
 
 test("the repeated command and `why` advise a promotion, however long ago the primary was demoted", async () => {
