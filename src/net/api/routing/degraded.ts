@@ -25,7 +25,7 @@ import {
 } from "./clients.js";
 import type { Forwarder } from "./forwarder.js";
 import { isLongLived, type RoutedCall, type Routes, type RoutingPolicy } from "./policy.js";
-import { Retries } from "./retries.js";
+import { isUntraceable, Retries } from "./retries.js";
 import { Waits } from "./waits.js";
 
 export interface DegradedDeps {
@@ -73,11 +73,14 @@ export class DegradedPolicy implements RoutingPolicy {
 
   async redirect(routed: RoutedCall): Promise<"serve" | "again"> {
     if (wantsRedirects(routed.call)) throw noConnection;
+    const { requestTimeoutMs } = this.options;
+    // So the 100 attempts of clientv3 outlast a timeout. A longer wait would be felt by all the calls that another member serves.
+    const mayWait = !isKeepAlive(routed) && !wantsLeader(routed.call);
+    if (mayWait && isUntraceable(routed.call)) await this.waits.atMost(requestTimeoutMs / 100);
     const attempts = this.retries.note(routed);
     if (!attempts.keepsComingBack) throw noConnection;
     // It has asked not to wait.
     if (wantsLeader(routed.call)) return "serve";
-    const { requestTimeoutMs } = this.options;
     const { ageMs } = attempts;
     // The waits grow: a call that was mistaken for a retry loses little, and the 100 attempts of clientv3 last for 60 timeouts.
     // Without a deadline, a loop of equal calls ages like one call.

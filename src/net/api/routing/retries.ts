@@ -105,6 +105,11 @@ export class Retries {
   }
 }
 
+/** True if the next attempt of this call may look like a new call: see `senderOf`. */
+export function isUntraceable({ opensConnection, timeoutMs }: RoutedCall["call"]): boolean {
+  return opensConnection === true && timeoutMs === undefined;
+}
+
 /** nginx gives each attempt a connection of its own, and all its clients one host. There only the deadline tells their calls apart. */
 function senderOf({ peer, opensConnection, timeoutMs }: RoutedCall["call"], nowMs: number): string {
   if (opensConnection !== true || timeoutMs === undefined) return peer;

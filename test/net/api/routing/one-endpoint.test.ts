@@ -11,8 +11,9 @@ import type { Forwarder } from "../../../../src/net/api/routing/forwarder.js";
 import type { RoutedCall } from "../../../../src/net/api/routing/policy.js";
 import { patientCall } from "../../../support/callers.js";
 
-/** A member that is cut off. Each wait moves its time. */
-function cutOff() {
+/** A member that is cut off. Each wait moves its time. nginx opens a connection for each attempt. */
+function cutOff({ isBehindNginx = false, hasLeader = "" } = {}) {
+  let port = 40_000;
   const time = { nowMs: 0 };
   const clock: Clock = {
     nowMs: () => time.nowMs,
@@ -48,7 +49,8 @@ function cutOff() {
       call: {
         ...patientCall,
         timeoutMs,
-        metadata: (key) => (key === "client-api-version" ? "3.7" : undefined),
+        ...(isBehindNginx && { peer: `[::1]:${port++}`, opensConnection: true }),
+        metadata: (key) => ({ "client-api-version": "3.7", hasleader: hasLeader })[key],
       },
       need: "primary",
       request: utf8Bytes("k"),
@@ -135,3 +137,27 @@ test("concurrent equal calls are not taken for such a loop", async () => {
   }
   expect(errors.some((error) => isStoreError(error, "Timeout"))).toBe(true);
 });
+
+test("behind nginx, the attempts of a call without a deadline outlast a timeout, and each is redirected soon", async () => {
+  const { time, attempt } = cutOff({ isBehindNginx: true });
+  for (let attempts = 0; attempts < 100; attempts++) {
+    const startedMs = time.nowMs;
+    expect(await attempt(undefined)).toBe(noConnection);
+    expect(time.nowMs - startedMs).toBeLessThan(100);
+    time.nowMs += 25;
+  }
+  expect(time.nowMs).toBeGreaterThan(7_000);
+});
+
+test.each([
+  ["has a deadline", 5_000, "", "/etcdserverpb.KV/Put"],
+  ["requires a leader", undefined, "true", "/etcdserverpb.KV/Put"],
+  ["renews a lease", undefined, "", "/etcdserverpb.Lease/LeaseKeepAlive"],
+] as const)(
+  "behind nginx, a new call that %s is redirected at once",
+  async (_, timeoutMs, hasLeader, path) => {
+    const { time, attempt } = cutOff({ isBehindNginx: true, hasLeader });
+    expect(await attempt(timeoutMs, path)).toBe(noConnection);
+    expect(time.nowMs).toBe(0);
+  },
+);
