@@ -93,7 +93,7 @@ export class StandbyCalls {
 
   /**
    * Makes this cluster a standby of the one at `endpoints`, which must share a timeline with it, unless this one is empty. Each member
-   * saves its diverged writes in a file.
+   * saves its diverged writes in a file. A standby of a directory first reads a whole snapshot, so give it a `timeoutMs` for that.
    */
   begin(endpoints: readonly string[], options: CallOptions = {}): Promise<StandbyBeginResponse> {
     return this.connection.unary(methods.begin, { endpoints: [...endpoints] }, options);

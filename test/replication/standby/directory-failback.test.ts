@@ -1,8 +1,9 @@
 /** A site that has followed a directory of backups hands the writes back. If this fails, it replicates nothing, or rolls back to old backups. */
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
+import { DirectorySource } from "../../../src/replication/standby/directory-source.js";
 import { makeTempDir } from "../../support/temp-dir.js";
-import { caughtUp, server } from "./sites.js";
+import { caughtUp, server, typed } from "./sites.js";
 
 function hasBackup(client: QuorateClient): Promise<void> {
   return expect
@@ -33,6 +34,7 @@ async function failback(rebuiltWith: (backupDir: string) => { backupDir?: string
     a: rebuilt.client(),
     b: second.client(),
     follow: () => second.client().standby.begin([rebuilt.endpoint]),
+    typeFollow: (...flags: string[]) => typed(second, "standby", "follow", rebuilt.endpoint, ...flags),
   };
 }
 
@@ -47,4 +49,21 @@ test("it follows the new primary through the directory, once that has its backup
 test("it refuses to follow while the directory has only the backups of the lost site", async () => {
   const { follow } = await failback(() => ({}));
   await expect(follow()).rejects.toThrow("names a directory without current backups");
+});
+
+test("the command waits for the check of a large snapshot, unless it is given a timeout", async () => {
+  const { typeFollow } = await failback(() => ({}));
+  let endCheck!: (id: undefined) => void;
+  const check = vi.spyOn(DirectorySource.prototype, "newestTimelineId").mockReturnValue(
+    new Promise((resolve) => {
+      endCheck = resolve;
+    }),
+  );
+  onTestFinished(() => check.mockRestore());
+  const patient = typeFollow();
+  await expect.poll(() => check).toHaveBeenCalled();
+  // This one has begun later, and has the default value.
+  expect(await typeFollow("--command-timeout=5s")).toContain("deadline exceeded");
+  endCheck(undefined);
+  expect(await patient).toContain("names a directory without current backups");
 });
