@@ -22,8 +22,8 @@ import type { Space } from "./disk-space.js";
 
 /** Of the fuller disk, if the Raft log is on another one than the store. */
 export interface MemberSpace extends Space {
-  /** Of the store's disk, if that is not the fuller one. */
-  readonly storeFreeBytes?: number;
+  /** Of the store's disk. */
+  readonly storeFreeBytes: number;
 }
 
 /** The files that matter here (reserve-file.ts). Tests use a simulated disk. */
@@ -218,12 +218,7 @@ export class ReservedHeadroom implements DiskHeadroom {
     const { acceptedBytes } = this;
     const needs = this.needs();
     const space = await this.disk.space();
-    this.space = {
-      storeFreeBytes: space.freeBytes,
-      ...space,
-      reservedBytes: this.disk.reservedBytes,
-      ...needs,
-    };
+    this.space = { ...space, reservedBytes: this.disk.reservedBytes, ...needs };
     this.acceptedBytes -= acceptedBytes;
     this.judge();
   }

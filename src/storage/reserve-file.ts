@@ -36,7 +36,7 @@ export class ReserveFile implements ReserveDisk {
   async space(): Promise<MemberSpace> {
     const { storeDir, walDir } = this.paths;
     const [store, log] = [await spaceAt(storeDir), await spaceAt(walDir)];
-    return log.freeBytes < store.freeBytes ? { ...log, storeFreeBytes: store.freeBytes } : store;
+    return { ...(log.freeBytes < store.freeBytes ? log : store), storeFreeBytes: store.freeBytes };
   }
 
   async reserve(bytes: number): Promise<void> {

@@ -19,7 +19,7 @@ class SimulatedDisk implements ReserveDisk {
     return this.totalBytes - this.usedBytes - this.reservedBytes;
   }
   async space() {
-    return { freeBytes: this.freeBytes, totalBytes: this.totalBytes };
+    return { freeBytes: this.freeBytes, totalBytes: this.totalBytes, storeFreeBytes: this.freeBytes };
   }
   async reserve(bytes: number): Promise<void> {
     if (this.refuses || bytes > this.freeBytes) throw new Error("No space left on device");

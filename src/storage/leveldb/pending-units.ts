@@ -71,7 +71,7 @@ export class PendingUnits {
    * See `RevisionStore.flushBytes`. LevelDB writes state and heads into its log, and then into a table. Tombstones go to a file once, and
    * have no heads. Less than a block of them may go to LevelDB instead.
    */
-  get diskBytes(): number {
+  get flushBytes(): number {
     return 2 * this.totalBytes - this.deletedBytes;
   }
 

@@ -108,7 +108,7 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   get flushBytes(): number {
-    return this.pending.diskBytes;
+    return this.pending.flushBytes;
   }
 
   get cachedBytes(): number {

@@ -15,6 +15,7 @@ import type { RevisionAlive } from "../../core/ports/revision-store.js";
 import type { BlockIndex } from "./block-index.js";
 import type { BlockSplice } from "./block-table.js";
 import { type CompactionCursor, type CompactionSlice, compactSlice, reclaimRanges } from "./compaction.js";
+import { CompactionRoom, densePartMin, type MoveLimits } from "./compaction-room.js";
 import type { DurableContent } from "./durable-content.js";
 import type { StoredBlockKey } from "./keys.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
@@ -23,8 +24,6 @@ import type { WriteTurns } from "./write-turns.js";
 const caller = "storage/leveldb";
 /** Files with less than this in use are emptied. When a compaction ends, all files together have at least this. */
 const livePartMin = 0.5;
-/** The same after a defragmentation, which an operator asks for to get space back, and on a nearly full disk. */
-const densePartMin = 0.9;
 const firstCursor: CompactionCursor = { main: 0, sub: 0 };
 
 interface RewrittenStore {
@@ -36,12 +35,6 @@ interface SparseFile {
   readonly file: number;
   /** No block before this is left in it. To search the whole index for each step would take 10 ms at 15 GB. */
   from: CompactionCursor;
-}
-
-/** The files that these exclude are left to `reclaimSome`. */
-interface MoveLimits {
-  readonly isEnough?: () => boolean;
-  readonly spared?: number | undefined;
 }
 
 export class StoreRewriter {
@@ -62,8 +55,8 @@ export class StoreRewriter {
     this.compacting = true;
     try {
       const { files } = this.store.content;
-      const bytesBefore = files.sizeBytes;
-      let copyBytesMax = await this.makeRoom(bytesBefore, firstCursor);
+      const room = new CompactionRoom({ ...this.store, moveBlocks: this.moveBlocks.bind(this) }, this.deps);
+      let copyBytesMax = await room.make(firstCursor);
       let revisions = 0;
       let before = 0;
       const counted: RevisionAlive = (record) => {
@@ -86,7 +79,7 @@ export class StoreRewriter {
         observer.sliceCompacted(clock.monotonicMs() - sliceStartedMs);
         await this.deps.restAfter({ revisions, before }, () => this.store.turns.isStopped);
         before = revisions;
-        if (next !== undefined) copyBytesMax = await this.makeRoom(bytesBefore, next);
+        if (next !== undefined) copyBytesMax = await room.make(next);
       });
       await this.deps.headroom.measure();
       if (this.deps.headroom.isTight) await this.moveBlocks(densePartMin);
@@ -144,46 +137,6 @@ export class StoreRewriter {
       cursor = await this.store.turns.write(async () => this.writeSlice(await sliceFrom(from)));
       await between(cursor);
     }
-  }
-
-  /**
-   * Before each slice of a compaction that began with `bytesBefore` in the files; returns the bytes that the slice may copy. If there is
-   * no room, it waits before it takes the space that LevelDB needs to turn its log into a table, as each start does.
-   */
-  private async makeRoom(bytesBefore: number, next: CompactionCursor): Promise<number> {
-    const { content, turns } = this.store;
-    const { headroom, logger } = this.deps;
-    const [longBytes, shortBytes] = [memoryShares.compactionCopyBytesMax, limits.blockReadBytesMax];
-    await headroom.measure();
-    for (let isFirst = true; ; isFirst = false) {
-      turns.check();
-      if (headroom.fits(limits.blockFileBytes + longBytes, "kept")) return longBytes;
-      if (await this.emptyFilesInTime(next)) return shortBytes;
-      // Keys that were written together die together, and their blocks need no copy.
-      const hasCopiedLittle = content.files.sizeBytes < bytesBefore + shortBytes / 2;
-      const tableBytes = Math.min(limits.diskReserveBytesMin, content.levelBytes.onDisk);
-      if (headroom.fits(hasCopiedLittle ? 0 : shortBytes + tableBytes, "used")) return shortBytes;
-      if (isFirst) logger.warn(caller, "the compaction waits for free disk space");
-      await headroom.nextCheck();
-    }
-  }
-
-  /**
-   * A compaction writes live revisions again, and the old files stay as long as one of their blocks is in use. So files are emptied while
-   * there still is the space to move their blocks. True if one can be emptied after the next slice, too.
-   */
-  private async emptyFilesInTime(next: CompactionCursor): Promise<boolean> {
-    const { files, blocks } = this.store.content;
-    const { headroom } = this.deps;
-    if (files.isHeld) return false;
-    // The next slices empty this one anyway. Blocks that move before their turn leave garbage in another file.
-    const spared = blocks.index.holderOf(next.main, next.sub)?.location?.file;
-    if (headroom.isTight && files.sparse(densePartMin).some(({ file }) => file !== spared))
-      await this.moveBlocks(densePartMin, { spared });
-    const isEnough = (): boolean =>
-      headroom.fits((files.sparse(1)[0]?.liveBytes ?? 0) + 2 * limits.blockReadBytesMax, "used");
-    if (!isEnough()) await this.moveBlocks(1, { isEnough });
-    return isEnough();
   }
 
   /**

@@ -28,7 +28,7 @@ async function memberWith(freeMib: number, leasedPrefixes = "", mergeMib = 0) {
       });
   mvcc.put(put("short", "v".repeat(mib)));
   const disk: Partial<ReserveDisk> = {
-    space: async () => ({ freeBytes: freeMib * mib, totalBytes: 64 * mib }),
+    space: async () => ({ freeBytes: freeMib * mib, totalBytes: 64 * mib, storeFreeBytes: freeMib * mib }),
     reservedBytes: 0,
     mergeBytes: async () => mergeMib * mib,
     logBytes: async () => 0,
