@@ -12,10 +12,11 @@ import { WritesElsewhereError } from "../../core/replication/errors.js";
 import type { CallContext } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { wantsLeader } from "../../net/api/leader-loss.js";
-import { isGoClient, noConnection, wantsRedirects } from "../../net/api/routing/clients.js";
+import { isGoClient, isLogin, noConnection, wantsRedirects } from "../../net/api/routing/clients.js";
 import type { Forwarder } from "../../net/api/routing/forwarder.js";
 import type { Need } from "../../net/api/routing/needs.js";
 import type { RoutedCall, Routes, RoutingPolicy } from "../../net/api/routing/policy.js";
+import { isUntraceable } from "../../net/api/routing/retries.js";
 import { Waits } from "../../net/api/routing/waits.js";
 import { standbyLimits } from "./limits.js";
 import { Refusals } from "./refusals.js";
@@ -58,7 +59,7 @@ export class StandbyPolicy implements RoutingPolicy {
     private readonly clock: Clock,
     private readonly forwarding: Forwarding | undefined,
   ) {
-    this.forwarder = forwarding?.isOn ? forwarding.target : undefined;
+    this.forwarder = forwarding?.target;
     this.refusals = new Refusals(clock);
     this.waits = new Waits(clock);
   }
@@ -106,11 +107,17 @@ export class StandbyPolicy implements RoutingPolicy {
     // A watch at a cluster that follows nobody would stay silent.
     if (isPartial || !follows || this.hasLostLeader(routed)) blocks.push("updates");
     if (!blocks.includes(routed.need)) return undefined;
-    const forward =
-      this.forwarder?.isReachable() === true && !this.wouldGainRights(routed.call) && !isHealthCheck(routed);
-    const { method, call, need } = routed;
-    const isGoLogin = method.path === "/etcdserverpb.Auth/Authenticate" && isGoClient(call);
-    return { serve: need === "preferPrimary", forward, redirect: isGoLogin && this.primary().length > 0 };
+    const { call, need } = routed;
+    const isGoLogin = isLogin(routed) && isGoClient(call);
+    // Nothing would show that its client has no other endpoint, so it would be redirected for ever.
+    const isStuck = isGoLogin && isUntraceable(call);
+    const mayForward =
+      (this.forwarding?.isOn || isStuck) && !this.wouldGainRights(call) && !isHealthCheck(routed);
+    return {
+      serve: need === "preferPrimary",
+      forward: mayForward && this.forwarder?.isReachable() === true,
+      redirect: isGoLogin && !isStuck && this.primary().length > 0,
+    };
   }
 
   async redirect(routed: RoutedCall, objection?: string): Promise<"serve" | "again"> {
@@ -215,7 +222,7 @@ export class StandbyPolicy implements RoutingPolicy {
       awayMs: isGoStream ? keepAwayMs : 0,
     });
     const refusal = this.refusal!;
-    const reason = this.forwarder !== undefined && this.wouldGainRights(call) ? notForwardedText : objection;
+    const reason = this.forwarding?.isOn && this.wouldGainRights(call) ? notForwardedText : objection;
     return this.refusals[kind](reason === undefined ? refusal : withReason(refusal, reason), routed);
   }
 

@@ -2,6 +2,7 @@
 import { Etcd3 } from "etcd3";
 import { describe, expect, onTestFinished, test } from "vitest";
 import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
+import { AuthenticateRequest, AuthenticateResponse } from "../../../src/gen/etcdserver.js";
 import { noConnection } from "../../../src/net/api/routing/clients.js";
 import { postJson } from "../../support/http-post.js";
 import { openChannel } from "../../support/open-channel.js";
@@ -153,6 +154,25 @@ describe("without it", () => {
       timeoutMs: undefined,
       metadata,
     });
+  });
+
+  test("behind nginx, the login of a Go watch gives a token for both sites, or the standby's own without the primary", async () => {
+    const { primary, standby } = await startSites({}, { withUsers: true });
+    const logInByNewConnection = async (): Promise<string> => {
+      const channel = await openChannel(new URL(standby.endpoint).host);
+      onTestFinished(() => channel.close());
+      const request = AuthenticateRequest.encode({ name: "root", password: "pw" }).finish();
+      const call = { timeoutMs: undefined, metadata: { "client-api-version": "3.7" } };
+      return AuthenticateResponse.decode(
+        await channel.unary("/etcdserverpb.Auth/Authenticate", request, call),
+      ).token;
+    };
+    const read = { key: "YQ==", serializable: true };
+    const token = await logInByNewConnection();
+    for (const site of [primary, standby])
+      expect((await post(site, "kv/range", read, token)).status).toBe(200);
+    await primary.stop();
+    expect((await post(standby, "kv/range", read, await logInByNewConnection())).status).toBe(200);
   });
 
   test("no put of etcd3 fails in a switchover", async () => {

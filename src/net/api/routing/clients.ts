@@ -29,6 +29,10 @@ export function isKeepAlive({ method }: Call): boolean {
   return method.path === "/etcdserverpb.Lease/LeaseKeepAlive";
 }
 
+export function isLogin({ method }: Call): boolean {
+  return method.path === "/etcdserverpb.Auth/Authenticate";
+}
+
 /** True if the client opens a watch or keep-alive stream again after Unavailable. Python's and npm's clients end their watches for good. */
 export function reopensStreams(call: CallContext): boolean {
   // Unlike gRPC's libraries, quorate/client sends no user agent.

@@ -16,6 +16,7 @@ import {
   followsRedirects,
   isGoClient,
   isKeepAlive,
+  isLogin,
   noConnection,
   reopensStreams,
   repeatsUnaryCalls,
@@ -167,8 +168,4 @@ export class DegradedPolicy implements RoutingPolicy {
         withdrawn,
       );
   }
-}
-
-function isLogin({ method }: RoutedCall): boolean {
-  return method.path === "/etcdserverpb.Auth/Authenticate";
 }
