@@ -8,7 +8,7 @@ import { clientEndpoint, clientUrl, planCluster, startMember } from "../test/sup
 import { startLateLink } from "../test/support/late-link.js";
 import { freePorts } from "../test/support/ports.js";
 import type { ServerBinary } from "../test/support/server-binary.js";
-import { caughtUp } from "./standby.js";
+import { caughtUp, switchOver } from "./standby.js";
 import { Writers } from "./writers.js";
 
 export interface StandbyFarReport {
@@ -49,9 +49,7 @@ export async function runStandbyFar(
     const followedRate = await rateOf(near, restMs);
     await caughtUp(b!);
 
-    const plannedGapMs = await longestGap([clientEndpoint(near), clientEndpoint(far)], () =>
-      b!.standby.promote({ afterLastWrite: true }),
-    );
+    const plannedGapMs = await longestGap([clientEndpoint(near), clientEndpoint(far)], () => switchOver(b!));
     await a!.standby.begin([clientUrl(far)]);
     await caughtUp(a!);
     await running[1]!.process.kill();

@@ -15,6 +15,7 @@ import {
   startMember,
 } from "../test/support/cluster.js";
 import type { ServerBinary } from "../test/support/server-binary.js";
+import { accepted } from "./changing-members.js";
 import { type Acknowledged, Writers } from "./writers.js";
 
 export interface StandbyOptions {
@@ -112,7 +113,7 @@ class StandbyRun {
     const later = this.write(second);
     await later.acknowledge(putsBetween);
     await caughtUp(first.client);
-    const plannedMs = await timeOf(() => first.client.standby.promote({ afterLastWrite: true }));
+    const plannedMs = await timeOf(() => switchOver(first.client));
     await later.stop();
     const lostLater = await this.lostOf(later.acknowledged, first);
     if (lostLater > 0) throw new Error(`a switchover has lost ${lostLater} puts`);
@@ -205,6 +206,11 @@ export async function caughtUp(client: QuorateClient): Promise<void> {
     await delay(pollMs);
     status = await client.standby.status();
   }
+}
+
+/** Under load on a busy machine, a standby that has just caught up can be too far behind again, and then refuses. */
+export function switchOver({ standby }: QuorateClient): Promise<unknown> {
+  return accepted(() => standby.promote({ afterLastWrite: true }));
 }
 
 async function timeOf(work: () => Promise<unknown>): Promise<number> {

@@ -6,7 +6,7 @@
 import type { QuorateClient } from "../../src/client/index.js";
 import type { ServerBinary } from "../../test/support/server-binary.js";
 import { Etcd3Writer } from "../etcd3-writer.js";
-import { caughtUp } from "../standby.js";
+import { caughtUp, switchOver } from "../standby.js";
 import { loopback, Victims } from "../victims.js";
 import { patienceMs, within } from "../within.js";
 import { KubeApiServer } from "./api-server.js";
@@ -115,7 +115,7 @@ class TwoSitesRun {
     try {
       await this.compacted(primary);
       await maps.write("before", 50);
-      await standby.client.standby.promote({ afterLastWrite: true });
+      await switchOver(standby.client);
       await maps.write("after", 50);
       await this.compacted(standby);
       const changes = await maps.check();
