@@ -146,6 +146,10 @@ class OpenStore implements OrderedStore {
 
   async reclaim(): Promise<void> {}
 
+  mergesWithin(): boolean {
+    return false;
+  }
+
   async diskBytes(): Promise<number> {
     let bytes = 0;
     for (const [key, value] of this.store.now()) bytes += key.length + value.length;

@@ -116,6 +116,10 @@ export class MemoryOrderedStore implements OrderedStore {
 
   async reclaim(): Promise<void> {}
 
+  mergesWithin(): boolean {
+    return false;
+  }
+
   async diskBytes(): Promise<number> {
     let bytes = 0;
     for (const [key, value] of this.content) bytes += key.length + value.length;

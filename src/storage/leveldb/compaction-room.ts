@@ -36,26 +36,35 @@ export class CompactionRoom {
     this.bytesBefore = store.content.files.sizeBytes;
   }
 
-  /**
-   * Before each slice; returns the bytes that it may copy. If there is no room, this waits before it takes the space that LevelDB needs to
-   * turn its log into a table, as each start does.
-   */
+  /** Before each slice; returns the bytes that it may copy. Waits until there is room. */
   async make(next: CompactionCursor): Promise<number> {
-    const { content, turns } = this.store;
     const { headroom, logger } = this.deps;
-    const [longBytes, shortBytes] = [memoryShares.compactionCopyBytesMax, limits.blockReadBytesMax];
+    const longBytes = memoryShares.compactionCopyBytesMax;
     await headroom.measure();
     for (let isFirst = true; ; isFirst = false) {
-      turns.check();
+      this.store.turns.check();
       if (headroom.fits(limits.blockFileBytes + longBytes, "kept")) return longBytes;
-      if (await this.emptyFilesInTime(next)) return shortBytes;
-      // Keys that were written together die together, and their blocks need no copy.
-      const hasCopiedLittle = content.files.sizeBytes < this.bytesBefore + shortBytes / 2;
-      const tableBytes = Math.min(limits.diskReserveBytesMin, content.levelBytes.onDisk);
-      if (headroom.fits(hasCopiedLittle ? 0 : shortBytes + tableBytes, "used")) return shortBytes;
+      const mayCopy = (await this.emptyFilesInTime(next)) || this.leavesRoomForStart();
+      if (mayCopy && (await this.leavesRoomForMerge())) return limits.blockReadBytesMax;
       if (isFirst) logger.warn("storage/leveldb", "the compaction waits for free disk space");
       await headroom.nextCheck();
     }
+  }
+
+  /** At each start, LevelDB turns its log into a table. */
+  private leavesRoomForStart(): boolean {
+    const { files, levelBytes } = this.store.content;
+    // Keys that were written together die together, and their blocks need no copy.
+    const hasCopiedLittle = files.sizeBytes < this.bytesBefore + limits.blockReadBytesMax / 2;
+    const tableBytes = Math.min(limits.diskReserveBytesMin, levelBytes.onDisk);
+    return this.deps.headroom.fits(hasCopiedLittle ? 0 : limits.blockReadBytesMax + tableBytes, "used");
+  }
+
+  /** The heads of copied blocks go to LevelDB, which merges its tables whether that fits or not. */
+  private async leavesRoomForMerge(): Promise<boolean> {
+    const { ordered } = this.store.content;
+    if (!ordered.mergesWithin(limits.blockReadBytesMax)) return true;
+    return this.deps.headroom.fits(Math.min(limits.diskMergeBytesMax, await ordered.diskBytes()), "used");
   }
 
   /** True if a file can be emptied after the next slice, too. */

@@ -41,6 +41,8 @@ const fetchedEntriesMax = 1_000;
  * block-cache.ts.
  */
 const levelCacheBytes = 1024 * 1024;
+/** LevelDB merges its newest tables with those below when it has so many. */
+const newTablesMax = 4;
 const lowestKey = Uint8Array.of(0);
 
 export interface LevelOptions {
@@ -182,6 +184,13 @@ class LevelStore implements OrderedStore {
       total += found?.size ?? 0;
     }
     return total;
+  }
+
+  mergesWithin(bytes: number): boolean {
+    const numberOf = (name: string): number => Number(this.level.getProperty(`leveldb.${name}`));
+    // Each full memtable becomes a table.
+    const memtables = (numberOf("approximate-memory-usage") + bytes) / memoryShares.storeWriteBufferBytes;
+    return numberOf("num-files-at-level0") + memtables >= newTablesMax;
   }
 
   async close(): Promise<void> {

@@ -52,6 +52,8 @@ export interface OrderedStore {
   reclaim(range: KeyRange): Promise<void>;
   /** Bytes of all files, without those of `blockDisk`. */
   diskBytes(): Promise<number>;
+  /** True if it merges its tables, or may begin that once `bytes` more are written. A merge that finds the disk full ends all writes. */
+  mergesWithin(bytes: number): boolean;
   /** Waits for running operations. */
   close(): Promise<void>;
 }

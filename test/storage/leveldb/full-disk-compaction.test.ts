@@ -1,5 +1,5 @@
 /** A compaction on a nearly full disk. If these fail, it takes more space than there is, which stops the member. */
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, test, vi } from "vitest";
 import { Later } from "../../../src/base/later.js";
 import type { RevisionId } from "../../../src/core/mvcc/contract.js";
 import { ampleRoom, type DiskHeadroom } from "../../../src/core/ports/disk-headroom.js";
@@ -87,6 +87,19 @@ test("while a snapshot holds the files, it leaves the space for LevelDB's next t
   expect(disk.leastFreeBytes).toBeGreaterThan(await ordered.diskBytes());
   await snapshot.close();
   check();
+  await compacted;
+});
+
+test("it waits before LevelDB would begin a merge that does not fit", async () => {
+  const { store, ordered, disk, compact } = await storeWith(3 * fileBytes);
+  store.setState("large", new Uint8Array(3 * fileBytes));
+  await fill(store, last + 1, last + 1);
+  vi.spyOn(ordered, "mergesWithin").mockReturnValue(true);
+  const compacted = compact(6);
+  const check = await Promise.race([disk.waits, compacted]);
+  expect(check).toBeDefined();
+  disk.bytes += 3 * fileBytes;
+  check?.();
   await compacted;
 });
 
