@@ -109,15 +109,12 @@ export class StandbyPolicy implements RoutingPolicy {
     if (!blocks.includes(routed.need)) return undefined;
     const { call, need } = routed;
     const isGoLogin = isLogin(routed) && isGoClient(call);
-    // Nothing would show that its client has no other endpoint, so it would be redirected for ever.
+    // Nothing would show that its client has no other endpoint, so it could be redirected for ever.
     const isStuck = isGoLogin && isUntraceable(call);
     const mayForward =
-      (this.forwarding?.isOn || isStuck) && !this.wouldGainRights(call) && !isHealthCheck(routed);
-    return {
-      serve: need === "preferPrimary",
-      forward: mayForward && this.forwarder?.isReachable() === true,
-      redirect: isGoLogin && !isStuck && this.primary().length > 0,
-    };
+      isStuck || (this.forwarding?.isOn && !this.wouldGainRights(call) && !isHealthCheck(routed));
+    const forward = mayForward === true && this.forwarder?.isReachable() === true;
+    return { serve: need === "preferPrimary", forward, redirect: isGoLogin && this.primary().length > 0 };
   }
 
   async redirect(routed: RoutedCall, objection?: string): Promise<"serve" | "again"> {

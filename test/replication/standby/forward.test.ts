@@ -1,9 +1,11 @@
 /** Clients that list both sites. If this fails, their logins, compactions and lists fail while nothing is wrong. */
 import { Etcd3 } from "etcd3";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
 import { AuthenticateRequest, AuthenticateResponse } from "../../../src/gen/etcdserver.js";
-import { noConnection } from "../../../src/net/api/routing/clients.js";
+import { noConnection, refused } from "../../../src/net/api/routing/clients.js";
+import { Forwarder } from "../../../src/net/api/routing/forwarder.js";
+import { RoleMachine } from "../../../src/replication/standby/role-machine.js";
 import { postJson } from "../../support/http-post.js";
 import { openChannel } from "../../support/open-channel.js";
 import { DailyWork } from "./daily-work.js";
@@ -31,6 +33,16 @@ const post = ({ endpoint }: TestServer, path: string, body: object, token?: stri
 
 async function logIn(site: TestServer, name: string): Promise<string> {
   return ((await post(site, "auth/authenticate", { name, password: "pw" })).body as { token: string }).token;
+}
+
+/** Without a deadline, and as the first call of a connection. */
+async function logInLikeGoWatch({ endpoint }: TestServer): Promise<string> {
+  const channel = await openChannel(new URL(endpoint).host);
+  onTestFinished(() => channel.close());
+  const request = AuthenticateRequest.encode({ name: "root", password: "pw" }).finish();
+  const call = { timeoutMs: undefined, metadata: { "client-api-version": "3.7" } };
+  return AuthenticateResponse.decode(await channel.unary("/etcdserverpb.Auth/Authenticate", request, call))
+    .token;
 }
 
 /** Puts through a switchover with npm's etcd3, which has no setting for it. Returns the failures. */
@@ -158,21 +170,22 @@ describe("without it", () => {
 
   test("behind nginx, the login of a Go watch gives a token for both sites, or the standby's own without the primary", async () => {
     const { primary, standby } = await startSites({}, { withUsers: true });
-    const logInByNewConnection = async (): Promise<string> => {
-      const channel = await openChannel(new URL(standby.endpoint).host);
-      onTestFinished(() => channel.close());
-      const request = AuthenticateRequest.encode({ name: "root", password: "pw" }).finish();
-      const call = { timeoutMs: undefined, metadata: { "client-api-version": "3.7" } };
-      return AuthenticateResponse.decode(
-        await channel.unary("/etcdserverpb.Auth/Authenticate", request, call),
-      ).token;
+    const readAt = async (...sites: TestServer[]): Promise<number[]> => {
+      const token = await logInLikeGoWatch(standby);
+      const read = { key: "YQ==", serializable: true };
+      return Promise.all(sites.map(async (site) => (await post(site, "kv/range", read, token)).status));
     };
-    const read = { key: "YQ==", serializable: true };
-    const token = await logInByNewConnection();
-    for (const site of [primary, standby])
-      expect((await post(site, "kv/range", read, token)).status).toBe(200);
+    await expect.poll(() => readAt(primary, standby)).toEqual([200, 200]);
     await primary.stop();
-    expect((await post(standby, "kv/range", read, await logInByNewConnection())).status).toBe(200);
+    await expect.poll(() => readAt(standby)).toEqual([200]);
+  });
+
+  test("if the primary misses such a login, the client is sent on, because that one would refuse the standby's token", async () => {
+    const { standby } = await startSites({}, { withUsers: true });
+    const open = vi.spyOn(Forwarder.prototype, "open").mockRejectedValue(refused("no connection"));
+    const silence = vi.spyOn(RoleMachine.prototype, "isPrimarySilent", "get").mockReturnValue(false);
+    for (const spy of [open, silence]) onTestFinished(() => spy.mockRestore());
+    await expect(logInLikeGoWatch(standby)).rejects.toThrow(noConnection.message);
   });
 
   test("no put of etcd3 fails in a switchover", async () => {
