@@ -57,11 +57,14 @@ export async function runStandbyCrashes(
 }
 
 /** Follows the runbook for a standby that crashed in a switchover. Whether the primary was demoted by then depends on timing. */
-export async function repeatSwitchover(standby: QuorateClient): Promise<void> {
-  await standby.standby.promote({ afterLastWrite: true }).catch((error: Error) => {
-    if (!error.message.endsWith("complete the switchover: quorate standby promote")) throw error;
-    return standby.standby.promote();
-  });
+export async function repeatSwitchover({ standby }: QuorateClient): Promise<void> {
+  // After a slow start, it is too far behind for a switchover at first.
+  await accepted(() =>
+    standby.promote({ afterLastWrite: true }).catch((error: Error) => {
+      if (!error.message.endsWith("complete the switchover: quorate standby promote")) throw error;
+      return standby.promote();
+    }),
+  );
 }
 
 /** A cluster of one member. */
@@ -192,9 +195,7 @@ class CrashRun {
     this.died.inPromotion++;
     await this.start(site, followed);
     const { role } = await client.standby.status();
-    // After a slow start, it is too far behind for a switchover at first.
-    if (role === "standby")
-      await (afterLastWrite ? accepted(() => repeatSwitchover(client)) : client.standby.promote());
+    if (role === "standby") await (afterLastWrite ? repeatSwitchover(client) : client.standby.promote());
     await site.running!.process.kill();
     if (!afterLastWrite) await this.diverge(followed);
     await this.start(site, followed);

@@ -114,10 +114,10 @@ test("a demoted cluster is reported as no standby, is not promoted, and resumes 
   );
   expect(await typed(standby, "standby", "promote")).toMatch(/^Error: .*quorate standby resume/);
   expect(await typed(standby, "standby", "resume")).toContain("would cause a split brain");
-  expect(await outcomeOfPut(standby.client())).toContain("handed over");
+  await expect.poll(() => outcomeOfPut(standby.client())).toContain("handed over");
   await first.stop();
   expect(await typed(standby, "standby", "resume")).toContain("Writes resumed");
-  expect(await outcomeOfPut(standby.client())).toBe("accepted");
+  await standby.client().kv.put("probe", "");
 });
 
 test("a wait counts no drill, and only the standby that it names", async () => {
@@ -159,7 +159,7 @@ test("a switchover to a standby above its quota is refused while the primary sti
     await a.kv.put(`large/${at}`, crypto.getRandomValues(new Uint8Array(60_000)));
   await replicated(a, standby.endpoint);
   expect(await typed(standby, "standby", "promote", "--after-last-write")).toContain("--quota-backend-bytes");
-  expect(await outcomeOfPut(a)).toBe("accepted");
+  await a.kv.put("probe", "");
   for (const site of [primary, standby])
     await expect.poll(() => typed(site, "why")).toContain("quota is too small");
 });

@@ -7,6 +7,7 @@ import type { QuorateClient } from "../../../src/client/index.js";
 import { branch, newTimeline } from "../../../src/core/replication/timelines.js";
 import { quietClock } from "../../../src/embedded/quiet-clock.js";
 import type { ServerFlags } from "../../../src/embedded/testing.js";
+import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { embedMember } from "../../../src/server/embed.js";
 import { run } from "../../cli/fake-host.js";
 import {
@@ -36,10 +37,10 @@ async function restoredFrom(
 test.for(["a", "b"] as const)("the old primary stops when only the link to site %s returns", async (name) => {
   const sites = await splitBrain();
   const { a, b } = sites;
-  expect(await outcomeOfPut(a.local)).toBe("accepted");
+  await a.local.kv.put("probe", "");
   sites[name].link.resume();
   await expect.poll(() => outcomeOfPut(a.local)).toMatch(new RegExp(`handed over.*${b.url}`));
-  expect(await outcomeOfPut(b.local)).toBe("accepted");
+  await b.local.kv.put("probe", "");
 });
 
 test("an old primary that is revived by force accepts no write, and wins only when an operator resumes it", async () => {
@@ -52,7 +53,7 @@ test("an old primary that is revived by force accepts no write, and wins only wh
 
   await a.local.standby.handOver([], { force: true });
   await expect.poll(() => roleOf(b.local)).toBe("handed over");
-  expect(await outcomeOfPut(a.local)).toBe("accepted");
+  await a.local.kv.put("probe", "");
 });
 
 test("an old primary learns of a third site from the standby of that one", async () => {
@@ -83,7 +84,7 @@ test("of two sites that are restored from one snapshot, the one with the flag fo
   const primary = await restored(a);
   const standby = await restored({ ...b, standbyOf: [a.listenClientUrls] });
   expect(await outcomeOfPut(standby)).not.toBe("accepted");
-  expect(await outcomeOfPut(primary)).toBe("accepted");
+  await primary.kv.put("probe", "");
   await caughtUp(primary, standby);
 });
 
@@ -195,7 +196,7 @@ test("a site that was forgotten is not missed, although the flag still names it"
   expect(await typed(b, "standby", "forget", a.url)).toContain("Forgot");
   await b.site.stop();
   await server(b.flags);
-  expect(await outcomeOfPut(b.local)).toBe("accepted");
+  await b.local.kv.put("probe", "", { timeoutMs: 0.8 * standbyLimits.fenceMsMax });
   expect(await typed(b, "why")).toContain("Nothing is wrong");
 });
 

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { startCluster } from "../../../src/embedded/testing.js";
 import { run } from "../../cli/fake-host.js";
 import { freePorts } from "../../support/ports.js";
-import { lastingSite, outcomeOfPut, replicated, roleOf, server } from "./sites.js";
+import { lastingSite, replicated, roleOf, server } from "./sites.js";
 
 test("a site that is forgotten by a URL which only the flag names does not stop the primary", async () => {
   const flags = await lastingSite();
@@ -19,7 +19,7 @@ test("a site that is forgotten by a URL which only the flag names does not stop 
 
   const client = (await server({ ...flags, standbyOf: [successor.endpoint] })).client();
   await expect.poll(async () => (await client.standby.status()).memberRole).toBe("primary");
-  expect(await outcomeOfPut(client)).toBe("accepted");
+  await client.kv.put("probe", "");
   expect(await roleOf(client)).toBe("active");
 });
 

@@ -22,8 +22,8 @@ test.for([
   const { first, standby } = await startSites();
   await first.client().standby.handOver([standby.endpoint], step);
   await repeatSwitchover(standby.client());
-  expect(await outcomeOfPut(standby.client())).toBe("accepted");
-  expect(await outcomeOfPut(first.client())).toContain("has handed over");
+  await expect.poll(() => outcomeOfPut(standby.client())).toBe("accepted");
+  await expect.poll(() => outcomeOfPut(first.client())).toContain("has handed over");
 });
 
 test("the repeated command and `why` advise a promotion, however long ago the primary was demoted", async () => {
