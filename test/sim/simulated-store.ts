@@ -146,8 +146,8 @@ class OpenStore implements OrderedStore {
 
   async reclaim(): Promise<void> {}
 
-  mergesWithin(): boolean {
-    return false;
+  async mergeBytesAfter(): Promise<number> {
+    return 0;
   }
 
   async diskBytes(): Promise<number> {

@@ -116,8 +116,8 @@ export class MemoryOrderedStore implements OrderedStore {
 
   async reclaim(): Promise<void> {}
 
-  mergesWithin(): boolean {
-    return false;
+  async mergeBytesAfter(_bytes: number): Promise<number> {
+    return 0;
   }
 
   async diskBytes(): Promise<number> {

@@ -28,24 +28,28 @@ interface CompactedStore {
 /** For one compaction, from its beginning. */
 export class CompactionRoom {
   private readonly bytesBefore: number;
+  /** Before the last slice. */
+  private levelBytes: number;
 
   constructor(
     private readonly store: CompactedStore,
     private readonly deps: Pick<RevisionStoreDeps, "headroom" | "logger">,
   ) {
     this.bytesBefore = store.content.files.sizeBytes;
+    this.levelBytes = store.content.levelBytes.onDisk;
   }
 
   /** Before each slice; returns the bytes that it may copy. Waits until there is room. */
   async make(next: CompactionCursor): Promise<number> {
     const { headroom, logger } = this.deps;
     const longBytes = memoryShares.compactionCopyBytesMax;
+    const sliceBytes = this.takeLevelGrowth();
     await headroom.measure();
     for (let isFirst = true; ; isFirst = false) {
       this.store.turns.check();
       if (headroom.fits(limits.blockFileBytes + longBytes, "kept")) return longBytes;
       const mayCopy = (await this.emptyFilesInTime(next)) || this.leavesRoomForStart();
-      if (mayCopy && (await this.leavesRoomForMerge())) return limits.blockReadBytesMax;
+      if (mayCopy && (await this.leavesRoomForMerge(sliceBytes))) return limits.blockReadBytesMax;
       if (isFirst) logger.warn("storage/leveldb", "the compaction waits for free disk space");
       await headroom.nextCheck();
     }
@@ -60,11 +64,16 @@ export class CompactionRoom {
     return this.deps.headroom.fits(hasCopiedLittle ? 0 : limits.blockReadBytesMax + tableBytes, "used");
   }
 
-  /** The heads of copied blocks go to LevelDB, which merges its tables whether that fits or not. */
-  private async leavesRoomForMerge(): Promise<boolean> {
-    const { ordered } = this.store.content;
-    if (!ordered.mergesWithin(limits.blockReadBytesMax)) return true;
-    return this.deps.headroom.fits(Math.min(limits.diskMergeBytesMax, await ordered.diskBytes()), "used");
+  /** What the last slice has written to LevelDB, which is mostly the heads of the blocks that it copied. */
+  private takeLevelGrowth(): number {
+    const before = this.levelBytes;
+    this.levelBytes = this.store.content.levelBytes.onDisk;
+    return Math.min(Math.max(this.levelBytes - before, 0), limits.blockReadBytesMax);
+  }
+
+  /** False only for a merge that is near and has no chance. On a disk that the member has filled itself, a wait may never end. */
+  private async leavesRoomForMerge(sliceBytes: number): Promise<boolean> {
+    return this.deps.headroom.fits(await this.store.content.ordered.mergeBytesAfter(sliceBytes), "used");
   }
 
   /** True if a file can be emptied after the next slice, too. */

@@ -186,11 +186,13 @@ class LevelStore implements OrderedStore {
     return total;
   }
 
-  mergesWithin(bytes: number): boolean {
+  async mergeBytesAfter(bytes: number): Promise<number> {
     const numberOf = (name: string): number => Number(this.level.getProperty(`leveldb.${name}`));
     // Each full memtable becomes a table.
-    const memtables = (numberOf("approximate-memory-usage") + bytes) / memoryShares.storeWriteBufferBytes;
-    return numberOf("num-files-at-level0") + memtables >= newTablesMax;
+    const tableBytes = memoryShares.storeWriteBufferBytes;
+    const tables =
+      numberOf("num-files-at-level0") + (numberOf("approximate-memory-usage") + bytes) / tableBytes;
+    return tables < newTablesMax ? 0 : Math.min(newTablesMax * tableBytes, await this.diskBytes());
   }
 
   async close(): Promise<void> {

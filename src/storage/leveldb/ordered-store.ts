@@ -52,8 +52,8 @@ export interface OrderedStore {
   reclaim(range: KeyRange): Promise<void>;
   /** Bytes of all files, without those of `blockDisk`. */
   diskBytes(): Promise<number>;
-  /** True if it merges its tables, or may begin that once `bytes` more are written. A merge that finds the disk full ends all writes. */
-  mergesWithin(bytes: number): boolean;
+  /** A low estimate of the space for a merge of tables that is due once `bytes` more are written, or 0. On a full disk, it ends all writes. */
+  mergeBytesAfter(bytes: number): Promise<number>;
   /** Waits for running operations. */
   close(): Promise<void>;
 }

@@ -90,17 +90,23 @@ test("while a snapshot holds the files, it leaves the space for LevelDB's next t
   await compacted;
 });
 
-test("it waits before LevelDB would begin a merge that does not fit", async () => {
-  const { store, ordered, disk, compact } = await storeWith(3 * fileBytes);
-  store.setState("large", new Uint8Array(3 * fileBytes));
-  await fill(store, last + 1, last + 1);
-  vi.spyOn(ordered, "mergesWithin").mockReturnValue(true);
+test("it waits before its next slice would begin a merge in LevelDB that does not fit", async () => {
+  const { ordered, disk, compact } = await storeWith(3 * fileBytes);
+  vi.spyOn(ordered, "mergeBytesAfter").mockImplementation(async (bytes) => (bytes > 0 ? 5 * fileBytes : 0));
   const compacted = compact(6);
   const check = await Promise.race([disk.waits, compacted]);
   expect(check).toBeDefined();
-  disk.bytes += 3 * fileBytes;
+  disk.bytes += 10 * fileBytes;
   check?.();
   await compacted;
+});
+
+test("it does not wait for a merge that its small writes to LevelDB do not begin", async () => {
+  const { ordered, disk, compact } = await storeWith(3 * fileBytes);
+  vi.spyOn(ordered, "mergeBytesAfter").mockImplementation(async (bytes) =>
+    bytes > 50_000 ? 5 * fileBytes : 0,
+  );
+  expect(await Promise.race([disk.waits, compact(6)])).toBeUndefined();
 });
 
 test("revisions that were written together are dropped with next to no space", async () => {

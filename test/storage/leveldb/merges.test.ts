@@ -14,12 +14,13 @@ test("a merge is foreseen when the fourth new table is near", async () => {
   const write = (bytes: number) => store.batch([{ key: Uint8Array.of(1), value: randomBytes(bytes) }]);
   // Each start turns the log into a new table.
   for (let tables = 0; tables < 3; tables++) {
-    expect(store.mergesWithin(tableBytes)).toBe(false);
+    expect(await store.mergeBytesAfter(tableBytes)).toBe(0);
     await write(100);
     await store.close();
     store = await open();
   }
-  expect([store.mergesWithin(tableBytes / 2), store.mergesWithin(tableBytes)]).toEqual([false, true]);
+  expect(await store.mergeBytesAfter(tableBytes / 2)).toBe(0);
+  expect(await store.mergeBytesAfter(tableBytes)).toBeGreaterThan(0);
   await write(tableBytes / 2);
-  expect(store.mergesWithin(tableBytes / 2)).toBe(true);
+  expect(await store.mergeBytesAfter(tableBytes / 2)).toBeGreaterThan(tableBytes / 2);
 });
