@@ -147,7 +147,8 @@ export class ReservedHeadroom implements DiskHeadroom {
     const { wantedBytes } = this.files;
     // For a start, and for small deletes, which are never refused. A small store has only the least reserve, and may use half of it.
     const startBytes = Math.min(limits.diskReserveBytesMin, wantedBytes / 2);
-    const compactionBytes = Math.min(wantedBytes, leftBytes / 2);
+    // As much as the delete takes, apart from what no write may use.
+    const compactionBytes = Math.min(wantedBytes, (leftBytes + lastBytes) / 2);
     return leftBytes - Math.max(startBytes, compactionBytes) - dueBytes;
   }
 

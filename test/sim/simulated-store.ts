@@ -146,10 +146,6 @@ class OpenStore implements OrderedStore {
 
   async reclaim(): Promise<void> {}
 
-  async mergeBytesAfter(): Promise<number> {
-    return 0;
-  }
-
   async diskBytes(): Promise<number> {
     let bytes = 0;
     for (const [key, value] of this.store.now()) bytes += key.length + value.length;

@@ -116,10 +116,6 @@ export class MemoryOrderedStore implements OrderedStore {
 
   async reclaim(): Promise<void> {}
 
-  async mergeBytesAfter(_bytes: number): Promise<number> {
-    return 0;
-  }
-
   async diskBytes(): Promise<number> {
     let bytes = 0;
     for (const [key, value] of this.content) bytes += key.length + value.length;

@@ -28,52 +28,34 @@ interface CompactedStore {
 /** For one compaction, from its beginning. */
 export class CompactionRoom {
   private readonly bytesBefore: number;
-  /** Before the last slice. */
-  private levelBytes: number;
 
   constructor(
     private readonly store: CompactedStore,
     private readonly deps: Pick<RevisionStoreDeps, "headroom" | "logger">,
   ) {
     this.bytesBefore = store.content.files.sizeBytes;
-    this.levelBytes = store.content.levelBytes.onDisk;
   }
 
-  /** Before each slice; returns the bytes that it may copy. Waits until there is room. */
+  /**
+   * Before each slice; returns the bytes that it may copy. If there is no room, this waits before it takes the space that LevelDB needs to
+   * turn its log into a table, as each start does.
+   */
   async make(next: CompactionCursor): Promise<number> {
+    const { content, turns } = this.store;
     const { headroom, logger } = this.deps;
-    const longBytes = memoryShares.compactionCopyBytesMax;
-    const sliceBytes = this.takeLevelGrowth();
+    const [longBytes, shortBytes] = [memoryShares.compactionCopyBytesMax, limits.blockReadBytesMax];
     await headroom.measure();
     for (let isFirst = true; ; isFirst = false) {
-      this.store.turns.check();
+      turns.check();
       if (headroom.fits(limits.blockFileBytes + longBytes, "kept")) return longBytes;
-      const mayCopy = (await this.emptyFilesInTime(next)) || this.leavesRoomForStart();
-      if (mayCopy && (await this.leavesRoomForMerge(sliceBytes))) return limits.blockReadBytesMax;
+      if (await this.emptyFilesInTime(next)) return shortBytes;
+      // Keys that were written together die together, and their blocks need no copy.
+      const hasCopiedLittle = content.files.sizeBytes < this.bytesBefore + shortBytes / 2;
+      const tableBytes = Math.min(limits.diskReserveBytesMin, content.levelBytes.onDisk);
+      if (headroom.fits(hasCopiedLittle ? 0 : shortBytes + tableBytes, "used")) return shortBytes;
       if (isFirst) logger.warn("storage/leveldb", "the compaction waits for free disk space");
       await headroom.nextCheck();
     }
-  }
-
-  /** At each start, LevelDB turns its log into a table. */
-  private leavesRoomForStart(): boolean {
-    const { files, levelBytes } = this.store.content;
-    // Keys that were written together die together, and their blocks need no copy.
-    const hasCopiedLittle = files.sizeBytes < this.bytesBefore + limits.blockReadBytesMax / 2;
-    const tableBytes = Math.min(limits.diskReserveBytesMin, levelBytes.onDisk);
-    return this.deps.headroom.fits(hasCopiedLittle ? 0 : limits.blockReadBytesMax + tableBytes, "used");
-  }
-
-  /** What the last slice has written to LevelDB, which is mostly the heads of the blocks that it copied. */
-  private takeLevelGrowth(): number {
-    const before = this.levelBytes;
-    this.levelBytes = this.store.content.levelBytes.onDisk;
-    return Math.min(Math.max(this.levelBytes - before, 0), limits.blockReadBytesMax);
-  }
-
-  /** False only for a merge that is near and has no chance. On a disk that the member has filled itself, a wait may never end. */
-  private async leavesRoomForMerge(sliceBytes: number): Promise<boolean> {
-    return this.deps.headroom.fits(await this.store.content.ordered.mergeBytesAfter(sliceBytes), "used");
   }
 
   /** True if a file can be emptied after the next slice, too. */

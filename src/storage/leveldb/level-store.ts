@@ -41,8 +41,6 @@ const fetchedEntriesMax = 1_000;
  * block-cache.ts.
  */
 const levelCacheBytes = 1024 * 1024;
-/** LevelDB merges its newest tables with those below when it has so many. */
-const newTablesMax = 4;
 const lowestKey = Uint8Array.of(0);
 
 export interface LevelOptions {
@@ -184,15 +182,6 @@ class LevelStore implements OrderedStore {
       total += found?.size ?? 0;
     }
     return total;
-  }
-
-  async mergeBytesAfter(bytes: number): Promise<number> {
-    const numberOf = (name: string): number => Number(this.level.getProperty(`leveldb.${name}`));
-    // Each full memtable becomes a table.
-    const tableBytes = memoryShares.storeWriteBufferBytes;
-    const tables =
-      numberOf("num-files-at-level0") + (numberOf("approximate-memory-usage") + bytes) / tableBytes;
-    return tables < newTablesMax ? 0 : Math.min(newTablesMax * tableBytes, await this.diskBytes());
   }
 
   async close(): Promise<void> {

@@ -52,8 +52,6 @@ export interface OrderedStore {
   reclaim(range: KeyRange): Promise<void>;
   /** Bytes of all files, without those of `blockDisk`. */
   diskBytes(): Promise<number>;
-  /** A low estimate of the space for a merge of tables that is due once `bytes` more are written, or 0. On a full disk, it ends all writes. */
-  mergeBytesAfter(bytes: number): Promise<number>;
   /** Waits for running operations. */
   close(): Promise<void>;
 }

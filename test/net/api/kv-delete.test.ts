@@ -66,9 +66,9 @@ test.each([0, -1])(
 
 test.each([
   { freeMib: 6, roomMib: 2 },
-  { freeMib: 14, roomMib: 7 },
-  { freeMib: 20, roomMib: 10 },
-  { freeMib: 30, roomMib: 15 },
+  { freeMib: 14, roomMib: 6.5 },
+  { freeMib: 20, roomMib: 9.5 },
+  { freeMib: 30, roomMib: 14.5 },
   { freeMib: 50, roomMib: 30 },
 ])("of $freeMib MiB, deletes get $roomMib if a compaction may need 20", async ({ freeMib, roomMib }) => {
   const { headroom } = await memberWith(freeMib, "", 16);

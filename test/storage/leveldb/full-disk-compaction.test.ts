@@ -1,5 +1,5 @@
 /** A compaction on a nearly full disk. If these fail, it takes more space than there is, which stops the member. */
-import { afterEach, expect, test, vi } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { Later } from "../../../src/base/later.js";
 import type { RevisionId } from "../../../src/core/mvcc/contract.js";
 import { ampleRoom, type DiskHeadroom } from "../../../src/core/ports/disk-headroom.js";
@@ -88,25 +88,6 @@ test("while a snapshot holds the files, it leaves the space for LevelDB's next t
   await snapshot.close();
   check();
   await compacted;
-});
-
-test("it waits before its next slice would begin a merge in LevelDB that does not fit", async () => {
-  const { ordered, disk, compact } = await storeWith(3 * fileBytes);
-  vi.spyOn(ordered, "mergeBytesAfter").mockImplementation(async (bytes) => (bytes > 0 ? 5 * fileBytes : 0));
-  const compacted = compact(6);
-  const check = await Promise.race([disk.waits, compacted]);
-  expect(check).toBeDefined();
-  disk.bytes += 10 * fileBytes;
-  check?.();
-  await compacted;
-});
-
-test("it does not wait for a merge that its small writes to LevelDB do not begin", async () => {
-  const { ordered, disk, compact } = await storeWith(3 * fileBytes);
-  vi.spyOn(ordered, "mergeBytesAfter").mockImplementation(async (bytes) =>
-    bytes > 50_000 ? 5 * fileBytes : 0,
-  );
-  expect(await Promise.race([disk.waits, compact(6)])).toBeUndefined();
 });
 
 test("revisions that were written together are dropped with next to no space", async () => {
