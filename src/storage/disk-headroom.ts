@@ -144,12 +144,10 @@ export class ReservedHeadroom implements DiskHeadroom {
     // A lease may have ended since the measurement.
     const dueBytes = Math.max(flushBytes + this.acceptedBytes, this.needs().flushBytes);
     const leftBytes = storeFreeBytes + reservedBytes;
-    const { wantedBytes } = this.files;
-    // For a start, and for small deletes, which are never refused. A small store has only the least reserve, and may use half of it.
-    const startBytes = Math.min(limits.diskReserveBytesMin, wantedBytes / 2);
     // As much as the delete takes, apart from what no write may use.
-    const compactionBytes = Math.min(wantedBytes, (leftBytes + lastBytes) / 2);
-    return leftBytes - Math.max(startBytes, compactionBytes) - dueBytes;
+    const compactionBytes = Math.min(this.files.wantedBytes, (leftBytes + lastBytes) / 2);
+    // Small deletes are never refused, and must still be flushed.
+    return leftBytes - Math.max(2 * lastBytes, compactionBytes) - dueBytes;
   }
 
   countDelete(bytes: number): void {

@@ -65,7 +65,7 @@ test.each([0, -1])(
 );
 
 test.each([
-  { freeMib: 6, roomMib: 2 },
+  { freeMib: 6, roomMib: 2.5 },
   { freeMib: 14, roomMib: 6.5 },
   { freeMib: 20, roomMib: 9.5 },
   { freeMib: 30, roomMib: 14.5 },
