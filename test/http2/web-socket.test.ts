@@ -3,8 +3,7 @@ import { connect, type Socket } from "node:net";
 import { buffer, text } from "node:stream/consumers";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { MemoryUse } from "../../src/base/memory-budget.js";
-import { clientMemory } from "../../src/http2/client-memory.js";
+import { accountOf } from "../../src/http2/open-connections.js";
 import type { HttpExchange, HttpHandler } from "../../src/http2/server-contract.js";
 import { openPost } from "../support/http-post.js";
 import { clientFrame, TestWebSocket, upgradeRequest } from "../support/web-socket.js";
@@ -46,7 +45,7 @@ afterEach(() => server.close());
 
 const open = (path = "/lines") => TestWebSocket.open(`http://127.0.0.1:${server.port}${path}`);
 
-const countedBytes = (): number => clientMemory.bytesByUse[MemoryUse.Requests]!;
+const countedBytes = (): number => accountOf(served.request.socket).heldBytes;
 
 describe("a WebSocket", () => {
   test("carries messages of any length, until the handler ends it", async () => {

@@ -4,17 +4,22 @@
  */
 import { readFileSync } from "node:fs";
 import { afterAll, afterEach, beforeEach, chai, expect, vi } from "vitest";
-import { reusedMemory } from "../../src/base/reused-memory.js";
-import { clientLimits } from "../../src/client/limits.js";
-import { killLeftProcesses } from "./child-process.js";
 
-const file = expect.getState().testPath!;
-if (/\bvi\.(?:mock|useFakeTimers)\(/.test(readFileSync(file, "utf8"))) {
-  // Modules that are already loaded would go on with what the file replaces, or have a timer of another file. And the next file
-  // must not get these.
+/**
+ * A file gets modules of its own if it replaces one, fakes timers, or looks at the memory of the process. Modules that are already
+ * loaded would go on with the original, have a timer of another file, or count what that has left. And the next file must not get these.
+ */
+const needsOwnModules = /\bvi\.(?:mock|useFakeTimers)\(|\b(?:clientMemory|processMemory)\b/;
+if (needsOwnModules.test(readFileSync(expect.getState().testPath!, "utf8"))) {
   vi.resetModules();
   afterAll(() => void vi.resetModules());
 }
+
+// After the reset, so that these are the modules which the file gets.
+const { limits } = await import("../../src/base/limits.js");
+const { reusedMemory } = await import("../../src/base/reused-memory.js");
+const { clientLimits } = await import("../../src/client/limits.js");
+const { killLeftProcesses } = await import("./child-process.js");
 
 afterAll(killLeftProcesses);
 
@@ -23,6 +28,11 @@ reusedMemory.overwritesFree = true;
 
 // The defaults of a client are for users. A busy machine can take longer.
 Object.assign(clientLimits, { clientCallMs: 60_000, clientDialMs: 60_000 });
+
+// Otherwise another file would fail, and only in some orders.
+const shared = () => ({ ...limits, ...clientLimits, directory: process.cwd() });
+const found = shared();
+afterAll(() => expect(shared(), "a file must restore what it changes").toEqual(found));
 
 // TypeScript finds misspelt matchers, so chai needs no proxy around each assertion.
 chai.config.useProxy = false;

@@ -4,8 +4,7 @@
  */
 import { equal } from "node:assert/strict";
 import { createServer } from "node:http";
-import { clientMemory } from "../../../src/http2/client-memory.js";
-import { openAccount } from "../../../src/http2/open-connections.js";
+import { accountOf, openAccount } from "../../../src/http2/open-connections.js";
 import type { HttpRequest } from "../../../src/http2/server-contract.js";
 import { offerWebSockets, upgradeOnlyToWebSockets } from "../../../src/http2/web-socket.js";
 import { clientFrame, upgradeRequest } from "../../support/web-socket.js";
@@ -50,13 +49,12 @@ export const target: FuzzTarget = {
   async parse(input) {
     // Otherwise the first input would be over before the server has loaded it.
     await import("../../../src/http2/web-socket-exchange.js");
-    const usedBytes = clientMemory.usedBytes;
     const socket = memorySocket().on("error", () => {});
     openAccount(socket, () => socket.destroy());
     http1.emit("connection", socket);
     await play(socket, chunksOf(input));
     if (failures.length > 0) throw failures.pop();
-    equal(clientMemory.usedBytes, usedBytes, "a closed connection holds no memory");
+    equal(accountOf(socket).heldBytes, 0, "a closed connection holds no memory");
   },
   errors: [],
 };

@@ -46,7 +46,7 @@ test.each([false, true])(
       `POST /v3/kv/deleterange HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
     );
     await once(socket, "close");
-    await expect.poll(() => clientMemory.bytesByUse[MemoryUse.Requests], { timeout: 20_000 }).toBe(0);
+    await expect.poll(() => clientMemory.bytesByUse[MemoryUse.Requests]).toBe(0);
     expect((await server.client().kv.get("k")).count).toBe(isTight ? 1n : 0n);
   },
 );
