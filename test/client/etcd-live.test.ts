@@ -78,7 +78,7 @@ describe.skipIf(etcdVersion === undefined)("live copies of etcd", () => {
     expect(second.header).toEqual(first.header);
     proxy.leadTo(second.server.endpoint);
     proxy.resume();
-    await expect.poll(() => copy.fresh().then(() => true), { timeout: 30_000 }).toBe(true);
+    await expect.poll(() => copy.fresh().then(() => true)).toBe(true);
     expect(Object.fromEntries(copy)).toEqual({ changed: "new", last: "same" });
   });
 });

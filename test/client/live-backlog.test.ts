@@ -42,7 +42,7 @@ test.each([
   for (const name of names) await client.kv.put(`b/${name}`, mebibyte);
   if (isCompacted) await client.kv.compact((await client.kv.get("b/00")).header!.revision);
   proxy.resume();
-  await expect.poll(() => copy.size, { timeout: 10_000 }).toBe(names.length);
+  await expect.poll(() => copy.size).toBe(names.length);
   await client.kv.put("b/end", "");
   expect(await seen).toEqual([...names, "end"]);
 });

@@ -11,7 +11,7 @@ import { relayPath } from "../../../src/net/peer/relay-service.js";
 import { throughRelay } from "../../../src/net/peer/relayed-link.js";
 import { clusterId, connectTo, Member, timers } from "./link-member.js";
 
-const patiently = { timeout: 30_000, interval: 5 };
+const often = { interval: 5 };
 const opened: Member[] = [];
 afterEach(() => Promise.all(opened.splice(0).map((member) => member.close())));
 
@@ -29,15 +29,13 @@ async function trio(old?: MemberId): Promise<readonly [Member, Member, Member]> 
   for (const member of opened) member.meets(...opened);
   const isUp = (from: Member, to: Member): boolean =>
     from.links.about(to.id).isActive && !from.links.about(to.id).isUncallable;
-  await expect
-    .poll(() => [one, three].every((end) => isUp(end, two) && isUp(two, end)), patiently)
-    .toBe(true);
+  await expect.poll(() => [one, three].every((end) => isUp(end, two) && isUp(two, end)), often).toBe(true);
   return [one, two, three];
 }
 
 /** Asks member 3 through member 2, in the name of member 1. */
 async function relayed([one, two]: readonly Member[], dataId = "1", path?: string): Promise<unknown> {
-  await expect.poll(() => one!.links.relayChannel(2n, "short"), patiently).toBeDefined();
+  await expect.poll(() => one!.links.relayChannel(2n, "short"), often).toBeDefined();
   const channel = throughRelay(one!.links.relayChannel(two!.id, "short")!, "short");
   const metadata = introductionMetadata({
     clusterId,
@@ -60,7 +58,7 @@ test("messages, RPCs and snapshots go through the relay, and the broken link is 
     one.links.tick(nowMs);
     return one.links.about(3n).relay;
   };
-  await expect.poll(relayAfterTick, patiently).toBe(2n);
+  await expect.poll(relayAfterTick, often).toBe(2n);
   const message: Message = { type: "MsgTimeoutNow", from: 1n, to: 3n, term: 2 };
   one.links.send([message]);
   expect(await three.messages.take()).toEqual(message);
@@ -81,7 +79,7 @@ test("messages, RPCs and snapshots go through the relay, and the broken link is 
   expect(one.links.about(3n)).toMatchObject({ isActive: true, problem: { reason: "cut" } });
   expect(one.registry.gauge("quorate_peer_relayed", "3").value).toBe(1);
   await two.close();
-  await expect.poll(() => one.links.about(3n).isActive, patiently).toBe(false);
+  await expect.poll(() => one.links.about(3n).isActive, often).toBe(false);
 });
 
 test("a member answers a relayed peer that its log does not name yet, until that leaves", async () => {
@@ -93,12 +91,12 @@ test("a member answers a relayed peer that its log does not name yet, until that
     one.links.tick(nowMs);
     return three.links.about(1n).relay;
   };
-  await expect.poll(relayAfterTick, patiently).toBe(2n);
+  await expect.poll(relayAfterTick, often).toBe(2n);
   const message: Message = { type: "MsgTimeoutNow", from: 3n, to: 1n, term: 2 };
   three.links.send([message]);
   expect(await one.messages.take()).toEqual(message);
   await one.links.close();
-  await expect.poll(() => three.links.about(1n), patiently).toBe(withoutLink);
+  await expect.poll(() => three.links.about(1n), often).toBe(withoutLink);
 });
 
 test("a relay gives no rights", async () => {
