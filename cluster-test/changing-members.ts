@@ -29,16 +29,17 @@ export function startJoining(
   return startMember(binary, member, { members, extraArgs: [...counts, `--initial-cluster-state=${state}`] });
 }
 
+const isRefusal = (error: unknown): boolean =>
+  isClientError(error, GrpcCode.Unavailable) || isClientError(error, GrpcCode.FailedPrecondition);
+
 /** Repeats a change until the cluster is healthy enough for it. */
-export async function accepted<Answer>(change: () => Promise<Answer>): Promise<Answer> {
+export async function accepted<Answer>(change: () => Promise<Answer>, isEarly = isRefusal): Promise<Answer> {
   const deadline = Date.now() + acceptedMsMax;
   while (true) {
     try {
       return await change();
     } catch (error) {
-      const isEarly =
-        isClientError(error, GrpcCode.Unavailable) || isClientError(error, GrpcCode.FailedPrecondition);
-      if (!isEarly || Date.now() > deadline) throw error;
+      if (!isEarly(error) || Date.now() > deadline) throw error;
       await delay(lookMs);
     }
   }

@@ -21,7 +21,7 @@ import {
 import { RemoteFailpoints } from "../test/support/remote-failpoints.js";
 import type { ServerBinary } from "../test/support/server-binary.js";
 import { accepted } from "./changing-members.js";
-import { caughtUp } from "./standby.js";
+import { caughtUp, switchOver } from "./standby.js";
 import { patienceMs, within } from "./within.js";
 
 export interface StandbyCrashesOptions {
@@ -57,14 +57,11 @@ export async function runStandbyCrashes(
 }
 
 /** Follows the runbook for a standby that crashed in a switchover. Whether the primary was demoted by then depends on timing. */
-export async function repeatSwitchover({ standby }: QuorateClient): Promise<void> {
-  // After a slow start, it is too far behind for a switchover at first.
-  await accepted(() =>
-    standby.promote({ afterLastWrite: true }).catch((error: Error) => {
-      if (!error.message.endsWith("complete the switchover: quorate standby promote")) throw error;
-      return standby.promote();
-    }),
-  );
+export async function repeatSwitchover(client: QuorateClient): Promise<void> {
+  await switchOver(client).catch((error: Error) => {
+    if (!error.message.endsWith("complete the switchover: quorate standby promote")) throw error;
+    return client.standby.promote();
+  });
 }
 
 /** A cluster of one member. */

@@ -210,7 +210,8 @@ export async function caughtUp(client: QuorateClient): Promise<void> {
 
 /** Under load on a busy machine, a standby that has just caught up can be too far behind again, and then refuses. */
 export function switchOver({ standby }: QuorateClient): Promise<unknown> {
-  return accepted(() => standby.promote({ afterLastWrite: true }));
+  const lags = (error: unknown): boolean => String(error).includes("which is too much for a switchover");
+  return accepted(() => standby.promote({ afterLastWrite: true }), lags);
 }
 
 async function timeOf(work: () => Promise<unknown>): Promise<number> {

@@ -1,5 +1,6 @@
 /** A switchover that stops halfway. If this fails, an operator waits for writes that never resume, or a revision gets two meanings. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { switchOver } from "../../../cluster-test/standby.js";
 import { repeatSwitchover } from "../../../cluster-test/standby-crashes.js";
 import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { lastingSite, outcomeOfPut, roleOf, server, startSites, typed } from "./sites.js";
@@ -24,6 +25,22 @@ test.for([
   await repeatSwitchover(standby.client());
   await expect.poll(() => outcomeOfPut(standby.client())).toBe("accepted");
   await expect.poll(() => outcomeOfPut(first.client())).toContain("has handed over");
+});
+
+test("a switchover is refused while the standby lags, and succeeds when it is repeated later", async () => {
+  const { first, standby } = await startSites();
+  const { nearMsMax } = standbyLimits;
+  const catchUp = (): void => void Object.assign(standbyLimits, { nearMsMax });
+  onTestFinished(catchUp);
+  Object.assign(standbyLimits, { nearMsMax: -1 });
+  const client = standby.client();
+  const promote = vi.spyOn(client.standby, "promote");
+  const switched = switchOver(client);
+  await expect(promote.mock.results[0]!.value).rejects.toThrow("the primary still accepts writes");
+  expect(await outcomeOfPut(first.client())).toBe("accepted");
+  catchUp();
+  await switched;
+  await expect.poll(() => outcomeOfPut(client)).toBe("accepted");
 });
 
 test("the repeated command and `why` advise a promotion, however long ago the primary was demoted", async () => {
