@@ -146,8 +146,7 @@ export class ReservedHeadroom implements DiskHeadroom {
     const leftBytes = storeFreeBytes + reservedBytes;
     // As much as the delete takes, apart from what no write may use.
     const compactionBytes = Math.min(this.files.wantedBytes, (leftBytes + lastBytes) / 2);
-    // Small deletes are never refused, and must still be flushed.
-    return leftBytes - Math.max(2 * lastBytes, compactionBytes) - dueBytes;
+    return leftBytes - compactionBytes - dueBytes;
   }
 
   countDelete(bytes: number): void {

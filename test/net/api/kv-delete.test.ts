@@ -52,19 +52,20 @@ test("a disk without space to delete all keys accepts puts, and deletes that fit
 });
 
 test.each([0, -1])(
-  "a delete is accepted exactly if its flush leaves 2 MiB, so that small deletes still fit (%i bytes to spare)",
+  "a delete is accepted exactly if as much again fits, for its compaction or for small deletes (%i bytes to spare)",
   async (spareBytes) => {
     const keys = Array.from({ length: 2_000 }, (_, number) => `k${1_000 + number}`);
     const flushBytes = keys.length * (directoryEntryBytes + tombstoneBytes(keys[0]!));
-    const { mvcc, headroom, remove } = await memberWith(2 + (flushBytes + spareBytes) / mib);
+    const { mvcc, headroom, remove } = await memberWith(1 + (2 * flushBytes + spareBytes) / mib);
     for (const key of keys) mvcc.put(put(key, ""));
-    expect(headroom.fits(flushBytes + mib / 2, "used")).toBe(true);
+    expect(headroom.fits(2 * flushBytes, "used")).toBe(spareBytes === 0);
     if (spareBytes === 0) expect(await remove([del("k", "l")])).toBe("deleted");
     else expect(() => remove([del("k", "l")])).toThrow(refusal);
   },
 );
 
 test.each([
+  { freeMib: 2, roomMib: 0.5 },
   { freeMib: 6, roomMib: 2.5 },
   { freeMib: 14, roomMib: 6.5 },
   { freeMib: 20, roomMib: 9.5 },
