@@ -6,10 +6,10 @@ import { readFileSync } from "node:fs";
 import { afterAll, afterEach, beforeEach, chai, expect, vi } from "vitest";
 
 /**
- * A file gets modules of its own if it replaces one, fakes timers, or looks at the memory of the process. Modules that are already
- * loaded would go on with the original, have a timer of another file, or count what that has left. And the next file must not get these.
+ * A file gets modules of its own if it replaces one, a timer or a variable, or looks at the memory of the process. Modules that are already
+ * loaded would go on with the original, or count what another file has left. And the next file must not get these.
  */
-const needsOwnModules = /\bvi\.(?:mock|useFakeTimers)\(|\b(?:clientMemory|processMemory)\b/;
+const needsOwnModules = /\bvi\.(?:mock|useFakeTimers|stubEnv)\(|\b(?:clientMemory|processMemory)\b/;
 if (needsOwnModules.test(readFileSync(expect.getState().testPath!, "utf8"))) {
   vi.resetModules();
   afterAll(() => void vi.resetModules());
@@ -17,8 +17,10 @@ if (needsOwnModules.test(readFileSync(expect.getState().testPath!, "utf8"))) {
 
 // After the reset, so that these are the modules which the file gets.
 const { limits } = await import("../../src/base/limits.js");
+const { fitShares } = await import("../../src/base/memory-shares.js");
 const { reusedMemory } = await import("../../src/base/reused-memory.js");
 const { clientLimits } = await import("../../src/client/limits.js");
+const { standbyLimits } = await import("../../src/replication/standby/limits.js");
 const { killLeftProcesses } = await import("./child-process.js");
 
 afterAll(killLeftProcesses);
@@ -26,11 +28,16 @@ afterAll(killLeftProcesses);
 // What uses memory that it has given back then finds wrong bytes at once.
 reusedMemory.overwritesFree = true;
 
+// A member of an earlier file has fitted the shares to the host, and left free buffers. The first call only marks them as unused.
+fitShares(Number.POSITIVE_INFINITY);
+reusedMemory.dropUnused();
+reusedMemory.dropUnused();
+
 // The defaults of a client are for users. A busy machine can take longer.
 Object.assign(clientLimits, { clientCallMs: 60_000, clientDialMs: 60_000 });
 
 // Otherwise another file would fail, and only in some orders.
-const shared = () => ({ ...limits, ...clientLimits, directory: process.cwd() });
+const shared = () => ({ ...limits, ...clientLimits, ...standbyLimits, directory: process.cwd() });
 const found = shared();
 afterAll(() => expect(shared(), "a file must restore what it changes").toEqual(found));
 
