@@ -137,7 +137,10 @@ const resetAtDeadline: Answer = (stream, headers) => {
 };
 
 test("a call that timed out is DeadlineExceeded, also if the server's reset comes first", async () => {
-  const client = await clientOf(resetAtDeadline);
+  const answer = vi.fn(resetAtDeadline).mockImplementationOnce((stream) => stream.close(8));
+  const client = await clientOf(answer);
+  // The time to connect would count too.
+  await failureOf(client.kv.put("k", "v"));
   const expected = { code: GrpcCode.DeadlineExceeded };
   const write = await failureOf(client.kv.put("k", "v", { timeoutMs: 200 }));
   expect(write).toMatchObject({ ...expected, mayHaveBeenApplied: true });

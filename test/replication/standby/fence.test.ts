@@ -261,7 +261,8 @@ test.for([
   if (!isForgotten) b.link.pause();
   const client = (await server({ ...a, standbyOf: [isForgotten ? b.url : b.endpoint] })).client();
   await expect.poll(() => roleOf(client)).toBe(role);
-  expect((await outcomeOfPut(client)) === "accepted").toBe(isForgotten);
+  if (isForgotten) await client.kv.put("probe", "");
+  else expect(await outcomeOfPut(client)).not.toBe("accepted");
 });
 
 test("a second standby that still follows the demoted site reports that, and ages from the demotion", async () => {

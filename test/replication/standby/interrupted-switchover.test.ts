@@ -37,7 +37,7 @@ test("a switchover is refused while the standby lags, and succeeds when it is re
   const promote = vi.spyOn(client.standby, "promote");
   const switched = switchOver(client);
   await expect(promote.mock.results[0]!.value).rejects.toThrow("the primary still accepts writes");
-  expect(await outcomeOfPut(first.client())).toBe("accepted");
+  await first.client().kv.put("still", "accepted");
   catchUp();
   await switched;
   await expect.poll(() => outcomeOfPut(client)).toBe("accepted");
