@@ -69,10 +69,11 @@ export class StoreKeeper {
     private readonly deps: StoreKeeperDeps,
   ) {
     this.current = store;
-    deps.headroom.keepRoomFor(
-      () => this.current.flushBytes + this.deletingBytes,
-      () => leasedTombstoneBytes(deps.core.state.mvcc),
-    );
+    deps.headroom.keepRoomFor(() => ({
+      flushBytes: this.current.flushBytes + this.deletingBytes,
+      secondCopyBytes: this.current.flushBytes - this.current.pendingBytes,
+      leaseBytes: leasedTombstoneBytes(deps.core.state.mvcc),
+    }));
     deps.driver.on("behind", ({ snapshotMessages }) => {
       for (const message of snapshotMessages) this.streamSnapshot(message);
       this.flushIfDue();
@@ -124,15 +125,11 @@ export class StoreKeeper {
   admitDelete(spans: readonly KeySpan[]): DeleteAdmission {
     const { core, headroom } = this.deps;
     const { mvcc } = core.state;
-    const roomBytes = headroom.deleteRoomBytes;
-    const bytesMax = Math.max(roomBytes, smallDeleteBytesMax);
+    const bytesMax = Math.max(headroom.deleteRoomBytes, smallDeleteBytesMax);
     // The keys are unknown while the store is being replaced.
     if (this.busy || allTombstoneBytes(mvcc) <= bytesMax) return "ample";
-    const { bytes, unleasedBytes } = tombstonesOf(mvcc, spans, bytesMax);
+    const bytes = tombstonesOf(mvcc, spans, bytesMax);
     if (bytes > bytesMax) return "refused";
-    // Other keys leave the space that is kept for leased ones. If the disk lacks it already, deletes are the way to get it back.
-    const spareBytes = roomBytes - leasedTombstoneBytes(mvcc);
-    if (spareBytes >= 0 && unleasedBytes > Math.max(spareBytes, smallDeleteBytesMax)) return "refused";
     headroom.countDelete(bytes);
     this.deletingBytes += bytes;
     return {

@@ -17,7 +17,7 @@ import { InOrder } from "../base/in-order.js";
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { oneAtATime } from "../base/one-at-a-time.js";
-import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
+import type { DiskHeadroom, FlushNeeds } from "../core/ports/disk-headroom.js";
 import type { Space } from "./disk-space.js";
 
 /** Of the fuller disk, if the Raft log is on another one than the store. */
@@ -68,7 +68,7 @@ export class ReservedHeadroom implements DiskHeadroom {
     flushBytes: 0,
     leaseBytes: 0,
   };
-  private needs = () => ({ flushBytes: 0, leaseBytes: 0 });
+  private needs = (): FlushNeeds => ({ flushBytes: 0, secondCopyBytes: 0, leaseBytes: 0 });
   /** `wantedBytes` is the size that the reserve should have. */
   private files = { wantedBytes: limits.diskReserveBytesMin, logBytes: 0 };
   /** What clients will write for the requests that were accepted since the last measurement began. */
@@ -135,18 +135,19 @@ export class ReservedHeadroom implements DiskHeadroom {
     return this.reason;
   }
 
-  keepRoomFor(flushBytes: () => number, leaseBytes: () => number): void {
-    this.needs = () => ({ flushBytes: flushBytes(), leaseBytes: leaseBytes() });
+  keepRoomFor(needs: () => FlushNeeds): void {
+    this.needs = needs;
   }
 
   get deleteRoomBytes(): number {
     const { storeFreeBytes, reservedBytes, flushBytes } = this.space;
     // A lease may have ended since the measurement.
-    const dueBytes = Math.max(flushBytes + this.acceptedBytes, this.needs().flushBytes);
+    const needs = this.needs();
+    const dueBytes = Math.max(flushBytes + this.acceptedBytes, needs.flushBytes);
     const leftBytes = storeFreeBytes + reservedBytes;
-    // As much as the delete takes, apart from what no write may use.
-    const compactionBytes = Math.min(this.files.wantedBytes, (leftBytes + lastBytes) / 2);
-    return leftBytes - compactionBytes - dueBytes;
+    // A compaction needs at most as much as the deletes take. The second copy of puts fits into its half.
+    const halfBytes = (leftBytes - lastBytes) / 2 + needs.secondCopyBytes;
+    return Math.max(leftBytes - this.files.wantedBytes, halfBytes) - dueBytes;
   }
 
   countDelete(bytes: number): void {

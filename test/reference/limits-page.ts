@@ -96,7 +96,11 @@ const data: readonly Row[] = [
     `${size(member.diskMarginBytesMin)} to ${size(member.diskMarginBytesMax)}`,
     "the same, with the space that is left",
   ],
-  ["the keys of one delete", "about half of the free disk space", "the same, with `delete them in parts`"],
+  [
+    "the keys of one delete",
+    "on a nearly full disk, half of what is left above 1 MiB",
+    "the same, with `delete them in parts`",
+  ],
   ["learners (`--max-learners`)", count(config.member.learnersMax), error("TooManyLearners")],
   [
     "users and prefixes with a usage limit",

@@ -83,7 +83,7 @@ describe("requests that add data", () => {
   test("leave room for the flush of a store that lags behind the log", async () => {
     // Only the log is written. A flush would write all of it twice.
     const flushBytes = (): number => 2 * disk.usedBytes;
-    headroom.keepRoomFor(flushBytes, () => 0);
+    headroom.keepRoomFor(() => ({ flushBytes: flushBytes(), secondCopyBytes: 0, leaseBytes: 0 }));
     await headroom.prepare();
     while (disk.freeBytes > 0 && headroom.shortage(mib) === undefined) {
       disk.usedBytes += mib;

@@ -18,29 +18,18 @@ export function leasedTombstoneBytes({ leased }: MvccStore): number {
   return leased.keyBytes + leased.count * overheadBytes;
 }
 
-/**
- * For a delete of these keys, at most. Looks at each key, but stops counting above `bytesMax`. `unleasedBytes` is the part for keys
- * without a lease.
- */
-export function tombstonesOf(
-  store: MvccStore,
-  spans: readonly KeySpan[],
-  bytesMax: number,
-): { readonly bytes: number; readonly unleasedBytes: number } {
+/** For a delete of these keys, at most. Looks at each key, but stops counting above `bytesMax`. */
+export function tombstonesOf(store: MvccStore, spans: readonly KeySpan[], bytesMax: number): number {
   // Spans may overlap.
   const allBytes = allTombstoneBytes(store);
   const stopBytes = Math.min(bytesMax, allBytes);
   let bytes = 0;
-  let unleasedBytes = 0;
   for (const span of spans) {
     if (bytes > stopBytes) break;
     store.index.visit(intervalOf(span), store.revision, Number.POSITIVE_INFINITY, (key) => {
-      const storedBytes = entryBytes + tombstoneBytes(key);
-      bytes += storedBytes;
-      if (store.leased.leaseOf(key) === 0n) unleasedBytes += storedBytes;
+      bytes += entryBytes + tombstoneBytes(key);
       return bytes <= stopBytes;
     });
   }
-  if (bytes <= allBytes) return { bytes, unleasedBytes };
-  return { bytes: allBytes, unleasedBytes: allBytes - leasedTombstoneBytes(store) };
+  return Math.min(bytes, allBytes);
 }

@@ -7,11 +7,8 @@
 export interface DiskHeadroom {
   /** The reason why a client can not add `bytes` now; undefined if it can. They count as used from then on. */
   shortage(bytes: number): string | undefined;
-  /**
-   * Clients leave room for the next flush, which needs up to `flushBytes()`. Without a flush, nothing on the disk can be freed. The end of
-   * all leases would add `leaseBytes()` to it, and cannot be refused.
-   */
-  keepRoomFor(flushBytes: () => number, leaseBytes: () => number): void;
+  /** Clients leave room for the next flush. Without a flush, nothing on the disk can be freed. */
+  keepRoomFor(needs: () => FlushNeeds): void;
   /** Disk space that deletes may still take, with the room for leases. */
   readonly deleteRoomBytes: number;
   /** A delete will take so much of that. */
@@ -30,6 +27,15 @@ export interface DiskHeadroom {
   giveUp(): Promise<boolean>;
   /** True if the Raft log takes much of a disk that is nearly full. The log is then cut earlier. */
   readonly logIsLarge: boolean;
+}
+
+export interface FlushNeeds {
+  /** What the next flush writes, at most. */
+  readonly flushBytes: number;
+  /** The part of that which repeats another: puts are written twice. */
+  readonly secondCopyBytes: number;
+  /** What the end of all leases would add. It cannot be refused. */
+  readonly leaseBytes: number;
 }
 
 /** A disk that never gets full. */

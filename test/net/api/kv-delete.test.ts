@@ -35,7 +35,7 @@ async function memberWith(freeMib: number, leasedPrefixes = "", mergeMib = 0) {
   };
   const headroom = new ReservedHeadroom(disk as ReserveDisk, silentLogger);
   const deps = { core: { state: { mvcc } }, driver: fakeDriver(), headroom } as unknown as StoreKeeperDeps;
-  const keeper = new StoreKeeper({ flushBytes: 0 } as RevisionStore, deps);
+  const keeper = new StoreKeeper({ flushBytes: 0, pendingBytes: 0 } as RevisionStore, deps);
   await headroom.measure();
   const member = { upkeep: keeper } as unknown as Member;
   const remove = (spans: readonly DeleteRangeRequest[], outcome = Later.of("deleted")) =>
@@ -88,11 +88,14 @@ test("a full disk of the Raft log stops puts, but no delete, flush or compaction
 test("a delete right after the end of a lease leaves the space of that lease's tombstones", async () => {
   const { headroom } = await memberWith(13);
   const before = headroom.deleteRoomBytes;
-  headroom.keepRoomFor(
-    () => 5 * mib,
-    () => 0,
-  );
+  headroom.keepRoomFor(() => ({ flushBytes: 5 * mib, secondCopyBytes: 0, leaseBytes: 0 }));
   expect(headroom.deleteRoomBytes).toBe(before - 5 * mib);
+});
+
+test("puts that wait for a flush count once against the half that deletes get", async () => {
+  const { headroom } = await memberWith(7);
+  headroom.keepRoomFor(() => ({ flushBytes: 2 * mib, secondCopyBytes: mib, leaseBytes: 0 }));
+  expect(headroom.deleteRoomBytes).toBe(2 * mib);
 });
 
 test("puts leave the space that the end of all leases needs, until their keys are gone or have no lease", async () => {
@@ -105,11 +108,13 @@ test("puts leave the space that the end of all leases needs, until their keys ar
   expect([mvcc.leased.count, mvcc.leased.keyBytes]).toEqual([64, 4 * mib]);
 });
 
-test("the space for the end of leases goes to a delete of leased keys, and not to one of other keys", async () => {
-  const { remove } = await memberWith(13, "abcd");
-  expect(() => remove([del("e", "h")])).toThrow(refusal);
-  expect(await remove([del("a", "e")])).toBe("deleted");
-});
+test.each([del("a", "e"), del("e", "h")])(
+  "deletes may take the space for the end of leases: %#",
+  async (span) => {
+    const { remove } = await memberWith(13, "abcd");
+    expect(await remove([span])).toBe("deleted");
+  },
+);
 
 test("a disk that lacks the space for the end of leases accepts a delete that fits", async () => {
   const { remove } = await memberWith(9, "abcdef");
