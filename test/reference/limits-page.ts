@@ -98,7 +98,7 @@ const data: readonly Row[] = [
   ],
   [
     "the keys of one delete",
-    "on a nearly full disk, half of what is left above 1 MiB",
+    "on a nearly full disk, at most half of what is left above 1 MiB",
     "the same, with `delete them in parts`",
   ],
   ["learners (`--max-learners`)", count(config.member.learnersMax), error("TooManyLearners")],
