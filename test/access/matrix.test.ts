@@ -15,6 +15,7 @@ import { clientEndpoints } from "../../src/net/api/http/handler.js";
 import { greetingPath } from "../../src/net/api/routing/forwarded.js";
 import { isRouted, needOf } from "../../src/net/api/routing/needs.js";
 import { peerRoutes } from "../../src/net/etcd-peer/handler.js";
+import { eventually } from "../mixed/mixed-cluster.js";
 import { everyMethod } from "../net/api/every-method.js";
 import { Caller, emptyStream, everyCaller, lostConnection, noRoute, response } from "./callers.js";
 import { type Client, encodedRequest, mayCall, password, peerCalls, refusalOf, sampleOf } from "./calls.js";
@@ -37,8 +38,11 @@ beforeAll(async () => {
   closers.unshift(...callers.map((caller) => () => caller.close()));
   // The token is used at each server before it is revoked, because a standby remembers whose it is.
   const former = callers.find(({ credentials }) => credentials.token === "former")!;
-  for (const way of Object.values(ways).filter((one) => one.protocol === "gRPC" && one.port === "client"))
-    expect(await send(grpcCall("/etcdserverpb.Maintenance/Hash"), way, former, deployment)).toBe(response);
+  for (const way of Object.values(ways).filter((one) => one.protocol === "gRPC" && one.port === "client")) {
+    const hash = () => send(grpcCall("/etcdserverpb.Maintenance/Hash"), way, former, deployment);
+    // A member waits only a second for its first connection to the healthy one.
+    await eventually("first answer", async () => expect(await hash()).toBe(response));
+  }
   await deployment.root.auth.userChangePassword("former", password);
   await deployment.settledState();
   deployment.probe.takeVisits();
