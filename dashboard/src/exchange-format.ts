@@ -3,7 +3,7 @@
  * they are none. Or a table for spreadsheets (table-file.ts).
  */
 import { fromBase64, readableText, toBase64, utf8 } from "./bytes.js";
-import { tableRow, tableRows } from "./table-file.js";
+import { type TableDialect, tableRow, tableRows } from "./table-file.js";
 
 export interface ExchangedPair {
   readonly key: Uint8Array;
@@ -39,8 +39,8 @@ export function textOf(file: Uint8Array): string {
 /** The pairs of a file that this page has saved, in either format. Throws an Error that says what is wrong, and where. */
 export function fromLines(text: string): readonly ExchangedPair[] {
   const content = text.replace(/^\ufeff/, "");
-  const [, separator] = tableHeader.exec(content.trimStart()) ?? [];
-  if (separator !== undefined) return fromTable(content, separator);
+  const [, withSpaces, separator] = tableHeader.exec(content.trimStart()) ?? [];
+  if (separator !== undefined) return fromTable(content, { separator, isPadded: withSpaces !== separator });
   const start = content.trimStart()[0];
   if (start !== undefined && start !== "{")
     throw new Error(
@@ -60,7 +60,7 @@ export function fromLines(text: string): readonly ExchangedPair[] {
 }
 
 /** Spreadsheets save empty columns after the used ones. */
-const tableHeader = /^"?key"? *([,;\t]) *"?value"?(?:[ \t,;]|"")*(?:\r?\n|$)/i;
+const tableHeader = /^"?key"?( *([,;\t]) *)"?value"?(?:[ \t,;]|"")*(?:\r?\n|$)/i;
 
 const wanted =
   'A file to import has one JSON object a line, such as {"key":"a","value":"1"}, or is a table with the columns key and value.';
@@ -78,9 +78,9 @@ function fromLine(line: string): ExchangedPair {
   return pair;
 }
 
-function fromTable(text: string, separator: string): readonly ExchangedPair[] {
+function fromTable(text: string, dialect: TableDialect): readonly ExchangedPair[] {
   // The header is blanked, not removed, so that errors have the file's line numbers.
-  const rows = tableRows(text.replace(/\S.*/, ""), separator);
+  const rows = tableRows(text.replace(/\S.*/, ""), dialect);
   return rows.map(({ cells, line }) => {
     const [key = "", value = ""] = cells;
     if (cells.slice(2).some((cell) => cell.trim() !== ""))

@@ -16,22 +16,30 @@ export interface TableRow {
   readonly line: number;
 }
 
-/** `separator`: between the cells. Leaves out rows that have only separators and unquoted spaces. Throws an Error for a cell that does not end. */
-export function tableRows(text: string, separator: string): readonly TableRow[] {
+export interface TableDialect {
+  /** Between the cells. */
+  readonly separator: string;
+  /** True if spaces around a cell are layout, as in "key, value". In RFC 4180 they belong to the cell. */
+  readonly isPadded: boolean;
+}
+
+/** Leaves out rows that have only separators and unquoted spaces. Throws an Error for a cell that does not end. */
+export function tableRows(text: string, { separator, isPadded }: TableDialect): readonly TableRow[] {
   const rows: TableRow[] = [];
   let cells: string[] = [];
   let [line, rowLine] = [1, 1];
   let isBlank = true;
+  const padding = isPadded ? " *(?! )" : "";
   const cell = new RegExp(
-    `(?:"((?:[^"]|"")*)"|([^"${separator}\\r\\n][^${separator}\\r\\n]*)?)(${separator}|\\r?\\n|$)`,
+    `${padding}(?:"((?:[^"]|"")*)"${padding}|([^"${separator}\\r\\n][^${separator}\\r\\n]*)?)(${separator}|\\r?\\n|$)`,
     "y",
   );
   while (cell.lastIndex < text.length || cells.length > 0) {
     const found = cell.exec(text);
     if (found === null)
-      throw new Error(`Line ${line}: a cell does not end, or has text behind its quotation mark`);
+      throw new Error(`Line ${line}: a cell does not end, or has text after its quotation mark`);
     const [whole, quoted, plain = "", end] = found;
-    const value = quoted?.replaceAll('""', '"') ?? plain;
+    const value = quoted?.replaceAll('""', '"') ?? (isPadded ? plain.trimEnd() : plain);
     cells.push(/^'/.test(value) && formula.test(value) ? value.slice(1) : value);
     line += whole.split("\n").length - 1;
     isBlank &&= (quoted ?? plain.trim()) === "";

@@ -83,3 +83,17 @@ test("spaces in keys and values are kept, and a quoted key of spaces is a key", 
     [" ", ""],
   ]);
 });
+
+test.each([
+  ["key, value\ndb/port, 5432\n", "5432"],
+  ["key     ; value\r\ndb/port ;  5432 \r\n", "5432"],
+  ['"key", "value"\n"db/port", " 54, 32" \n', " 54, 32"],
+  ["key, value\ndb/port, base64:NTQzMg==\n", "5432"],
+  ["key, value\ndb/port, \n", ""],
+])("spaces around the separator are layout in %j, because its header has them", (file, value) => {
+  expect(asBytes(fromLines(file)).map((pair) => pair.map(String))).toEqual([["db/port", value]]);
+});
+
+test("an open quotation mark after such a space is refused", () => {
+  expect(() => fromLines('key, value\na, "1\n')).toThrow("Line 2: a cell does not end");
+});
