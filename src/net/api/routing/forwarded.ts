@@ -14,7 +14,6 @@ import { ProtoWriter } from "../../../base/protowire.js";
 import type { CallMetadata } from "../../../http2/client.js";
 import { clientMemory } from "../../../http2/client-memory.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
-import { saysUnvouched } from "./last-release/unvouched.js";
 import { metadataOf } from "./relay.js";
 
 const prefix = "/forwarded";
@@ -61,7 +60,6 @@ function unvouchedDetails(text: string): Uint8Array {
   return status.messageField(3, (detail) => detail.bytesField(1, type)).finish();
 }
 
-/** Members of 0.2.1 match the start of the text. */
 export function unvouched(forwarder: "member" | "standby", condition: string): RpcStatus {
   const text = `etcdserver: a ${forwarder} cannot forward the call of a user who is known by a certificate, unless ${condition}`;
   return new RpcStatus(StatusCode.PermissionDenied, text, unvouchedDetails(text));
@@ -71,7 +69,7 @@ export function unvouched(forwarder: "member" | "standby", condition: string): R
 export function isUnvouched(error: unknown): error is RpcStatus {
   if (!(error instanceof RpcStatus) || error.code !== StatusCode.PermissionDenied) return false;
   const { details, message } = error;
-  return details === undefined ? saysUnvouched(message) : equalBytes(details, unvouchedDetails(message));
+  return details !== undefined && equalBytes(details, unvouchedDetails(message));
 }
 
 /** True if the receiver does not know the client's token. The call has had no effect. */

@@ -9,12 +9,6 @@ const denial = (text: string, details?: Uint8Array) =>
 test("a call that is handed back is recognised by its status detail, whatever the text", () => {
   expect(isUnvouched(unvouched("proxy" as "member", "it has proof"))).toBe(true);
   expect(isUnvouched(denial("etcdserver: permission denied"))).toBe(false);
+  expect(isUnvouched(denial(unvouched("member", "it has proof").message))).toBe(false);
   expect(isUnvouched(denial(unvouched("member", "it has proof").message, Uint8Array.of(8, 7)))).toBe(false);
 });
-
-test.each(["member", "standby"] as const)(
-  "the last release hands back the call of a %s without a detail",
-  (forwarder) => {
-    expect(isUnvouched(denial(unvouched(forwarder, "it has proof").message))).toBe(true);
-  },
-);
