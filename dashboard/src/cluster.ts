@@ -11,6 +11,7 @@ interface JsonStatus {
   readonly header: { readonly cluster_id: string; readonly member_id: string; readonly revision: string };
   readonly version: string;
   readonly leader?: string;
+  readonly raftTerm?: string;
   readonly raftIndex?: string;
   readonly raftAppliedIndex?: string;
   readonly dbSize?: string;
@@ -92,6 +93,7 @@ function viewOf(status: JsonStatus, id: string, release: string | undefined): Me
     version: release ?? status.version,
     isLeader: status.leader === id,
     hasLeader: status.leader !== undefined,
+    term: Number(status.raftTerm ?? 0),
     raftIndex: Number(status.raftIndex ?? 0),
     appliedIndex: Number(status.raftAppliedIndex ?? 0),
     storeBytes: Number(status.dbSize ?? 0),

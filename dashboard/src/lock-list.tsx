@@ -67,7 +67,7 @@ function Held({ rows }: { readonly rows: readonly Queue[] }) {
           { title: "Name", sortBy: ({ name }) => name, cell: ({ name }) => name },
           { title: "Held by", cell: holdersText },
           {
-            title: "Waiting, the next first",
+            title: "Waiters, in order",
             sortBy: ({ waiting }) => waiting.length,
             cell: ({ waiting }) => waiting.map(text).join(", "),
           },

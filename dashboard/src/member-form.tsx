@@ -22,7 +22,7 @@ export function NewMemberFields({
         />
       </label>
       <label class="field">
-        Address for the other members
+        Peer URL
         <input
           required
           placeholder="http://10.0.0.4:2380"

@@ -36,10 +36,14 @@ export function Members({ cluster: { members, newestIndex, revision }, history }
             {
               title: "Member",
               cell: (member) => (
-                <span class={`member-${members.indexOf(member) % 7}`}>{shownName(member)}</span>
+                <div>
+                  <span class={`member-${members.indexOf(member) % 7}`}>{shownName(member)}</span>
+                  <code class="id">{BigInt(member.id).toString(16)}</code>
+                </div>
               ),
             },
             { title: "Role", cell: (member) => <RoleBadge member={member} /> },
+            { title: "Term", isNumber: true, cell: ({ status }) => status?.term },
             { title: "Links", cell: (member) => linksText(member, lostLinks(member)) },
             {
               title: "Entries behind",
@@ -49,7 +53,16 @@ export function Members({ cluster: { members, newestIndex, revision }, history }
             },
             { title: "Data", isNumber: true, cell: ({ status }) => status && bytesText(status.usedBytes) },
             { title: "Version", cell: ({ status }) => status?.version },
-            { title: "Address", cell: ({ urls }) => <code>{urls.join(" ")}</code> },
+            {
+              title: "Address",
+              cell: ({ urls }) => (
+                <div>
+                  {urls.map((url) => (
+                    <code key={url}>{url}</code>
+                  ))}
+                </div>
+              ),
+            },
           ]}
         />
       </div>

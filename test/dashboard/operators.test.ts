@@ -18,10 +18,10 @@ test("a member is added with the settings to start it, and removed after a quest
   const client = dashboard.server.client();
   const page = await dashboard.open("members");
   await page.getByLabel("Name").fill("m2");
-  await page.getByLabel("Address for the other members").fill("10.0.0.4:2380");
+  await page.getByLabel("Peer URL").fill("10.0.0.4:2380");
   await page.getByRole("button", { name: "Add", exact: true }).click();
   await page.getByText("first path segment in URL cannot contain colon").waitFor();
-  await page.getByLabel("Address for the other members").fill("http://127.0.0.1:1");
+  await page.getByLabel("Peer URL").fill("http://127.0.0.1:1");
   await page.getByRole("button", { name: "Add", exact: true }).click();
   const settings = await page.getByText("ETCD_INITIAL_CLUSTER=").textContent();
   expect(settings).toMatch(/^ETCD_NAME="m2"$/m);

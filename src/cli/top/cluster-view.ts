@@ -60,6 +60,8 @@ export interface MemberStatus {
   readonly isLeader: boolean;
   /** It knows one. */
   readonly hasLeader: boolean;
+  /** Only the dashboard reads it. */
+  readonly term?: number;
   readonly raftIndex: number;
   readonly appliedIndex: number;
   readonly storeBytes: number;
