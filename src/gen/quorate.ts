@@ -177,7 +177,7 @@ export interface MemberLoadResponse {
   header:
     | ResponseHeader
     | undefined;
-  /** Of quorate: "0.1.0". */
+  /** The release of quorate, as major.minor.patch. */
   release: string;
   /** Of the build; empty if it is unknown. */
   commit: string;

@@ -73,7 +73,7 @@ const requests: readonly Row[] = [
   ["wait for a quorum (5 s plus two election timeouts)", seconds(requestTimeoutMs), error("Timeout")],
   ["writes, or linearizable reads, that wait at one member", count(member.waitingRequestsMax), tooMany],
   ["requests that arrive while the oldest one waits", count(member.waitPlacesMax), tooMany],
-  ["writes that are not committed yet", size(member.waitingWriteBytesMax), tooMany],
+  ["the size of the writes that wait at one member", size(member.waitingWriteBytesMax), tooMany],
   ["TTL of a lease", `${count(member.leaseTtlSecondsMax)} s`, error("LeaseTTLTooLarge")],
   ["passwords that wait to be checked", count(member.passwordsWaitingMax), tooMany],
   ["the same from one address", count(member.passwordsOfAddressMax), tooMany],
@@ -202,7 +202,9 @@ const extensions: readonly Row[] = [
 
 export const limitsPage = page(
   "Limits",
-  `Each limit that a client or an operator can reach, with its default and its error. The JSON API answers ResourceExhausted with status 429.
+  `If a call is refused, find its error below. Raise the limit by its flag, if it has one, at all members. After \`database space exceeded\`,
+[free space](../operate/space.md). After \`too many requests\`, retry with back-off; \`quorate why\` names the busiest client. The JSON API answers
+ResourceExhausted with status 429.
 
 ## Requests
 
@@ -211,8 +213,6 @@ ${limitTable(requests)}
 ## Data
 
 ${limitTable(data)}
-
-[Space](../operate/space.md) says how to free space.
 
 ## The memory budget
 
@@ -255,7 +255,7 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
 | the values of all reboot groups | 10 MiB in a container of 256 MiB, up to 256 MiB; beyond it, their metrics and the warnings about overdue machines are missing |
 | snapshots that are sent at once, each with the names of the users and roles, ${smallest("snapshotRecordBytesMax")} to ${largest("snapshotRecordBytesMax")} of their content at most, and 512 KiB, or 2 MiB if it began while memory was tight | as for requests and answers on their way; further ones wait. While memory is not tight, one more begins every ${member.snapshotWaitMs / 1_000} s |
 | the log in memory | ${smallest("lateFollowerBytesMax")} in a container of 256 MiB, up to ${largest("lateFollowerBytesMax")}; beyond it, a lagging follower gets a snapshot |
-| entries that are not applied | ${smallest("uncommittedBytesMax")} there, up to ${largest("uncommittedBytesMax")}; proposals wait |
+| log entries that are not applied | ${smallest("uncommittedBytesMax")} there, up to ${largest("uncommittedBytesMax")}; further writes wait |
 | revisions that are not flushed | ${smallest("pendingRevisionBytesMax")} there, up to ${largest("pendingRevisionBytesMax")}; applying waits |
 | the block cache | ${smallest("blockCacheBytesMax")} there, up to ${largest("blockCacheBytesMax")} |
 | what long ranges read ahead | another ${percent(member.readAheadCachePart)} of that; beyond it, they read ${size(member.fetchShortBytesMax)} at a time |
@@ -272,7 +272,7 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
 - The same records during the full resync of a standby, and in a snapshot from an etcd member. The heap needs room for the old and the new ones.
 - The names of users and roles while a snapshot is saved. A member refuses new ones early enough to leave room for two copies, and keys early enough for one.
 - Watches of keys of 50 to 128 KB at a member that is full of such keys: V8 leaves gaps beside them, and only those of one kind count at a time.
-- The keys of a lease for a member of 0.2 or of etcd that asks this one as its leader.
+- The keys of a lease for an etcd member that asks this one as its leader.
 - The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
   "ineffective mark-compacts", but only when its heap is full.
 
