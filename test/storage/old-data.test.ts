@@ -1,7 +1,7 @@
 /**
  * Members open the data directories of earlier releases whole. If this fails, an upgrade loses data.
  *
- * old-data/ has those of commits c572e56 (format 1), f0e1c4a (format 2), c6811559, c430cf51 and ddf69b98 (format 2 with additions):
+ * old-data/ has those of commits c572e56 (format 1), f0e1c4a (format 2), c6811559, c430cf51, ddf69b98 and 27c75c9b (format 2 with additions):
  * the files by path, compressed with Brotli. Their member was killed after it had compacted its log at --snapshot-count=20, so its last
  * writes are in the log alone. It was given what `writes` below says.
  */
@@ -38,6 +38,7 @@ test.each([
   { name: "c6811559", users: ["alice"] },
   { name: "c430cf51", users: ["alice"] },
   { name: "ddf69b98", users: ["alice"] },
+  { name: "27c75c9b", users: ["alice"] },
 ])("data of $name are there after an upgrade, and after a restart", async ({ name, users }) => {
   const { members } = plan;
   await unpack(name, members[0]!.dataDir);
