@@ -9,6 +9,7 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
+  readdirSync,
   realpathSync,
   symlinkSync,
   writeFileSync,
@@ -36,18 +37,24 @@ export function buildImageRoot(program, target) {
   for (const name of ["etcd", "etcdctl", "etcdutl", "quorate"])
     symlinkSync(`../lib/quorate/bin/${name}`, join(target, "usr/local/bin", name));
   for (const [file, text] of Object.entries(textFiles)) writeFileSync(join(target, file), text);
-  copySystemFiles(join(program, "lib/node"), target);
+  copySystemFiles(binariesIn(program), target);
   setModes(target);
   // Any user that a container is given can write here.
   for (const directory of ["tmp", "var/lib/etcd"]) chmodSync(join(target, directory), 0o1777);
 }
 
-function copySystemFiles(node, target) {
+/** Node.js and the native modules, which may need libraries that Node.js does not. */
+function binariesIn(program) {
+  const modules = readdirSync(program, { recursive: true }).filter((file) => file.endsWith(".node"));
+  return ["lib/node", ...modules].map((file) => join(program, file));
+}
+
+function copySystemFiles(binaries, target) {
   const programs = {
     "usr/bin/sh": realpathSync("/bin/sh"),
     "usr/bin/readlink": realpathSync("/usr/bin/readlink"),
   };
-  const libraries = [node, ...Object.values(programs)].flatMap(librariesOf);
+  const libraries = [...binaries, ...Object.values(programs)].flatMap(librariesOf);
   const folder = dirname(libraries.find((path) => basename(path) === "libc.so.6"));
   libraries.push(...nameServices.map((name) => join(folder, name)).filter((path) => existsSync(path)));
   const copies = [
@@ -67,6 +74,8 @@ function copySystemFiles(node, target) {
 /** Full paths, also that of the loader. */
 function librariesOf(program) {
   const lines = execFileSync("ldd", [program], { encoding: "utf8" });
+  const [, missing] = /(\S+) => not found/.exec(lines) ?? [];
+  if (missing !== undefined) throw new Error(`${program} needs ${missing}, which this machine lacks`);
   return [...lines.matchAll(/(?:^\s+|=> )(\/\S+)/gm)].map(([, path]) => path);
 }
 

@@ -21,6 +21,9 @@ const nativePackages = ["level", "bcrypt"];
 const commonLibraries =
   /^(?:linux-vdso|ld-linux[\w-]*|libc|libm|libdl|libpthread|librt|libgcc_s|libstdc\+\+|libatomic)\.so/;
 
+/** The word `node` in a script, wherever it stands. */
+const nodeCommand = /(?<![\w./-])node(?![\w./-])/g;
+
 /** `source` is a built checkout. `target` must not exist. */
 export function collectProgram(source, target) {
   mkdirSync(join(target, "lib"), { recursive: true });
@@ -47,7 +50,7 @@ function copyScripts(source, target) {
   mkdirSync(target);
   for (const name of readdirSync(source)) {
     const script = readFileSync(join(source, name), "utf8");
-    writeFileSync(join(target, name), script.replace(/^exec node /m, 'exec "$here/../lib/node" '));
+    writeFileSync(join(target, name), script.replace(nodeCommand, '"$here/../lib/node"'));
     if (script.startsWith("#!")) chmodSync(join(target, name), 0o755);
   }
 }
