@@ -124,6 +124,7 @@ function memberObserver({
         permissionBytes: () => parts.core.state.auth.permissionBytes,
         recordBytes: () => recordBytes(parts.core),
         nameBytes: () => parts.core.state.auth.nameCharacters,
+        storedBytes: () => parts.keeper.store.sizeInUseBytes + parts.keeper.store.pendingBytes,
       });
       showMemory(registry, parts.core);
       noteApplied = appliedNotes(parts.core);

@@ -65,3 +65,32 @@ test.each([
     expect(output).toContain("afterwards: undefined");
   },
 );
+
+test("an embedded member in a container that its program has filled refuses only data that may not fit", () => {
+  const script = `
+    import { DataAdmission } from ${admissionModule};
+    import { processMemory } from ${built("base/process-memory.js")};
+    import { clientMemory } from ${built("http2/client-memory.js")};
+    processMemory.containerBytes = 2 ** 30;
+    function accepts(owner, part, sizes) {
+      const admission = new DataAdmission(owner, console);
+      admission.watch(new Proxy({}, { get: (_, name) => () => sizes[name] ?? 0 }));
+      clientMemory.gauge.source.residentBytes = () => part * processMemory.containerBytes;
+      clientMemory.gauge.measure();
+      return admission.shortage("keys") === undefined;
+    }
+    console.log(JSON.stringify({
+      fewKeys: accepts("program", 0.91, { keys: 100 }),
+      notEmbedded: accepts("member", 0.91, { keys: 100 }),
+      manyKeys: accepts("program", 0.91, { keys: 100_000 }),
+      largeValues: accepts("program", 0.91, { keys: 100, storedBytes: 50e6 }),
+      nothingFree: accepts("program", 0.96, { keys: 100 }),
+    }));`;
+  expect(JSON.parse(outputOf(script))).toEqual({
+    fewKeys: true,
+    notEmbedded: false,
+    manyKeys: false,
+    largeValues: false,
+    nothingFree: false,
+  });
+});

@@ -12,13 +12,13 @@
  * collection runs in steps, and keeps the garbage of the requests that are served meanwhile, which can be half of a small heap. So a
  * shortage is confirmed by a collection that pauses the process.
  *
- * In a program that embeds members, most of the heap may be the program's own, which does not grow with the keys.
+ * In a program that embeds members, most of the heap and of the container may be the program's own, which does not grow with the keys.
  *
  * Keys can fill a small heap in less than a second. So the heap is looked at each second, and also after so many new keys that
  * they might have filled half of what was free.
  */
 import { getHeapStatistics } from "node:v8";
-import { limits, pressureParts } from "../../base/limits.js";
+import { limits, pressureParts, usableContainerPart } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { MemoryUse } from "../../base/memory-budget.js";
 import { dividedBytesOf } from "../../base/memory-shares.js";
@@ -89,6 +89,8 @@ export interface DataSizes {
   readonly recordBytes: () => number;
   /** Of the names of users and roles. A snapshot holds them all at once. */
   readonly nameBytes: () => number;
+  /** Of all revisions. The log and the caches keep a part of them in memory. */
+  readonly storedBytes: () => number;
 }
 
 export class DataAdmission {
@@ -111,6 +113,7 @@ export class DataAdmission {
     permissionBytes: () => 0,
     recordBytes: () => 0,
     nameBytes: () => 0,
+    storedBytes: () => 0,
   };
   /** With so much `processGrowth`, the heap is looked at before its next second. */
   private keysAtNextLook = Number.POSITIVE_INFINITY;
@@ -128,7 +131,10 @@ export class DataAdmission {
       this.look();
     }
     if (kind !== "keys" && !this.hasManyRecords) return undefined;
-    return this.rankOf(kind) < this.refusedKinds ? this.reason : containerShortage();
+    if (this.rankOf(kind) < this.refusedKinds) return this.reason;
+    return clientMemory.gauge.isContainerCritical && !this.fitsBesideProgram()
+      ? containerShortage()
+      : undefined;
   }
 
   /** Looks at the heap now, and then every second while the member exists. */
@@ -142,6 +148,15 @@ export class DataAdmission {
       if (existing === undefined) stop();
       else existing.look();
     });
+  }
+
+  /** A program may fill most of its container by itself. Its member accepts data while all that it has would fit once more. */
+  private fitsBesideProgram(): boolean {
+    if (this.owner === "member") return false;
+    const { keys, recordBytes, storedBytes } = this.data;
+    const { source } = clientMemory.gauge;
+    const freeBytes = usableContainerPart * source.containerBytes - source.residentBytes();
+    return newKeyBytes * keys() + recordBytes() + storedBytes() < freeBytes;
   }
 
   /** The position in `dataKinds`. Only the first keeps all room for a snapshot, so that is where users and roles belong once they are large. */
@@ -280,7 +295,7 @@ function clientHeapBytes(): number {
 function containerShortage(): string | undefined {
   const { gauge } = clientMemory;
   // No timer measures memory that clients do not hold, and refused requests may be too small to cause a measurement.
-  if (gauge.isContainerCritical) gauge.measure();
+  gauge.measure();
   if (!gauge.isContainerCritical || clientMemory.pressure === gauge.pressure) return undefined;
   const { heapLimitBytes, containerBytes } = processMemory;
   if (heapLimitBytes <= pressureParts.container[0] * containerBytes) return passingShortage;
