@@ -1,5 +1,5 @@
-import { readdirSync } from "node:fs";
 import { getPriority, setPriority } from "node:os";
+import { threadIds } from "../../base/thread-pool.js";
 
 /** As "nice" counts: a thread at -5 gets three times the CPU time of one at 0. */
 const raisedPriority = -5;
@@ -13,20 +13,12 @@ const raisedPriority = -5;
 export function raisePriority(): void {
   if (getPriority() !== 0) return;
   // Linux has a priority for each thread. Those that start later begin with that of this thread.
-  for (const thread of threads()) {
+  // 0 needs no /proc: it is this thread on Linux, and the whole process elsewhere.
+  for (const thread of [0, ...threadIds()]) {
     try {
       setPriority(thread, raisedPriority);
     } catch {
       // The thread has ended, or the member has neither root nor CAP_SYS_NICE and runs as it was started.
     }
-  }
-}
-
-/** The ids of the threads of this process. Without /proc, 0: this thread on Linux, and the whole process elsewhere. */
-function threads(): readonly number[] {
-  try {
-    return readdirSync("/proc/self/task").map(Number);
-  } catch {
-    return [0];
   }
 }

@@ -4,25 +4,28 @@
  * A job in the thread pool costs the event loop more than a short read from the page cache would, because it wakes a thread. So short
  * reads that overlap go to a reader thread, all of a turn in one message, and the next message waits for its answer. The thread reads into
  * shared memory, one read after the other. When they have to wait for the disk, it gives the rest to the thread pool, so that the disk gets
- * them all at once.
+ * them all at once. It returns those for which no thread of the pool was free, and they wait for one (pool-reads.ts).
  *
  * The thread starts with the first large batch. Until it runs, and if it cannot, the thread pool takes every read.
  */
-import { read } from "node:fs";
 import { Worker } from "node:worker_threads";
 import { limits } from "../../base/limits.js";
-
-interface Read {
-  readonly descriptor: number;
-  readonly offset: number;
-  readonly target: Uint8Array;
-  readonly done: (error: Error | null, bytes: number) => void;
-}
+import { type Read, readInPool, releasePoolThread, reservePoolThread } from "./pool-reads.js";
 
 /** Longer reads are worth a job of their own, and need no copy then. A block of short pairs fits. */
 const slotBytes = 96 * 1024;
 /** The thread takes 10 MB, which a member with few reads from disk does without. */
 const firstBatchReadsMin = 8;
+
+/** A read in a message to the thread. `at` is its offset in the shared memory. */
+type Order = [descriptor: number, offset: number, length: number, at: number, hasPoolThread: 0 | 1];
+
+let threadFailure: unknown;
+
+/** Why a reader thread of this process could not start or has crashed; undefined if none has. */
+export function readerThreadFailure(): unknown {
+  return threadFailure;
+}
 
 export class FileReads {
   private underWay = 0;
@@ -66,17 +69,13 @@ export class FileReads {
   }
 }
 
-function readInPool({ descriptor, offset, target, done }: Read): void {
-  read(descriptor, target, 0, target.length, offset, done);
-}
-
 class ReaderThread {
   /** True from a message to the next answer. */
   isBusy = false;
   private readonly memory = new Uint8Array(new SharedArrayBuffer(limits.readsAtOnceMax * slotBytes));
   /** Offsets in `memory`. There are none unless the thread runs. */
   private free: number[] = [];
-  private readonly reading = new Map<number, Read>();
+  private readonly reading = new Map<number, { readonly wanted: Read; readonly hasPoolThread: boolean }>();
   private readonly worker: Worker | undefined;
 
   constructor(private readonly hasRoom: () => void) {
@@ -89,14 +88,17 @@ class ReaderThread {
         resourceLimits,
         workerData: this.memory,
       });
-    } catch {
+    } catch (error) {
+      threadFailure = error;
       return;
     }
     this.worker.once("online", () => {
       this.free = Array.from({ length: limits.readsAtOnceMax }, (_, slot) => slot * slotBytes);
     });
     this.worker.on("message", (results: number[]) => this.finish(results));
-    this.worker.on("error", () => {});
+    this.worker.on("error", (error) => {
+      threadFailure = error;
+    });
     this.worker.once("exit", () => {
       this.finish([...this.reading.keys()].flatMap((at) => [at, -1]));
       this.free = [];
@@ -109,8 +111,9 @@ class ReaderThread {
     const orders: number[] = [];
     for (const wanted of batch.splice(0, this.free.length)) {
       const at = this.free.pop()!;
-      this.reading.set(at, wanted);
-      orders.push(wanted.descriptor, wanted.offset, wanted.target.length, at);
+      const hasPoolThread = reservePoolThread();
+      this.reading.set(at, { wanted, hasPoolThread });
+      orders.push(wanted.descriptor, wanted.offset, wanted.target.length, at, Number(hasPoolThread));
     }
     if (orders.length === 0) return;
     this.isBusy = true;
@@ -129,10 +132,11 @@ class ReaderThread {
     for (let next = 0; next < results.length; next += 2) {
       const at = results[next]!;
       const bytes = results[next + 1]!;
-      const wanted = this.reading.get(at)!;
+      const { wanted, hasPoolThread } = this.reading.get(at)!;
+      if (hasPoolThread) releasePoolThread();
       this.reading.delete(at);
       this.free.push(at);
-      // There it fails again, with its error.
+      // A read that has failed fails there again, with its error.
       if (bytes < 0) readInPool(wanted);
       else {
         wanted.target.set(this.memory.subarray(at, at + bytes));
@@ -161,17 +165,14 @@ function serveReads(load: NodeJS.Require): void {
     results = [];
   };
   port.on("message", (orders: number[]) => {
-    for (let next = 0, slowReads = 0; next < orders.length; next += 4) {
-      const [descriptor, offset, length, at] = orders.slice(next, next + 4) as [
-        number,
-        number,
-        number,
-        number,
-      ];
+    for (let next = 0, slowReads = 0; next < orders.length; next += 5) {
+      const [descriptor, offset, length, at, hasPoolThread] = orders.slice(next, next + 5) as Order;
       if (slowReads === slowReadsMax) {
-        fs.read(descriptor, memory, at, length, offset, (error, bytes) => {
-          if (results.push(at, error === null ? bytes : -1) === 2) setImmediate(answer);
-        });
+        if (hasPoolThread === 0) results.push(at, -1);
+        else
+          fs.read(descriptor, memory, at, length, offset, (error, bytes) => {
+            if (results.push(at, error === null ? bytes : -1) === 2) setImmediate(answer);
+          });
         continue;
       }
       const startedMs = performance.now();

@@ -1,7 +1,4 @@
-/**
- * Bounds the reads that are in the thread pool at a time, so that the log's sync never waits behind them, and a stalled disk leaves
- * threads free. Reads for an entry or of a single value go before those of ranges.
- */
+/** Bounds the reads that a store has under way. Reads for an entry or of a single value go before those of ranges. */
 import { limits } from "../../base/limits.js";
 
 /** A list of reads. They start in order. */

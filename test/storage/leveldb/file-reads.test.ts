@@ -3,8 +3,9 @@ import { createHook } from "node:async_hooks";
 import { randomBytes } from "node:crypto";
 import { mkdir, open, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
+import { poolThreads } from "../../../src/base/thread-pool.js";
 import { FileReads } from "../../../src/storage/leveldb/file-reads.js";
 import { withDirectory } from "./fixture.js";
 
@@ -53,9 +54,12 @@ const partsOf = (count: number) => Array.from({ length: count }, (_, at) => [at 
 
 test("the reads of a turn cost one job, and those that the thread has no room for one each", () =>
   withThread(async (readAll) => {
-    expect(await readAll(partsOf(limits.readsAtOnceMax + 11))).toBe(11);
-    expect(await readAll([...partsOf(5), [7, 400_000]])).toBe(2);
-    expect(await readAll([...partsOf(5), [content.length - 5, 100], [content.length + 5, 100]])).toBe(1);
+    // A thread that is preempted takes the disk for slow, and returns reads.
+    await expect.poll(() => readAll(partsOf(limits.readsAtOnceMax + 11))).toBe(11);
+    await expect.poll(() => readAll([...partsOf(5), [7, 400_000]])).toBe(2);
+    await expect
+      .poll(() => readAll([...partsOf(5), [content.length - 5, 100], [content.length + 5, 100]]))
+      .toBe(1);
   }));
 
 test("a read that fails in the thread has the error of the system, and the others their bytes", () =>
@@ -69,4 +73,22 @@ test("the thread pool takes over when the thread ends", () =>
   withThread(async (readAll, reads) => {
     await Promise.all([readAll(partsOf(10)), reads.close()]);
     expect(await readAll(partsOf(10))).toBe(10);
+  }));
+
+test("the reads of several members together leave a thread of the pool for the log's sync", () =>
+  withThread(async (_readAll, reads, { file }) => {
+    const jobs = new Set<number>();
+    let jobsMax = 0;
+    const hook = createHook({
+      init: (id, type) => {
+        if (type === "FSREQCALLBACK") jobsMax = Math.max(jobsMax, jobs.add(id).size);
+      },
+      before: (id) => void jobs.delete(id),
+    }).enable();
+    onTestFinished(() => void hook.disable());
+    const reading = [reads, new FileReads(), new FileReads()].flatMap((member) =>
+      Array.from({ length: poolThreads() }, () => member.read(file, 0, Buffer.alloc(100_000))),
+    );
+    expect(new Set(await Promise.all(reading))).toEqual(new Set([100_000]));
+    expect(jobsMax).toBe(Math.floor(0.75 * poolThreads()));
   }));
