@@ -64,13 +64,18 @@ function compile(): Compiled {
   }
 }
 
+export function hasWebAssemblyCrc32c(): boolean {
+  compiled ??= compile();
+  return compiled.room.length > 0;
+}
+
 /** Computes the same as `crc32c(bytes, previous)`. */
 export type NativeCrc32c = (bytes: Uint8Array, previous: number) => number;
 
 let native: NativeCrc32c | undefined;
 
-/** `load` returns undefined if this platform has no native code. */
-export function offerNativeCrc32c(load: () => NativeCrc32c | undefined): void {
+/** `load` throws if this platform has no native code. */
+export function offerNativeCrc32c(load: () => NativeCrc32c): void {
   native ??= load();
 }
 

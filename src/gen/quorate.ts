@@ -213,6 +213,13 @@ export interface MemberLoadResponse {
   peerExposure: string;
   /** Absent from an earlier release. */
   safeguards: Safeguards | undefined;
+  fallbacks: Fallback[];
+}
+
+/** Something that the process of a member lacks and works without, such as a native module. */
+export interface Fallback {
+  text: string;
+  advice: string;
 }
 
 /** The settings of the production checklist that a member has. */
@@ -1899,6 +1906,7 @@ function createBaseMemberLoadResponse(): MemberLoadResponse {
     members: [],
     peerExposure: "",
     safeguards: undefined,
+    fallbacks: [],
   };
 }
 
@@ -2008,6 +2016,9 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
     }
     if (message.safeguards !== undefined) {
       Safeguards.encode(message.safeguards, writer.uint32(170).fork()).join();
+    }
+    for (const v of message.fallbacks) {
+      Fallback.encode(v!, writer.uint32(178).fork()).join();
     }
     return writer;
   },
@@ -2221,6 +2232,71 @@ export const MemberLoadResponse: MessageFns<MemberLoadResponse> = {
             }
 
             message.safeguards = Safeguards.decode(reader, reader.uint32());
+            continue;
+          }
+          case 22: {
+            if (tag !== 178) {
+              break;
+            }
+
+            message.fallbacks.push(Fallback.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseFallback(): Fallback {
+  return { text: "", advice: "" };
+}
+
+export const Fallback: MessageFns<Fallback> = {
+  encode(message: Fallback, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.text !== "") {
+      writer.uint32(10).string(message.text);
+    }
+    if (message.advice !== "") {
+      writer.uint32(18).string(message.advice);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Fallback {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFallback();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.text = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.advice = reader.string();
             continue;
           }
         }

@@ -2,7 +2,6 @@
 
 import { randomBytes } from "node:crypto";
 import { containerBytes } from "../base/container-memory.js";
-import { offerNativeCrc32c } from "../base/crc32c.js";
 import { MetricRegistry } from "../base/etcd/metrics.js";
 import { Later } from "../base/later.js";
 import { limits } from "../base/limits.js";
@@ -11,7 +10,6 @@ import { fitShares } from "../base/memory-shares.js";
 import { onAbort } from "../base/on-abort.js";
 import { readOrElse } from "../base/one-at-a-time.js";
 import { seededRandom } from "../base/prng.js";
-import { processMemory } from "../base/process-memory.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { Member } from "../member/contract.js";
 import { formatId } from "../member/ids.js";
@@ -33,12 +31,10 @@ import type { ExtensionContext, ExtensionHooks, ExtensionInstance } from "./exte
 import type { ServerConfig } from "./flags/server-config.js";
 import { isUnix, parseServerUrl, withPort } from "./flags/urls.js";
 import type { Host } from "./host.js";
-import { loadNativeCrc32c } from "./native-crc32c.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
 import { OpenedParts } from "./opened-parts.js";
-import { loadPasswordHasher } from "./password-hasher.js";
-import { loadTrim } from "./process/free-pages.js";
+import { prepareResources } from "./process/resources.js";
 import { safeguardsOf } from "./safeguards.js";
 import { LoggedRequestTimes, showFeatures } from "./show-metrics.js";
 import { watchPeerExposure } from "./tls/peer-exposure.js";
@@ -89,10 +85,7 @@ export async function startServer(
   comesAs?: MemberIdentity,
 ): Promise<RunningServer> {
   fitShares(containerBytes());
-  // Loading a module blocks, and later its disk may hang.
-  offerNativeCrc32c(loadNativeCrc32c);
-  loadPasswordHasher();
-  processMemory.returnFreePages ??= loadTrim();
+  prepareResources(logger);
   const opened = new OpenedParts();
   try {
     return await openAll(config, opened, { host, logger, comesAs });

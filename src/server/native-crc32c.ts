@@ -13,7 +13,8 @@ const packageName = "@node-rs/crc32";
 /** Without this setting, the allocator of the binary takes 2 MB, of which it uses little. It reads the variable when it is loaded. */
 const allocatorSetting = "MIMALLOC_EAGER_COMMIT";
 
-export function loadNativeCrc32c(): NativeCrc32c | undefined {
+/** Throws if the binary cannot be used. */
+export function loadNativeCrc32c(): NativeCrc32c {
   const { env } = process;
   const before = env[allocatorSetting];
   env[allocatorSetting] ??= "0";
@@ -22,9 +23,8 @@ export function loadNativeCrc32c(): NativeCrc32c | undefined {
     const fromHere = createRequire(import.meta.filename);
     const fromPackage = createRequire(fromHere.resolve(packageName));
     const loaded = (fromPackage(binaryName()) as { readonly crc32c: NativeCrc32c }).crc32c;
-    return isCorrect(loaded) ? loaded : undefined;
-  } catch {
-    return undefined;
+    if (!isCorrect(loaded)) throw new Error("it computes wrong checksums");
+    return loaded;
   } finally {
     if (before === undefined) delete env[allocatorSetting];
   }

@@ -1,10 +1,10 @@
 /** Hashes passwords in the thread pool of Node.js. A thread of our own would need more CPU time to start than to hash. */
 import { createRequire } from "node:module";
 import { availableParallelism } from "node:os";
+import { poolThreads } from "../base/thread-pool.js";
 import type { PasswordHasher } from "../net/api/auth/hash-queue.js";
 
-/** bin/etcd sets the variable. The default of Node.js is 4. */
-const poolThreads = Number(process.env.UV_THREADPOOL_SIZE) || 4;
+const cores = availableParallelism();
 /** The text of a hash begins with the version, the cost and the salt: `$2a$10$` and 22 characters. */
 const saltLength = 29;
 /** The default of --bcrypt-cost. */
@@ -12,25 +12,21 @@ const costOfEtcd = 10;
 
 let loaded: typeof import("bcrypt") | undefined;
 
-function library(): typeof import("bcrypt") {
+/** Throws if the package is missing. A member without users works without it. */
+export function loadBcrypt(): typeof import("bcrypt") {
   loaded ??= createRequire(import.meta.filename)("bcrypt") as typeof import("bcrypt");
   return loaded;
 }
 
-/** A member without users works without the package, so only a hash reports that it is missing. */
-export function loadPasswordHasher(): void {
-  try {
-    library();
-  } catch {}
-}
-
 export const passwordHasher: PasswordHasher = {
   // One core is left for requests, and half of the pool for the disk.
-  threads: Math.max(1, Math.min(availableParallelism() - 1, Math.floor(poolThreads / 2))),
+  get threads() {
+    return Math.max(1, Math.min(cores - 1, Math.floor(poolThreads() / 2)));
+  },
 
   /** The hashes are the same as etcd's. */
   async hash(password: string, salt: string | number): Promise<string> {
-    const bcrypt = library();
+    const bcrypt = loadBcrypt();
     // etcd writes the version "2a". The newer "2b" means the same for passwords of this length.
     if (typeof salt === "number") return bcrypt.hash(password, bcrypt.genSaltSync(salt, "a"));
     // Other programs also write "2y", which the package does not know.
@@ -41,6 +37,6 @@ export const passwordHasher: PasswordHasher = {
 
 /** Holds up the member for about 50 ms. */
 export function hashAtOnce(password: string): string {
-  const bcrypt = library();
+  const bcrypt = loadBcrypt();
   return bcrypt.hashSync(password, bcrypt.genSaltSync(costOfEtcd, "a"));
 }

@@ -155,3 +155,19 @@ test("why gives advice only about what it knows to be missing", async () => {
     "A peer port serves without TLS at m3",
   ]);
 });
+
+test("why names each fallback once, with the members that use it", () => {
+  const [pool, checksums] = [
+    { text: "Small pool", advice: "a" },
+    { text: "Slow checksums", advice: "b" },
+  ];
+  const members = [
+    { name: "m1", load: { fallbacks: [pool] } },
+    { name: "m2", load: { fallbacks: [] } },
+    { name: "m3", load: { fallbacks: [checksums, pool] } },
+  ];
+  expect(checklistAdvice(members)).toEqual([
+    { text: "Small pool at m1, m3", advice: "a" },
+    { text: "Slow checksums at m3", advice: "b" },
+  ]);
+});

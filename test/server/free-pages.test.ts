@@ -4,12 +4,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { Pressure } from "../../src/base/memory-gauge.js";
 import { processMemory } from "../../src/base/process-memory.js";
 import { clientMemory } from "../../src/http2/client-memory.js";
-import { loadTrim } from "../../src/server/process/free-pages.js";
+import { hasGlibc, loadTrim } from "../../src/server/process/free-pages.js";
 import { planCluster, startMember } from "../support/cluster.js";
+import { isLeftOut } from "../support/leave-out.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
 /** Other systems have another malloc. */
-const withGlibc = test.skipIf(loadTrim() === undefined);
+const withGlibc = test.skipIf(isLeftOut(hasGlibc() ? undefined : "needs glibc"));
 
 /** Returns the few buffers that outlive the burst. Each keeps malloc from shrinking its heap. */
 function burst(bytes: number): readonly Buffer[] {

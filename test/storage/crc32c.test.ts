@@ -4,7 +4,7 @@ import { describe, expect, test, vi } from "vitest";
 import { crc32c, joinCrc32c } from "../../src/base/crc32c.js";
 import { crc32cModule } from "../../src/base/crc32c-module.js";
 import { loadNativeCrc32c } from "../../src/server/native-crc32c.js";
-import { leaveOut } from "../support/leave-out.js";
+import { leaveOut, succeeds } from "../support/leave-out.js";
 
 /** The definition in RFC 3720, bit by bit. */
 function plainCrc32c(bytes: Uint8Array, previous: number): number {
@@ -82,7 +82,7 @@ describe("native code", () => {
   const bytes = Uint8Array.from({ length: 5 * 1024 * 1024 }, (_, at) => (at * at) >>> 3);
   const title = "gives the same checksums at all lengths and alignments, also for parts that continue one";
 
-  if (loadNativeCrc32c() === undefined) leaveOut([title], "@node-rs/crc32 has no binary here");
+  if (!succeeds(loadNativeCrc32c)) leaveOut([title], "@node-rs/crc32 has no binary here");
   else {
     test(title, async () => {
       const fresh = await freshModule();
@@ -110,10 +110,9 @@ describe("native code", () => {
     try {
       const fresh = await freshModule();
       const load = vi.fn(loadNativeCrc32c);
-      fresh.offerNativeCrc32c(load);
+      expect(() => fresh.offerNativeCrc32c(load)).toThrow("@node-rs/crc32");
       expect(fresh.crc32c(bytes)).toBe(crc32c(bytes));
       expect(fresh.crc32c(bytes, 1, 2)).toBe(crc32c(bytes, 1, 2));
-      expect(load).toHaveReturnedWith(undefined);
       expect(load).toHaveBeenCalledOnce();
     } finally {
       Object.defineProperty(process, "arch", { value: arch });

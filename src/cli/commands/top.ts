@@ -53,7 +53,7 @@ export const whyCommand: CommandSpec = {
   description: `Explains why the cluster is slow or rejects writes, and what to do about it: the disk, a busy CPU, one client or prefix, a
 member that lags or is unreachable, a full store. It measures for a second. Works without a majority.
 
-It also gives advice if auto-compaction, backups or TLS are missing.`,
+It also gives advice if auto-compaction, backups or TLS are missing, or if a member lacks threads or a native module.`,
   reportsLogIn: true,
   async run({ host, session: open }) {
     const session = await open();

@@ -1,11 +1,13 @@
-/** What a cluster lacks of the production checklist. A trial needs none of it, so these are no problems. */
-import type { Safeguards } from "../../gen/quorate.js";
+/** What a cluster lacks of the production checklist, and the fallbacks of its members. A trial needs none of it, so these are no problems. */
+import type { Fallback, Safeguards } from "../../gen/quorate.js";
 import { type Problem, shownName } from "./cluster-view.js";
 
 interface Reporting {
   readonly name: string;
   /** Its safeguards are unknown if it does not answer, or runs etcd or an earlier release. */
-  readonly load: { readonly safeguards?: Safeguards | undefined } | undefined;
+  readonly load:
+    | { readonly safeguards?: Safeguards | undefined; readonly fallbacks?: readonly Fallback[] }
+    | undefined;
 }
 
 export function checklistAdvice(members: readonly Reporting[]): readonly Problem[] {
@@ -37,5 +39,15 @@ export function checklistAdvice(members: readonly Reporting[]): readonly Problem
       "A peer port serves without TLS",
       "Use https in --listen-peer-urls, with --peer-cert-file, --peer-key-file and --peer-trusted-ca-file",
     ),
+    ...fallbackAdvice(members),
   ];
+}
+
+/** Members with the same fallback share one item. */
+function fallbackAdvice(members: readonly Reporting[]): readonly Problem[] {
+  const fallbacks = members.flatMap(({ load }) => load?.fallbacks ?? []);
+  return [...new Map(fallbacks.map(({ text, advice }) => [text, advice]))].map(([text, advice]) => {
+    const affected = members.filter(({ load }) => load?.fallbacks?.some((each) => each.text === text));
+    return { text: `${text} at ${affected.map(shownName).join(", ")}`, advice };
+  });
 }

@@ -12,6 +12,7 @@ import { generatedHeader } from "../../net/api/header.js";
 import { heard } from "../../net/api/hear.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
+import { fallbacks } from "../../server/process/resources.js";
 import { CpuWait } from "../../storage/wal/cpu-wait.js";
 import { BusyNames, nobody } from "./busy-names.js";
 
@@ -76,6 +77,7 @@ function memberLoad(
         members: member.cluster.members().map(wireMember),
         peerExposure: (await peerExposure()) ?? "",
         safeguards: safeguards(),
+        fallbacks: fallbacks(),
         brokenLinks: member.cluster.members().flatMap(({ id }) => {
           const { isActive, relay = 0n, problem } = member.cluster.about(id);
           const { reason = "", isRefusal = false } = problem ?? {};

@@ -1,0 +1,108 @@
+/** What this process has to work with, and its fallbacks for what it lacks. A member logs both at its start, and `quorate why` reports the fallbacks. */
+import { hasWebAssemblyCrc32c, offerNativeCrc32c } from "../../base/crc32c.js";
+import type { Logger } from "../../base/logger.js";
+import { processMemory } from "../../base/process-memory.js";
+import { isPoolSmall, poolThreads } from "../../base/thread-pool.js";
+import type { Fallback } from "../../gen/quorate.js";
+import { readerThreadFailure } from "../../storage/leveldb/file-reads.js";
+import { loadNativeCrc32c } from "../native-crc32c.js";
+import { loadBcrypt } from "../password-hasher.js";
+import { hasGlibc, loadTrim } from "./free-pages.js";
+
+const mib = 1024 * 1024;
+
+interface NativeModule {
+  readonly name: string;
+  readonly load: () => void;
+  /** What happens without it. */
+  readonly loss: string;
+  readonly isUseless?: () => boolean;
+}
+
+/** Those without which a member can start. */
+const nativeModules: readonly NativeModule[] = [
+  {
+    name: "@node-rs/crc32",
+    load: () => offerNativeCrc32c(loadNativeCrc32c),
+    loss: "Checksums take more CPU time",
+  },
+  { name: "bcrypt", load: loadBcrypt, loss: "Passwords cannot be set or checked" },
+  {
+    name: "ffi-rs",
+    load: () => {
+      processMemory.returnFreePages = loadTrim();
+    },
+    loss: "Freed memory stays resident, so after a burst the member may reject writes until it restarts",
+    isUseless: () => !hasGlibc(),
+  },
+];
+
+interface Resources {
+  readonly loaded: readonly string[];
+  readonly missing: readonly Fallback[];
+}
+
+let resources: Resources | undefined;
+
+/** To be called at a member's start: loading a module blocks, and later its disk may hang. */
+export function prepareResources(logger: Logger): void {
+  resources ??= loadResources();
+  // A small pool is no reason for a warning: every program that embeds a member has one by default.
+  logger[resources.missing.length > 0 ? "warn" : "info"]("server/process", "process resources", {
+    "memory-limit-mib": Math.round(processMemory.containerBytes / mib),
+    "heap-limit-mib": Math.round(processMemory.heapLimitBytes / mib),
+    "thread-pool-size": poolThreads(),
+    "native-modules": resources.loaded,
+    fallbacks: fallbacks().map(({ text }) => text),
+  });
+}
+
+export function fallbacks(): Fallback[] {
+  const found = [...(resources?.missing ?? [])];
+  if (isPoolSmall())
+    found.push({
+      text: `The size of the thread pool is only ${poolThreads()}`,
+      advice:
+        "Fewer values are read from disk at once. Raise the limit of tasks, or start a program that embeds members with UV_THREADPOOL_SIZE=88",
+    });
+  const failure = readerThreadFailure();
+  if (failure !== undefined)
+    found.push({
+      text: `The reader thread has failed (${reasonOf(failure)})`,
+      advice: "Reads from disk take more CPU time. Check the limit of tasks, and restart the member",
+    });
+  return found;
+}
+
+function loadResources(): Resources {
+  const loaded: string[] = [];
+  const missing: Fallback[] = [];
+  for (const { name, load, loss, isUseless } of nativeModules) {
+    try {
+      load();
+      loaded.push(name);
+    } catch (error) {
+      if (isUseless?.()) continue;
+      missing.push({
+        text: `The native module ${name} is not loaded (${reasonOf(error)})`,
+        advice: `${loss}. If it is not installed, install quorate without --omit=optional`,
+      });
+    }
+  }
+  if (!hasWebAssemblyCrc32c())
+    missing.push({
+      text: "WebAssembly is not available",
+      advice: "Checksums take more CPU time. Start the member without --jitless and without ulimit -v",
+    });
+  if (processMemory.residentBytes() === 0)
+    missing.push({
+      text: "Memory use cannot be measured",
+      advice: "The member cannot stay within its memory limit. Mount /proc",
+    });
+  return { loaded, missing };
+}
+
+/** Without the list of files that Node.js appends if it misses a module. */
+function reasonOf(error: unknown): string {
+  return (error instanceof Error ? error.message : String(error)).split("\n", 1)[0]!;
+}
