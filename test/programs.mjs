@@ -12,6 +12,9 @@ const programs = [
   { name: "strace", packages: "strace" },
   { name: "fish", packages: "fish" },
   { name: "zsh", packages: "zsh" },
+  { name: "cc", packages: "gcc libc6-dev" },
+  { name: "ip", packages: "iproute2" },
+  { name: "runc", packages: "runc" },
 ];
 
 export const programNames = [...programs.map(({ name }) => name), "go"];
@@ -19,12 +22,16 @@ export const programNames = [...programs.map(({ name }) => name), "go"];
 const isThere = ({ name, test = `command -v ${name}` }) =>
   spawnSync("/bin/sh", ["-c", test], { stdio: "ignore" }).status === 0;
 
+/** The arguments of `apt-get install` for the missing programs, except Go. */
+export function missingPackages() {
+  return programs.flatMap((program) => (isThere(program) ? [] : program.packages)).join(" ");
+}
+
 /** One line that names the missing programs and says how to install them. Undefined if none is missing. */
 export function missingPrograms() {
   const missing = programs.filter((program) => !isThere(program));
   const names = missing.map(({ name }) => name);
-  const ways =
-    missing.length === 0 ? [] : [`apt-get install ${missing.map((each) => each.packages).join(" ")}`];
+  const ways = missing.length === 0 ? [] : [`apt-get install ${missingPackages()}`];
   if (!isThere({ name: "go" })) {
     names.push("go");
     ways.push("Go from https://go.dev/dl");

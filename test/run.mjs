@@ -26,7 +26,7 @@ const failures = [];
 let leftOut = 0;
 
 runStep("build", "npm", ["run", "--silent", "build"]);
-runStep("types of the pure rooms", tool("tsc"), ["-p", "tsconfig.pure.json"]);
+runStep("types of the core, without Node.js", tool("tsc"), ["-p", "tsconfig.pure.json"]);
 runStep("types of the dashboard", tool("tsc"), ["-p", "dashboard"]);
 runStep("types of the tests", tool("tsc"), ["-p", "tsconfig.test.json"]);
 runStep("format and lint", tool("biome"), ["check", "--error-on-warnings", "."]);

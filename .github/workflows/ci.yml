@@ -19,8 +19,10 @@ jobs:
     # Debian, because .ci/run installs its packages: Ubuntu's chromium is only a snap.
     container:
       image: node:${{ matrix.node }}-bookworm
-      # Tests kill process trees, and something must reap the orphans.
-      options: --init
+      # --init: tests kill process trees, and something must reap the orphans.
+      # --privileged: tests mount small disks, create namespaces and cgroups, and run the image under runc.
+      # --cgroupns=host: with cgroup v2, a group with processes cannot limit its children, so tests create theirs beside the container's.
+      options: --init --privileged --cgroupns=host
     timeout-minutes: 180
     strategy:
       fail-fast: false

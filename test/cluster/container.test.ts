@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { runInContainer } from "../../cluster-test/container/scenario.js";
 import { workloads } from "../../cluster-test/container/workloads.js";
+import { isLeftOut } from "../support/leave-out.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
 test.for([
@@ -17,7 +18,7 @@ test.for([
   "a member in 256 MiB that is filled with %s restarts, saves a snapshot, deletes them and compacts",
   async ([name, itemsMin], { skip }) => {
     const run = await runInContainer(requireOurBinary(), workloads[name]!, 256);
-    if ("missing" in run) return skip(run.missing);
+    if ("missing" in run) return skip(isLeftOut(run.missing));
     expect(run.failure).toBeUndefined();
     expect(run.items).toBeGreaterThan(itemsMin);
   },

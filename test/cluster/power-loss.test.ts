@@ -6,6 +6,7 @@ import { FaultyDisks } from "../../cluster-test/mix/faulty-disks.js";
 import { Dice } from "../sim/dice.js";
 import { runToEnd } from "../support/child-process.js";
 import { type MemberPlan, planCluster } from "../support/cluster.js";
+import { isLeftOut } from "../support/leave-out.js";
 
 const tries = 60;
 
@@ -61,7 +62,7 @@ test("a power failure takes only what was not synced, in part or as a whole", as
     }
     expect([...seen].sort()).toEqual(["a", "all c", "b", "new", "no c", "old", "some c"]);
   });
-  if (!isPossible) skip("needs Linux and cc");
+  if (!isPossible) skip(isLeftOut("needs Linux and cc"));
 });
 
 test("writes and syncs fail when they should", async ({ skip }) => {
@@ -77,7 +78,7 @@ console.log(errorOf(() => fs.writeSync(fd, "some")), errorOf(() => fs.fdatasyncS
     }
     expect(seen).toEqual(["EIO no error", "no error EIO", "no error no error"]);
   });
-  if (!isPossible) skip("needs Linux and cc");
+  if (!isPossible) skip(isLeftOut("needs Linux and cc"));
 });
 
 async function runOn(disks: FaultyDisks, member: MemberPlan, script: string): Promise<string> {

@@ -7,6 +7,7 @@ import { MixGround } from "../../cluster-test/mix/ground.js";
 import { Dice } from "../sim/dice.js";
 import { runToEnd } from "../support/child-process.js";
 import { type ClusterPlan, type MemberPlan, planCluster } from "../support/cluster.js";
+import { isLeftOut } from "../support/leave-out.js";
 import { mountRefusal } from "../support/small-disks.js";
 
 const refusal = await mountRefusal();
@@ -17,7 +18,7 @@ let member: MemberPlan;
 /** The data directory, seen from here. */
 let directory: string;
 
-describe.skipIf(refusal !== undefined)(`two faults at a time (${refusal ?? "on a small disk"})`, () => {
+describe.skipIf(isLeftOut(refusal))(`two faults at a time (${refusal ?? "on a small disk"})`, () => {
   beforeEach(async () => {
     plan = await planCluster(1, { withTls: false, behindRelays: true });
     ground = await MixGround.build(plan, { clockRates: [1], pidOf: undefined });
@@ -39,7 +40,7 @@ describe.skipIf(refusal !== undefined)(`two faults at a time (${refusal ?? "on a
   });
 
   test("a full disk gets its space back during a power failure", async ({ skip }) => {
-    if (ground.faultyDisks === undefined) skip("needs cc");
+    if (ground.faultyDisks === undefined) skip(isLeftOut("needs cc"));
     const [command, ...args] = ground.command(member, process.execPath, ["-e", ""]);
     await runToEnd(command!, args);
     await mkdir(join(directory, "member"));

@@ -7,30 +7,20 @@ import { run } from "../support/made-once.js";
 
 /** Mounts what programs need, and runs the command in `root`. */
 const enter = `set -e
-root=$1 user=$2 data=$3 directory=$4; shift 4
+root=$1 user=$2; shift 2
 mount --bind "$root" "$root"
 mount -t proc none "$root/proc"
 mount --bind /dev "$root/dev"
-if [ -n "$data" ]; then
-  mount --bind "$data" "$root/var/lib/etcd"
-  mount -o remount,ro,bind "$root"
-fi
-exec /usr/sbin/chroot --userspec="$user" "$root" /bin/sh -c 'cd "$0" && exec "$@"' "$directory" "$@"`;
+exec /usr/sbin/chroot --userspec="$user" "$root" "$@"`;
 
 export interface Inside {
   /** User and group; by default root. */
   readonly user?: string;
-  /** Runs a container: the command is process 1, and the root is read-only, but for this folder at /var/lib/etcd. */
-  readonly data?: string;
-  /** Where the command starts; by default at the root. */
-  readonly directory?: string;
 }
 
 /** The arguments with which the program `unshare` runs `command` in `root`. */
 export function inRoot(root: string, command: readonly string[], inside: Inside = {}): readonly string[] {
-  const { user = "0:0", data = "", directory = "/" } = inside;
-  const container = data === "" ? [] : ["--pid", "--fork", "--kill-child"];
-  return ["--mount", ...container, "sh", "-c", enter, "sh", root, user, data, directory, ...command];
+  return ["--mount", "sh", "-c", enter, "sh", root, inside.user ?? "0:0", ...command];
 }
 
 /** The reason why this machine cannot do that; undefined if it can. */

@@ -9,10 +9,13 @@ import { type ProcessExit, runToEnd, TestProcess } from "../support/child-proces
 import { httpGet } from "../support/http-get.js";
 import { leaveOut } from "../support/leave-out.js";
 import { freePorts } from "../support/ports.js";
-import { repositoryRoot } from "../support/server-binary.js";
+import { findProgram, repositoryRoot } from "../support/server-binary.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { startContainer, unpackImage } from "./container.js";
 import { type Inside, inRoot, makeDebianRoot, rootRefusal } from "./debian-root.js";
 import { succeed } from "./project.js";
+
+const nativeModules = ["@node-rs/crc32", "bcrypt", "ffi-rs"];
 
 let directory: TempDir;
 let packages: string;
@@ -40,7 +43,6 @@ async function runIn(root: string, command: readonly string[], env = {}): Promis
 
 interface Started {
   readonly url: string;
-  readonly pid: number;
   stop(): Promise<ProcessExit>;
 }
 
@@ -65,17 +67,12 @@ async function startIn(
   const member = new TestProcess("unshare", inRoot(root, command, inside), {
     env: { ...env, ...urls, ...first },
   });
-  await member.stderr.waitFor("a line that it is ready", (line) =>
-    line.includes("ready to serve client requests"),
-  );
-  // In a container, `unshare` is the parent of the member. Otherwise it has become the member.
-  const child = readFileSync(`/proc/${member.pid}/task/${member.pid}/children`, "utf8").trim();
-  const pid = child === "" ? member.pid : Number(child);
+  expect(await resourcesOf(member)).toMatchObject({ "native-modules": nativeModules });
   const stop = (): Promise<ProcessExit> => {
-    process.kill(pid, "SIGTERM");
+    member.signal("SIGTERM");
     return member.exited;
   };
-  return { url: client!, pid, stop };
+  return { url: client!, stop };
 }
 
 beforeAll(async () => {
@@ -119,8 +116,6 @@ test("a build on a slow machine writes the same code of V8 into the archive", ()
 const titles = {
   archive: "the archive runs on a system without Node.js",
   deb: "the Debian package is installed beside etcd, upgraded and removed without a loss of data, and purged",
-  image:
-    "the image runs with its own settings: no root, a read-only file system, and SIGTERM reaches the member",
 };
 
 const refusal = await rootRefusal();
@@ -206,24 +201,56 @@ else {
       expect(readFileSync(join(root, "var/lib/etcd/file"), "utf8")).toBe("of etcd");
     });
   });
+}
 
-  test(titles.image, async () => {
-    const image = join(directory.path, "image");
-    const { root, config } = await unpackImage(packageFile("-image.tar"), image);
-    const data = join(directory.path, "volume");
-    mkdirSync(data);
-    await succeed(data, "chown", config.User, data);
-    const inside = { user: config.User, data, directory: config.WorkingDir };
-    const env = Object.fromEntries(config.Env.map((entry) => entry.split(/=(.*)/).slice(0, 2)));
-    const member = await startIn(root, config.Cmd, env, inside);
-    const [, ...healthCheck] = config.Healthcheck.Test;
-    const check = await runToEnd("unshare", inRoot(root, healthCheck, inside), {
-      env: { ...env, ETCDCTL_ENDPOINTS: member.url },
+const imageTitles = {
+  whole: "the image runs under runc with its own settings, sees its limits, and needs no fallback",
+  fallbacks: "an image with few tasks and a missing native module runs too, and says what it lacks",
+};
+
+const runcRefusal = refusal ?? (findProgram("runc") === undefined ? "runc is not in PATH" : undefined);
+if (runcRefusal !== undefined) leaveOut(Object.values(imageTitles), runcRefusal);
+else {
+  test(imageTitles.whole, async () => {
+    const image = await unpackImage(packageFile("-image.tar"), join(directory.path, "image"));
+    expect(image.config.User).toBe("65532:65532");
+    const container = await startContainer(image, { memoryMib: 500, tasks: 512 });
+    expect(await resourcesOf(container.process)).toMatchObject({
+      level: "info",
+      "memory-limit-mib": 500,
+      "heap-limit-mib": 300,
+      "thread-pool-size": 88,
+      "native-modules": nativeModules,
+      fallbacks: [],
     });
-    expect(check).toMatchObject({ code: 0 });
-    expect(await member.stop()).toEqual({ code: 0, signal: null });
-    expect(readdirSync(data)).toEqual(["m1.etcd"]);
+    await container.exec(...image.config.Healthcheck.Test.slice(1));
+    expect(await container.exec("etcdctl", "put", "a", "1")).toContain("OK");
+    expect(await container.exec("quorate", "why")).not.toMatch(/thread pool|native module/);
+    expect(await container.stop()).toEqual({ code: 0, signal: null });
+    expect(readdirSync(container.volume)).toEqual(["default.etcd"]);
   });
+
+  test(imageTitles.fallbacks, async () => {
+    const image = await unpackImage(packageFile("-image.tar"), join(directory.path, "damaged"));
+    rmSync(join(image.root, "usr/local/lib/quorate/node_modules/@yuuang"), { recursive: true });
+    const container = await startContainer(image, { memoryMib: 500, tasks: 67 });
+    expect(await resourcesOf(container.process)).toMatchObject({
+      level: "warn",
+      "thread-pool-size": 16,
+      "native-modules": ["@node-rs/crc32", "bcrypt"],
+    });
+    const why = await container.exec("quorate", "why");
+    expect(why).toMatch(/^- The native module ffi-rs is not loaded \(Cannot find module .*\) at default$/m);
+    expect(why).toContain("- The size of the thread pool is only 16 at default");
+  });
+}
+
+/** Waits until the member serves clients, and returns the line of its log about its process. */
+async function resourcesOf({ stderr }: TestProcess): Promise<unknown> {
+  await stderr.waitFor("a line that it is ready", (line) => line.includes("ready to serve client requests"));
+  const lines = stderr.text.split("\n").filter((line) => line.includes('"process resources"'));
+  expect(lines).toHaveLength(1);
+  return JSON.parse(lines[0]!);
 }
 
 /** Puts a `systemctl` into the root that only notes its arguments. Returns a function that reads them. */
@@ -247,30 +274,4 @@ function serviceIn(root: string): [readonly string[], Readonly<Record<string, st
     .flatMap((file) => readFileSync(file, "utf8").match(/^\w+=.*$/gm) ?? []);
   const environment = [...valuesOf("Environment"), ...fromFiles].map((entry) => entry.split("="));
   return [[program!], Object.fromEntries(environment), { user: `${user}:${user}` }];
-}
-
-interface ImageSettings {
-  readonly User: string;
-  readonly WorkingDir: string;
-  readonly Env: readonly string[];
-  readonly Cmd: readonly string[];
-  readonly Healthcheck: { readonly Test: readonly string[] };
-}
-
-/** Unpacks the layer of an image, as a container engine does. */
-async function unpackImage(
-  file: string,
-  target: string,
-): Promise<{ readonly root: string; readonly config: ImageSettings }> {
-  const root = join(target, "root");
-  mkdirSync(root, { recursive: true });
-  await succeed(target, "tar", "-xf", file);
-  const blob = ({ digest }: { readonly digest: string }): string =>
-    join(target, "blobs", digest.replace(":", "/"));
-  const json = (path: string) => JSON.parse(readFileSync(path, "utf8"));
-  const manifest = json(blob(json(join(target, "index.json")).manifests[0]));
-  expect(manifest.mediaType, "podman takes the health check from no other manifest").toContain("vnd.docker");
-  for (const layer of manifest.layers) await succeed(root, "tar", "-xzf", blob(layer));
-  for (const name of ["proc", "dev"]) mkdirSync(join(root, name));
-  return { root, config: json(blob(manifest.config)).config };
 }

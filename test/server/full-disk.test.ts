@@ -12,6 +12,7 @@ import * as pb from "../../src/gen/etcdserver.js";
 import { StatusCode } from "../../src/http2/rpc.js";
 import { RawClient } from "../net/api/raw-client.js";
 import { type ClusterPlan, clientEndpoint, planCluster, RunningMember } from "../support/cluster.js";
+import { isLeftOut } from "../support/leave-out.js";
 import { RemoteFailpoints } from "../support/remote-failpoints.js";
 import { requireOurBinary } from "../support/server-binary.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../support/small-disks.js";
@@ -22,7 +23,7 @@ const diskMib = 64;
 const refusal = await mountRefusal();
 const title = refusal === undefined ? "a full disk" : `a full disk (can not mount one: ${refusal})`;
 
-describe.skipIf(refusal !== undefined)(title, () => {
+describe.skipIf(isLeftOut(refusal))(title, () => {
   const binary = requireOurBinary();
   let plan: ClusterPlan;
   let small: SmallDisks;

@@ -2,6 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { isLeftOut, succeeds } from "../support/leave-out.js";
 import { repositoryRoot } from "../support/server-binary.js";
 
 const mib = 1024 * 1024;
@@ -23,15 +24,10 @@ const nodeOptions = (before: string, prepare: string): string =>
 const limitTo = (bytes: string, high = "max"): string =>
   `mount -t tmpfs none /sys/fs/cgroup && cd /sys/fs/cgroup && echo ${bytes} >memory.max && echo ${high} >memory.high || exit 1`;
 
-function canMount(): boolean {
-  try {
-    return nodeOptions("", limitTo("max")) !== "";
-  } catch {
-    return false;
-  }
-}
+const canMount = succeeds(() => nodeOptions("", limitTo("max")));
+const withMounts = test.skipIf(isLeftOut(canMount ? undefined : "unshare cannot mount"));
 
-test.skipIf(!canMount())("the limit of the heap is a part of the memory of a control group", () => {
+withMounts("the limit of the heap is a part of the memory of a control group", () => {
   const ofMachine = nodeOptions("", limitTo("max"));
   expect(ofMachine).toMatch(/^--max-old-space-size=\d{3,}$/);
   expect(nodeOptions("", limitTo(String(2 ** 60)))).toBe(ofMachine);
@@ -51,11 +47,11 @@ function poolThreads(ofGroup: string, ofUser: string, own?: string, last = ""): 
   return variableAfter("limit-threads", "UV_THREADPOOL_SIZE", own, prepare);
 }
 
-test.skipIf(!canMount())("the thread pool takes a part of the tasks of its user", () => {
+withMounts("the thread pool takes a part of the tasks of its user", () => {
   expect(["4096", "256", "32"].map((tasks) => poolThreads("max", tasks))).toEqual(["88", "16", "4"]);
 });
 
-test.skipIf(!canMount())("the thread pool takes a part of the tasks of a control group", () => {
+withMounts("the thread pool takes a part of the tasks of a control group", () => {
   const threads = (tasks: string, own?: string): string => poolThreads(tasks, "unlimited", own);
   expect([threads("max"), threads("4096"), threads("64"), threads("64", "30")]).toEqual([
     "88",
@@ -65,10 +61,7 @@ test.skipIf(!canMount())("the thread pool takes a part of the tasks of a control
   ]);
 });
 
-test.skipIf(!canMount())(
-  "the thread pool shrinks beside other tasks, and under a limit that is hidden",
-  () => {
-    expect(poolThreads("256", "unlimited", undefined, "echo 216 >pids.current")).toBe("10");
-    expect(poolThreads("max", "unlimited", undefined, "node() { return 134; }")).toBe("4");
-  },
-);
+withMounts("the thread pool shrinks beside other tasks, and under a limit that is hidden", () => {
+  expect(poolThreads("256", "unlimited", undefined, "echo 216 >pids.current")).toBe("10");
+  expect(poolThreads("max", "unlimited", undefined, "node() { return 134; }")).toBe("4");
+});

@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runToEnd } from "../../support/child-process.js";
+import { isLeftOut } from "../../support/leave-out.js";
 import { missingNetworks } from "../../support/network-namespace.js";
 import { repositoryRoot } from "../../support/server-binary.js";
 
@@ -24,7 +25,7 @@ const script = `
   }
   close();`;
 
-test.skipIf(missingNetworks() !== undefined)("an answer comes from the address that was asked", async () => {
+test.skipIf(isLeftOut(missingNetworks()))("an answer comes from the address that was asked", async () => {
   const prepare = "ip link set lo up && ip addr add 10.1.1.1/24 dev lo && ip addr add 10.1.1.2/24 dev lo";
   const node = [process.execPath, "--input-type=module", "--eval", script];
   const args = ["-rn", "sh", "-c", `${prepare} && exec "$@"`, "sh", ...node];

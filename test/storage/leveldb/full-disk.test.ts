@@ -4,11 +4,12 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { openLevelStore } from "../../../src/storage/leveldb/level-store.js";
 import { planCluster } from "../../support/cluster.js";
+import { isLeftOut } from "../../support/leave-out.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../../support/small-disks.js";
 
 const refusal = await mountRefusal();
 
-test.skipIf(refusal !== undefined)(
+test.skipIf(isLeftOut(refusal))(
   `a batch that finds the disk full gets new room, and later ones stay too (${refusal ?? "on a small disk"})`,
   async () => {
     const { members, directory } = await planCluster(1);
