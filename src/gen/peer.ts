@@ -188,6 +188,7 @@ export interface BackupReport {
   isAble: boolean;
   savedMs: bigint;
   archivedIndex: bigint;
+  dataId: string;
 }
 
 function createBaseReply(): Reply {
@@ -1639,7 +1640,7 @@ export const MembersResponse: MessageFns<MembersResponse> = {
 };
 
 function createBaseBackupReport(): BackupReport {
-  return { saves: false, isAble: false, savedMs: 0n, archivedIndex: 0n };
+  return { saves: false, isAble: false, savedMs: 0n, archivedIndex: 0n, dataId: "" };
 }
 
 export const BackupReport: MessageFns<BackupReport> = {
@@ -1661,6 +1662,9 @@ export const BackupReport: MessageFns<BackupReport> = {
         throw new globalThis.Error("value provided for field message.archivedIndex of type int64 too large");
       }
       writer.uint32(32).int64(message.archivedIndex);
+    }
+    if (message.dataId !== "") {
+      writer.uint32(42).string(message.dataId);
     }
     return writer;
   },
@@ -1708,6 +1712,14 @@ export const BackupReport: MessageFns<BackupReport> = {
             }
 
             message.archivedIndex = reader.int64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.dataId = reader.string();
             continue;
           }
         }

@@ -265,7 +265,15 @@ export interface StoreHistory {
    */
   firstRevision: bigint;
   /** Set by a restore, which gives the same id each time. The restored cluster then draws a random one (StandbyCame). */
-  isProvisional?: boolean | undefined;
+  isProvisional?:
+    | boolean
+    | undefined;
+  /**
+   * Set by the standby of a backup directory: the primary's id of this timeline, and the series of backups that the standby has read.
+   * Members of 0.3.0 drop both, so no log entry may depend on them.
+   */
+  sourceId?: string | undefined;
+  series?: string | undefined;
 }
 
 export interface StandbyTokenUserRequest {
@@ -2597,7 +2605,15 @@ export const BusyName: MessageFns<BusyName> = {
 };
 
 function createBaseStoreHistory(): StoreHistory {
-  return { id: "", lastRevision: 0n, endedMs: 0n, firstRevision: 0n, isProvisional: undefined };
+  return {
+    id: "",
+    lastRevision: 0n,
+    endedMs: 0n,
+    firstRevision: 0n,
+    isProvisional: undefined,
+    sourceId: undefined,
+    series: undefined,
+  };
 }
 
 export const StoreHistory: MessageFns<StoreHistory> = {
@@ -2625,6 +2641,12 @@ export const StoreHistory: MessageFns<StoreHistory> = {
     }
     if (message.isProvisional !== undefined) {
       writer.uint32(40).bool(message.isProvisional);
+    }
+    if (message.sourceId !== undefined) {
+      writer.uint32(50).string(message.sourceId);
+    }
+    if (message.series !== undefined) {
+      writer.uint32(58).string(message.series);
     }
     return writer;
   },
@@ -2680,6 +2702,22 @@ export const StoreHistory: MessageFns<StoreHistory> = {
             }
 
             message.isProvisional = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.sourceId = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.series = reader.string();
             continue;
           }
         }

@@ -120,7 +120,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const warnings = new RaftWarnings(own, context);
   const hashes = new Hashes({ ...context, keeper, requests });
   const checks = new CorruptionChecks(own, { ...context, hashes, requests });
-  const backups = openBackups(identity, ports, { ...context, keeper, requests, cluster, health });
+  const backups = openBackups(loaded, ports, { ...context, keeper, requests, cluster, health, timelines });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, keeper, cluster, compactor, hashes, requests, backups });
   const answers = peerAnswers(own, { ...context, leases, decisions, hashes, backups, stores, monitor });
@@ -200,11 +200,11 @@ function followMembers(
 }
 
 function openBackups(
-  identity: MemberIdentity,
+  { identity, acquaintances }: Pick<OpenedLog, "identity" | "acquaintances">,
   ports: Pick<MemberPorts, "backups">,
-  parts: Omit<SavedMember, keyof MemberIdentity> & PartContext<"driver">,
+  parts: Omit<SavedMember, keyof MemberIdentity | "acquaintances"> & PartContext<"driver">,
 ): MemberBackups {
-  const backups = ports.backups({ ...identity, ...parts });
+  const backups = ports.backups({ ...identity, ...parts, acquaintances });
   parts.driver.on("note", ({ applied }) => {
     if (applied.length > 0) backups.applied();
   });

@@ -43,7 +43,9 @@ export interface PeerDeps {
 /** What the backups read of their member. */
 export interface SavedMember
   extends MemberIdentity,
-    Pick<MemberParts, "core" | "keeper" | "requests" | "cluster" | "peers" | "health"> {}
+    Pick<MemberParts, "core" | "keeper" | "requests" | "cluster" | "peers" | "health" | "timelines">,
+    Pick<Surroundings, "random">,
+    Pick<OpenedLog, "acquaintances"> {}
 
 /** Sees what a member does and changes nothing: metrics of a server, checks of the simulator. */
 export interface MemberObserver extends Meters {

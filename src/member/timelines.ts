@@ -2,7 +2,7 @@
  * Draws the id of a timeline that no failover has started: a cluster's first one, and the one after a restore. The id goes through the
  * log, so all members agree on it, and two restores of one file differ. Of concurrent proposals, the first one applied wins.
  *
- * A first timeline is named on demand, so a cluster that only serves etcd's API has only etcd's entries in its log.
+ * A first timeline is named on demand, so a cluster that only serves etcd's API, without backups, has only etcd's entries in its log.
  */
 import { StoreError } from "../base/etcd/errors.js";
 import type { Random } from "../base/prng.js";
@@ -26,7 +26,11 @@ export class MemberTimelines implements Timelines {
 
   /** Call it once after a start. Where it fails, the last member to start names the timeline, or the first call that needs it. */
   async nameIfRestored(): Promise<void> {
-    if (this.history.timelines.at(-1)?.isProvisional !== true) return;
+    if (this.history.timelines.at(-1)?.isProvisional === true) await this.tryToName();
+  }
+
+  /** Leaves the timeline without an id if the cluster cannot commit one now. */
+  async tryToName(): Promise<void> {
     await this.name().catch((error: unknown) => {
       if (!(error instanceof StoreError)) throw error;
     });

@@ -4,6 +4,7 @@ import { statSync } from "node:fs";
 import { RefusalError } from "../../base/etcd/errors.js";
 import { type FlagValues, intFlag, switchFlag, textFlag } from "../../base/go/flags.js";
 import { formatId } from "../../member/ids.js";
+import { parseLocation } from "../../replication/backups/choose-series.js";
 import { findState, type RestoreTarget } from "../../replication/backups/find-state.js";
 import { ReplayError, replayLog } from "../../replication/backups/replay-log.js";
 import { ConfigError } from "../../server/flags/config-error.js";
@@ -31,7 +32,10 @@ export const snapshotRestoreCommand: CommandSpec = {
   # From the directory of --backup-dir: the newest state, the state before revision 1001, or that of a moment
   etcdutl snapshot restore /mnt/backups --data-dir default.etcd
   etcdutl snapshot restore /mnt/backups --data-dir default.etcd --to-revision 1000
-  etcdutl snapshot restore /mnt/backups --data-dir default.etcd --to-time 2026-12-19T18:04:05Z`,
+  etcdutl snapshot restore /mnt/backups --data-dir default.etcd --to-time 2026-12-19T18:04:05Z
+
+  # If it has the backups of several clusters: one of the series that the command then lists
+  etcdutl snapshot restore '/mnt/backups#5f0c2a9e41d7b386' --data-dir default.etcd`,
   flags: [
     textFlag("data-dir", "the new data directory (default: the name and .etcd)"),
     textFlag("wal-dir", "directory of the write-ahead log (default: in the data directory)"),
@@ -79,7 +83,8 @@ export const snapshotRestoreCommand: CommandSpec = {
     log(host, "info", "restoring snapshot", fields);
     let cluster: RestoredCluster;
     try {
-      if (isDirectory(path)) cluster = await restoreFromDirectory(path, until, member, host);
+      if (isDirectory(parseLocation(path).directory))
+        cluster = await restoreFromDirectory(path, until, member, host);
       else if (until.kind === "newest")
         cluster = await withSnapshotFile(path, (file) => restoreMember(file, member));
       else throw badArguments("--to-revision and --to-time need the directory of --backup-dir, not a file");

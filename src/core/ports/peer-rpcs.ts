@@ -116,6 +116,8 @@ export interface ClusterDirectory {
 
 /** From the reports of all, the members choose the one that saves the backups. */
 export interface BackupReport {
+  /** The random id of its data directory; "" from release 0.3.0 and earlier ones. */
+  readonly dataId: string;
   readonly saves: boolean;
   /** False after a failure, while another member should take over. */
   readonly isAble: boolean;

@@ -165,6 +165,7 @@ const forms: {
       clusterVersion: clusterVersion === "" ? undefined : clusterVersion,
       members: members.map(fromStoredMember),
       backups: backups && {
+        dataId: backups.dataId,
         saves: backups.saves,
         isAble: backups.isAble,
         savedMs: Number(backups.savedMs),

@@ -3,34 +3,28 @@
  * archives the log between them (`chooseSaver`). Times and positions are in the names and files of the directory, so a restart changes
  * nothing, and with a shared directory another member continues where the last one ended.
  *
- * Each timeline starts with a snapshot, and a standby archives nothing: its store may come from a full resync, which is in no log.
+ * Each timeline starts a series (series.ts), and a standby archives nothing: its store may come from a full resync, which is in no log.
  */
 
 import { join } from "node:path";
 import { atMost } from "../../base/at-most.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
-import type { Logger } from "../../base/logger.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { BackupReport, PeerAsker } from "../../core/ports/peer-rpcs.js";
-import { branchPointOf, type Timeline } from "../../core/replication/timelines.js";
+import { branchPointOf, type History, type Timeline } from "../../core/replication/timelines.js";
 import { askOthers, type Heard } from "../../member/ask-others.js";
 import type { Cluster, Upkeep } from "../../member/contract.js";
 import { type RepeatedTask, repeat } from "../../member/repeat.js";
 import { stretched, type Timers } from "../../member/settings.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import {
-  type BackupFiles,
-  backupName,
-  isDatedAhead,
-  snapshotEnding,
-} from "../../storage/backups/backup-files.js";
-import { type EntryId, isSameEntry } from "../../storage/backups/segment-format.js";
+import { backupName, isDatedAhead, snapshotEnding } from "../../storage/backups/backup-files.js";
 import { openSnapshot } from "../../storage/etcd/snapshot.js";
 import { chooseSaver } from "./choose-saver.js";
-import { backupsOf, endOfLog, headOf, removeOld, removeUnfinished } from "./cluster-backups.js";
+import { ClusterBackups, type ClusterBackupsDeps, caller, type OwnSeries } from "./cluster-backups.js";
 import { archiveLimits } from "./limits.js";
-import { type ArchivedLog, LogArchiver } from "./log-archiver.js";
+import { LogArchiver } from "./log-archiver.js";
+import { hasSnapshot, type Identity } from "./series.js";
 
 export interface BackupOptions {
   readonly directory: string;
@@ -47,21 +41,21 @@ interface Site {
   readonly timelines: readonly Timeline[];
 }
 
-export interface BackupsDeps {
+export interface BackupsDeps extends ClusterBackupsDeps {
+  /** The random id of this member's data directory. */
+  readonly dataId: string;
+  /** Gives the current timeline its id, if the cluster can. A restore of any later snapshot then shows where it comes from. */
+  readonly nameTimeline: () => Promise<void>;
   readonly upkeep: Pick<Upkeep, "openStore">;
   readonly cluster: Pick<Cluster, "leader" | "members">;
-  readonly log: ArchivedLog;
   readonly peers: PeerAsker;
   readonly role: () => Site;
   /** How long this member has had a stalled disk, or has lagged; 0 if neither. */
   readonly stalledMs: () => number;
-  readonly disk: BackupDisk;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
-  readonly logger: Logger;
   readonly timers: Timers;
 }
 
-const caller = "server/backups";
 /** Another member takes over after one or two of these times. */
 const lookMs = 5_000;
 /** After a snapshot failed. Each attempt reads the whole store. */
@@ -77,6 +71,7 @@ const noAttempt = { startedMs: Number.NEGATIVE_INFINITY, failed: false };
 
 export class Backups implements MemberBackups {
   private readonly archiver: LogArchiver;
+  private readonly own: ClusterBackups;
   private readonly looks: RepeatedTask;
   private saves = false;
   private stopped = false;
@@ -88,8 +83,8 @@ export class Backups implements MemberBackups {
   private failure: { readonly text: string; readonly atMs: number } | undefined;
   /** When this member last knew of a member that archives the log. */
   private archivedMs: number;
-  /** Those of the store at the last look. */
-  private timelines: readonly Timeline[];
+  /** The store at the last look. */
+  private seen: History;
 
   constructor(
     private readonly options: BackupOptions,
@@ -99,15 +94,18 @@ export class Backups implements MemberBackups {
     const failed = (error: unknown): void => this.fail(error);
     this.archiver = new LogArchiver(options.directory, { log, clock, disk, failed });
     this.archivedMs = clock.monotonicMs();
-    this.timelines = deps.role().timelines;
+    this.own = new ClusterBackups(options.directory, deps);
+    this.seen = this.history;
     const look = async (): Promise<void> => {
       do {
         if (this.hasNewTimeline) this.attempt = noAttempt;
-        this.timelines = deps.role().timelines;
+        this.seen = this.history;
         if (deps.role().follows) return this.standDown();
         await this.decide();
-        if (this.saves) await this.saveDue();
-      } while (this.hasNewTimeline && !this.stopped);
+        if (!this.saves) continue;
+        this.nameTimeline();
+        await this.saveDue();
+      } while (this.hasNews && !this.stopped);
     };
     this.looks = repeat(lookMs, look, { clock, fail: failed });
   }
@@ -125,7 +123,13 @@ export class Backups implements MemberBackups {
 
   report(): BackupReport {
     const { saves, savedMs, archiver } = this;
-    return { saves, isAble: this.isAble, savedMs, archivedIndex: archiver.archivedIndex };
+    return {
+      dataId: this.deps.dataId,
+      saves,
+      isAble: this.isAble,
+      savedMs,
+      archivedIndex: archiver.archivedIndex,
+    };
   }
 
   status(): BackupStatus {
@@ -151,7 +155,8 @@ export class Backups implements MemberBackups {
   applied(): void {
     this.archiver.applied();
     if (!this.deps.role().follows) {
-      if (this.hasNewTimeline) void this.looks.now();
+      if (this.hasNews) void this.looks.now();
+      else if (this.saves && this.seen.revision === 1 && this.deps.log.revision > 1) this.nameTimeline();
     } else if (this.saves) this.standDown();
   }
 
@@ -159,21 +164,35 @@ export class Backups implements MemberBackups {
     return this.archiver.beforeLogCompaction(index);
   }
 
+  private get history(): History {
+    return { timelines: this.deps.role().timelines, revision: this.deps.log.revision };
+  }
+
+  private get identity(): Identity {
+    const { timelines } = this.seen;
+    const dataIds = [this.deps, ...this.reports()].flatMap(({ dataId }) => dataId || []);
+    return { timelines, dataIds, branchPoint: branchPointOf(timelines) };
+  }
+
   private get hasNewTimeline(): boolean {
-    const { timelines } = this.deps.role();
-    return timelines !== this.timelines && branchPointOf(timelines) !== branchPointOf(this.timelines);
+    return branchPointOf(this.deps.role().timelines) !== branchPointOf(this.seen.timelines);
+  }
+
+  /** True if a timeline has started or got its id since the last look. */
+  private get hasNews(): boolean {
+    return this.deps.role().timelines !== this.seen.timelines;
+  }
+
+  /** An empty store gets no id, so its first write is the next chance. */
+  private nameTimeline(): void {
+    this.seen = { ...this.seen, revision: this.deps.log.revision };
+    this.deps.nameTimeline().catch((error: unknown) => this.fail(error));
   }
 
   /** The cluster is a standby. The primary has its own backups. */
   private standDown(): void {
     this.saves = false;
     this.archiver.leaveTo(0);
-  }
-
-  /** Asks the log of the backup, because reads of a snapshot block the process. Errors: those of the system. */
-  private async isOnThisTimeline(backup: BackupFiles): Promise<boolean> {
-    const head = await headOf(backup, this.deps.disk);
-    return (head?.branchPoint ?? "") === branchPointOf(this.timelines);
   }
 
   private get isAble(): boolean {
@@ -215,8 +234,8 @@ export class Backups implements MemberBackups {
   }
 
   private async saveDue(): Promise<void> {
-    const { directory, intervalMs, name } = this.options;
-    const { clock, log, logger, disk } = this.deps;
+    const { directory, intervalMs } = this.options;
+    const { clock, logger, disk } = this.deps;
     await disk.makeDirectory(directory);
     try {
       await checkSpace(directory, 0, disk);
@@ -224,56 +243,52 @@ export class Backups implements MemberBackups {
       this.archiver.leaveTo(0);
       throw error;
     }
-    const backups = await backupsOf(directory, { clusterId: log.clusterId, name }, clock.nowMs(), disk);
-    const newest = backups.findLast(({ snapshot }) => snapshot !== undefined);
+    const { identity, archiver } = this;
+    const series = await this.own.find(identity, archiver.backup);
+    if (series === undefined || this.hasNewTimeline) return;
+    const { backups, origin, end } = series;
+    const label = { origin, branchPoint: identity.branchPoint };
+    const newest = backups.findLast(hasSnapshot);
     this.savedMs = newest?.savedMs ?? 0;
-    const needsBase = newest !== undefined && !(await this.isOnThisTimeline(newest));
-    if (!this.archiver.isActive && !needsBase) {
-      const end = await endOfLog(backups, disk);
-      if (end !== undefined && this.knows(end.last))
-        await this.archiver.begin(end.backup, end.last, branchPointOf(this.timelines));
-    }
     // After a correction of the clock, the log may go to a backup that is not the newest by its time. A restore would miss its end.
-    const following = newest === undefined ? [] : backups.slice(backups.indexOf(newest));
-    const isAstray =
-      this.archiver.isActive && !following.some((files) => files.name === this.archiver.backup);
-    const isScheduled = needsBase || isAstray || clock.nowMs() - this.savedMs >= intervalMs;
+    const following =
+      newest === undefined ? [] : backups.slice(backups.indexOf(newest)).map(({ name }) => name);
+    const isAstray = archiver.backup !== undefined && !following.includes(archiver.backup);
+    if (!archiver.isActive && end !== undefined && following.includes(end.backup))
+      await archiver.begin(end.backup, end.last, label);
+    else if (!isAstray) await archiver.relabel(label);
+    const isScheduled = newest === undefined || isAstray || clock.nowMs() - this.savedMs >= intervalMs;
     const waitMs = this.attempt.failed || !isScheduled ? retryMs : 0;
     const mayTry = clock.monotonicMs() - this.attempt.startedMs >= waitMs;
-    if (needsBase && mayTry)
-      logger.info(caller, "the newest snapshot is not of this timeline; saving a new one");
-    if ((isScheduled || !this.archiver.isActive) && mayTry) await this.saveSnapshot();
+    if (backups.length === 0 && mayTry)
+      logger.info(caller, "starting a series of backups for this timeline", { series: origin.series });
+    if ((isScheduled || !this.archiver.isActive) && mayTry) await this.saveSnapshot(series);
     if (this.failure === undefined || this.attempt.failed || !this.archiver.isActive) return;
     this.failure = undefined;
     logger.info(caller, "backups resumed", { "backup-dir": directory });
   }
 
-  /** True if the log in memory has this entry, and all after it. */
-  private knows(last: EntryId): boolean {
-    const { log } = this.deps;
-    const known = log.idOf(last.index);
-    return known !== undefined && isSameEntry(known, last);
-  }
-
-  private async saveSnapshot(): Promise<void> {
+  private async saveSnapshot(series: OwnSeries): Promise<void> {
     const { directory, kept, name } = this.options;
     const { clock, logger, upkeep, log, disk } = this.deps;
     const startedMs = clock.monotonicMs();
     this.attempt = { startedMs, failed: true };
-    await removeUnfinished(directory, name, disk);
+    await this.own.removeUnfinished(series, name);
     const view = await upkeep.openStore();
     const savedMs = clock.nowMs();
-    const backup = backupName(name, savedMs);
+    const backup = backupName(name, series.origin.series, savedMs);
     const path = join(directory, backup + snapshotEnding);
     try {
-      if (!(await this.savesStill(startedMs))) {
+      if (this.hasNewTimeline || !(await this.savesStill(startedMs))) {
         this.attempt = noAttempt;
         return;
       }
+      // The log of the series before it ends now.
+      const sinceMs = series.backups.length > 0 ? series.origin.sinceMs : Math.ceil(clock.nowMs());
       await this.archiver.begin(
         backup,
         log.idOf(view.applied.index) ?? { ...view.applied, checksum: undefined },
-        branchPointOf(this.timelines),
+        { origin: { ...series.origin, sinceMs }, branchPoint: this.identity.branchPoint },
       );
       const { sizeBytes, chunks } = await openSnapshot(view);
       await checkSpace(directory, sizeBytes, disk);
@@ -288,12 +303,7 @@ export class Backups implements MemberBackups {
     }
     this.attempt = { startedMs, failed: false };
     this.savedMs = savedMs;
-    if (!(await this.savesStill(startedMs))) return;
-    await removeOld(
-      await backupsOf(directory, { clusterId: log.clusterId, name }, clock.nowMs(), disk),
-      kept,
-      disk,
-    );
+    if (await this.savesStill(startedMs)) await this.own.removeOld(backup, kept);
   }
 
   /** A disk may have held this member up since `sinceMs`. If another one has taken over, its files must stay. */

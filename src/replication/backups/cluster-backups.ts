@@ -1,115 +1,168 @@
-/** The backups of one cluster in a directory that other clusters may also use. */
-
+/**
+ * The backups of one cluster in a directory that other clusters may also use: which series it continues, and what it may delete.
+ * All methods fail with the errors of the system.
+ */
 import { join } from "node:path";
-import type { ClusterId, EpochMs } from "../../base/brand.js";
+import type { Logger } from "../../base/logger.js";
+import type { Random } from "../../base/prng.js";
+import type { Clock } from "../../core/ports/clock.js";
+import { relationOf } from "../../core/replication/identity.js";
+import { randomId } from "../../member/timelines.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import { type BackupFiles, listBackups } from "../../storage/backups/backup-files.js";
-import { type EntryId, idOf, type SegmentHead } from "../../storage/backups/segment-format.js";
-import { SegmentReader, TruncatedSegment } from "../../storage/backups/segment-reader.js";
+import { type BackupFiles, snapshotEnding } from "../../storage/backups/backup-files.js";
+import { type EntryId, isSameEntry, type Origin } from "../../storage/backups/segment-format.js";
+import { unfinishedEnding } from "../../storage/replace-file.js";
+import { Catalog } from "./catalog.js";
+import type { ArchivedLog } from "./log-archiver.js";
+import { type EndOfLog, endOfLog } from "./log-end.js";
+import {
+  backupsIn,
+  hasSnapshot,
+  type Identity,
+  isSameTimeline,
+  type Series,
+  sharesMembers,
+  union,
+} from "./series.js";
 
-export interface Owner {
-  readonly clusterId: ClusterId;
-  /** Name of this member: snapshots without a log are known by it. */
-  readonly name: string;
+export const caller = "server/backups";
+
+export interface ClusterBackupsDeps {
+  readonly log: ArchivedLog;
+  readonly disk: BackupDisk;
+  readonly clock: Pick<Clock, "nowMs">;
+  readonly random: Random;
+  readonly logger: Logger;
+}
+
+/** The series that a cluster writes. */
+export interface OwnSeries {
+  readonly origin: Origin;
+  /** The oldest first; none in a new series. */
+  readonly backups: readonly BackupFiles[];
+  /** Set if the archive had stopped, and the log in memory continues it. */
+  readonly end?: EndOfLog;
+}
+
+export class ClusterBackups {
+  private readonly catalog: Catalog;
+
+  constructor(
+    directory: string,
+    private readonly deps: ClusterBackupsDeps,
+  ) {
+    this.catalog = new Catalog(directory, deps.disk);
+  }
+
+  /** `writing`: the backup that this member archives the log to. Undefined if only a quorum could tell, and there is none. */
+  async find(own: Identity, writing: string | undefined): Promise<OwnSeries | undefined> {
+    const { log, disk, clock, logger } = this.deps;
+    const all = (await this.catalog.list(clock.nowMs())).toReversed();
+    const related = all.filter((series) => isSameTimeline(series, own));
+    const current = related.find((series) => dated(series.backups).at(-1)?.name === (writing ?? ""));
+    if (current !== undefined) return this.continuing(current, own);
+    // Without an origin, only the log shows whose they are.
+    const unclaimed = all.filter(
+      ({ ids, clusterId, branchPoint }) =>
+        ids.length === 0 && clusterId === log.clusterId && branchPoint === own.branchPoint,
+    );
+    let isFork = false;
+    for (const series of [...related, ...unclaimed]) {
+      const end = await endOfLog(dated(series.backups), disk);
+      const verdict = end && (await this.compare(end.last));
+      if (verdict === "unsure") return undefined;
+      if (verdict === "known") return { ...this.continuing(series, own), end: end! };
+      if (series === related[0]) isFork = verdict === "missing";
+    }
+    if (isFork)
+      logger.warn(
+        caller,
+        "the backups have entries that this cluster lacks, so its data are a copy; it leaves them alone",
+      );
+    const found = this.continuing(isFork ? undefined : related[0], own);
+    return isFork ? { ...found, origin: { ...found.origin, isFork } } : found;
+  }
+
+  /** Keeps the newest `kept` snapshots and the log after the oldest of them. `saved`: the newest backup, whatever the clock says. */
+  async removeOld(saved: string, kept: number): Promise<void> {
+    const { disk, clock, logger } = this.deps;
+    const all = await this.catalog.list(clock.nowMs());
+    const own = all.find(({ backups }) =>
+      backups.some((files) => files.name === saved && hasSnapshot(files)),
+    );
+    if (own === undefined) return;
+    const pruned: Series[] = [];
+    for (const series of all)
+      if (series !== own && (await this.isContinued(series, own))) pruned.push(series);
+    const backups = dated(backupsIn([...pruned, own])).filter(isIdentified);
+    const oldest = backups.filter(hasSnapshot).at(-kept);
+    for (const files of oldest === undefined ? [] : backups) {
+      if (files === oldest || files.name === saved) break;
+      await disk.remove(files.snapshot ?? this.unfinishedOf(files));
+      for (const { path } of files.segments) await disk.remove(path);
+    }
+    const others = backupsIn(all).filter((files) => !backups.includes(files));
+    if (others.length === 0) return;
+    logger.warn(caller, "--backup-keep does not apply to the backups of other clusters and timelines", {
+      "backup-dir": this.catalog.directory,
+      backups: others.map(({ name }) => name),
+      advice: "delete their files when you no longer need them",
+    });
+  }
+
+  /** Removes what a crash of `member` has left of a snapshot. */
+  async removeUnfinished({ backups }: OwnSeries, member: string): Promise<void> {
+    for (const files of backups)
+      if (files.member === member && !hasSnapshot(files))
+        await this.deps.disk.remove(this.unfinishedOf(files));
+  }
+
+  private unfinishedOf({ name }: BackupFiles): string {
+    return join(this.catalog.directory, name + snapshotEnding + unfinishedEnding);
+  }
+
+  private continuing(series: Series | undefined, { timelines, dataIds }: Identity): OwnSeries {
+    const origin = {
+      series: series?.ids[0] ?? randomId(this.deps.random),
+      sinceMs: series?.sinceMs ?? Math.ceil(this.deps.clock.nowMs()),
+      isFork: series?.isFork ?? false,
+      dataIds: union(series?.dataIds ?? [], dataIds).sort(),
+      timelines,
+    };
+    return { origin, backups: dated(series?.backups ?? []).filter(isIdentified) };
+  }
+
+  /** Looks for an archived entry in the log in memory. "missing": this cluster has never had it. */
+  private async compare(entry: EntryId): Promise<"known" | "dropped" | "missing" | "unsure"> {
+    const { log } = this.deps;
+    try {
+      if (entry.index > log.applied) await log.catchUp();
+    } catch {
+      return "unsure";
+    }
+    const known = log.idOf(entry.index);
+    if (known !== undefined) return isSameEntry(known, entry) ? "known" : "missing";
+    return entry.index > log.applied ? "missing" : "dropped";
+  }
+
+  /** True for an earlier timeline of this very cluster, if none of its writes was lost: after a switchover and back, for example. */
+  private async isContinued(series: Series, own: Series): Promise<boolean> {
+    if (!sharesMembers(series, own) || isSameTimeline(series, own)) return false;
+    const end = await endOfLog(series.backups.slice(-1), this.deps.disk);
+    if (end?.revision === undefined || end.timeMs > own.sinceMs) return false;
+    const { revision } = this.deps.log;
+    return relationOf({ ...series, revision: end.revision }, { ...own, revision }) === "ancestor";
+  }
 }
 
 /**
- * The oldest first. Those that are dated ahead count as none: they would hold up the next snapshot, and displace it from the newest. They
- * stay, because the clock may be wrong now and was right then. Errors: those of the system.
+ * Backups that are dated ahead count as none: they would hold up the next snapshot, and displace it from the newest. They stay, because
+ * the clock may be wrong now and was right then.
  */
-export async function backupsOf(
-  directory: string,
-  owner: Owner,
-  nowMs: EpochMs,
-  disk: BackupDisk,
-): Promise<readonly BackupFiles[]> {
-  const own: BackupFiles[] = [];
-  for (const files of await listBackups(directory, nowMs, disk))
-    if (!files.isDatedAhead && (await isOwn(files, owner, disk))) own.push(files);
-  return own;
+function dated(backups: readonly BackupFiles[]): BackupFiles[] {
+  return backups.filter(({ isDatedAhead }) => !isDatedAhead);
 }
 
-/** Keeps the newest `kept` snapshots and the log after the oldest of them. Errors: those of the system. */
-export async function removeOld(
-  backups: readonly BackupFiles[],
-  kept: number,
-  disk: BackupDisk,
-): Promise<void> {
-  const snapshots = backups.filter(({ snapshot }) => snapshot !== undefined);
-  const oldest = snapshots.at(-kept);
-  if (oldest === undefined) return;
-  for (const { snapshot, segments } of backups.slice(0, backups.indexOf(oldest))) {
-    for (const path of [snapshot, ...segments.map((segment) => segment.path)])
-      if (path !== undefined) await disk.remove(path);
-  }
-}
-
-const unfinished = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.db\.part$/;
-
-/** Removes what a crash of this member has left of a snapshot. Errors: those of the system. */
-export async function removeUnfinished(directory: string, name: string, disk: BackupDisk): Promise<void> {
-  const prefix = `${encodeURIComponent(name)}-`;
-  for (const file of await disk.list(directory)) {
-    if (file.startsWith(prefix) && unfinished.test(file.slice(prefix.length)))
-      await disk.remove(join(directory, file));
-  }
-}
-
-async function isOwn(files: BackupFiles, owner: Owner, disk: BackupDisk): Promise<boolean> {
-  const head = await headOf(files, disk);
-  return head === undefined ? files.member === owner.name : head.clusterId === owner.clusterId;
-}
-
-/** Of the first segment that has one. Errors: those of the system. */
-export async function headOf({ segments }: BackupFiles, disk: BackupDisk): Promise<SegmentHead | undefined> {
-  for (const { path } of segments) {
-    try {
-      await using segment = await SegmentReader.open(path, disk);
-      return segment.head;
-    } catch (error) {
-      if (!(error instanceof TruncatedSegment)) throw error;
-    }
-  }
-  return undefined;
-}
-
-/** Finds the position in a backup directory where the archived log can continue without another snapshot. */
-interface EndOfLog {
-  /** Name of the backup that the newest file belongs to. */
-  readonly backup: string;
-  /** The newest entry in that file, or the one before it. */
-  readonly last: EntryId;
-}
-
-/** `backups`: of this cluster, the oldest first. Undefined if no log follows the newest snapshot. Errors: those of the system. */
-export async function endOfLog(
-  backups: readonly BackupFiles[],
-  disk: BackupDisk,
-): Promise<EndOfLog | undefined> {
-  const newest = backups.findLastIndex(({ snapshot }) => snapshot !== undefined);
-  if (newest < 0) return undefined;
-  const files = backups
-    .slice(newest)
-    .flatMap(({ name, segments }) => segments.map(({ path }) => ({ name, path })));
-  for (const { name, path } of files.reverse()) {
-    const last = await lastEntryOf(path, disk);
-    if (last !== undefined) return { backup: name, last };
-  }
-  return undefined;
-}
-
-/** Undefined if the file has not even its head. */
-async function lastEntryOf(path: string, disk: BackupDisk): Promise<EntryId | undefined> {
-  let last: EntryId | undefined;
-  try {
-    await using segment = await SegmentReader.open(path, disk);
-    last = segment.head.previous;
-    for await (const batch of segment.batches()) {
-      const entry = batch.entries.at(-1);
-      if (entry !== undefined) last = idOf(entry);
-    }
-  } catch (error) {
-    if (!(error instanceof TruncatedSegment)) throw error;
-  }
-  return last;
+function isIdentified({ series, segments }: BackupFiles): boolean {
+  return series !== undefined || segments.length > 0;
 }

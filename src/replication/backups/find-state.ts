@@ -5,11 +5,14 @@
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { branchPointOf } from "../../core/replication/timelines.js";
 import { type BackupDisk, localDisk } from "../../storage/backups/backup-disk.js";
-import { type BackupFiles, listBackups, newestFirst } from "../../storage/backups/backup-files.js";
+import { type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
 import type { Batch } from "../../storage/backups/segment-format.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
-import { positionOf, type SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
+import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
+import { Catalog } from "./catalog.js";
+import { chooseSeries, lineOf, parseLocation, readPosition, restorablesOf } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
+import { backupsIn, hasSnapshot, type Series, sharesMembers } from "./series.js";
 
 export type RestoreTarget =
   | { readonly kind: "newest" }
@@ -37,22 +40,19 @@ interface Candidate {
   readonly files: BackupFiles;
   readonly snapshot: string;
   readonly position: SnapshotPosition;
+  /** Those whose segments may continue its log. */
+  readonly backups: readonly BackupFiles[];
 }
 
-/** Errors: SnapshotError, and those of the system. */
+/** `from`: DIRECTORY or DIRECTORY#ID. Errors: SnapshotError, also SeveralSeries, and those of the system. */
 export async function findState(
-  directory: string,
+  from: string,
   target: RestoreTarget,
   nowMs: EpochMs,
   disk = localDisk,
 ): Promise<FoundState> {
-  const backups = await listBackups(directory, nowMs, disk);
-  const complete = newestFirst(backups).flatMap((files) => {
-    const { snapshot } = files;
-    return snapshot === undefined ? [] : [{ files, snapshot, position: readPosition(snapshot, disk) }];
-  });
-  const oldest = complete.at(-1);
-  if (oldest === undefined) throw new SnapshotError(`no backup in ${directory}`);
+  const complete = await candidatesIn(from, target, nowMs, disk);
+  const oldest = complete.at(-1)!;
   const candidates = complete.filter((candidate) => !isAfter(candidate, target));
   const [newest] = candidates;
   if (newest === undefined) {
@@ -61,9 +61,9 @@ export async function findState(
   let best: Reach | undefined;
   // Usually the newest is right. After a restore, a higher revision may be on the timeline before it.
   for (const candidate of candidates) {
-    const reach = await reachOf(candidate, chainOf(candidate, backups, disk), target);
+    const reach = await reachOf(candidate, chainOf(candidate, disk), target);
     if (reach.isEnough) {
-      const batches = () => chainOf(candidate, backups, disk).batches();
+      const batches = () => chainOf(candidate, disk).batches();
       return { snapshot: candidate.snapshot, warning: reach.problem, batches };
     }
     best ??= reach;
@@ -77,16 +77,34 @@ export async function findState(
   throw new SnapshotError(unreachable(target, best!, next) + why);
 }
 
-function readPosition(snapshot: string, disk: BackupDisk): SnapshotPosition {
-  const file = disk.openSnapshot(snapshot);
-  try {
-    return positionOf(file);
-  } catch (error) {
-    if (!(error instanceof SnapshotError)) throw error;
-    throw new SnapshotError(`${snapshot} is damaged: ${error.message}. Move it away to use an older one`);
-  } finally {
-    file.close();
-  }
+/** The snapshots of the chosen series, and for an earlier state also of those before it. The newest first; at least one. */
+async function candidatesIn(
+  from: string,
+  target: RestoreTarget,
+  nowMs: EpochMs,
+  disk: BackupDisk,
+): Promise<Candidate[]> {
+  const location = parseLocation(from);
+  const all = await new Catalog(location.directory, disk).list(nowMs);
+  const restorables = await restorablesOf(all, disk);
+  const chosen = chooseSeries(restorables, location);
+  const line = target.kind === "newest" ? [chosen] : lineOf(chosen, restorables);
+  // The first snapshot of a new timeline may have failed, while its log was archived.
+  const usable = [...line, ...all.filter(({ backups }) => !backups.some(hasSnapshot))];
+  return line.toReversed().flatMap((series) => {
+    const backups = backupsIn(usable.filter((other) => mayShareLog(series, other)));
+    return newestFirst(series.backups).flatMap((files) => {
+      const { snapshot } = files;
+      return snapshot === undefined
+        ? []
+        : { files, snapshot, backups, position: readPosition(snapshot, disk) };
+    });
+  });
+}
+
+function mayShareLog(series: Series, other: Series): boolean {
+  const isUnknown = series.ids.length === 0 && other.ids.length === 0;
+  return other === series || isUnknown || (sharesMembers(series, other) && !other.isFork);
 }
 
 function isAfter({ files, position: { revision } }: Candidate, target: RestoreTarget): boolean {
@@ -94,11 +112,7 @@ function isAfter({ files, position: { revision } }: Candidate, target: RestoreTa
   return target.kind === "time" && files.savedMs > target.timeMs;
 }
 
-function chainOf(
-  { files, position: { applied } }: Candidate,
-  backups: readonly BackupFiles[],
-  disk: BackupDisk,
-): LogChain {
+function chainOf({ files, backups, position: { applied } }: Candidate, disk: BackupDisk): LogChain {
   const later = backups.filter((other) => other !== files && other.savedMs >= files.savedMs);
   const segments = [files, ...later].flatMap((of) => of.segments);
   return new LogChain({ ...applied, checksum: undefined }, segments, disk);

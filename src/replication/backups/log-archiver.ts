@@ -5,6 +5,7 @@
  */
 
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { atMost } from "../../base/at-most.js";
 import type { ClusterId, EpochMs, Index, MemberId, Revision } from "../../base/brand.js";
 import type { Clock } from "../../core/ports/clock.js";
@@ -17,6 +18,7 @@ import {
   encodeFileHead,
   encodeHead,
   idOf,
+  type SegmentHead,
 } from "../../storage/backups/segment-format.js";
 import { archiveLimits } from "./limits.js";
 
@@ -41,6 +43,9 @@ export interface LogArchiverDeps {
   /** The archive has stopped. It can begin again. */
   readonly failed: (error: unknown) => void;
 }
+
+/** What each segment says about its cluster. */
+type Label = Pick<SegmentHead, "branchPoint" | "origin">;
 
 interface TimePoint {
   readonly index: Index;
@@ -72,7 +77,7 @@ const compactionDelayMsMax = 5_000;
 
 export class LogArchiver {
   /** The backup that the log follows, and the newest entry that is written. Undefined while this member does not archive. */
-  private position: { readonly backup: string; readonly branchPoint: string; last: EntryId } | undefined;
+  private position: { readonly backup: string; label: Label; last: EntryId } | undefined;
   private segment: OpenSegment | undefined;
   private work: Promise<void> = Promise.resolve();
   /** Times that are not written yet. A member that does not archive notes them too, because it may have to continue. */
@@ -126,19 +131,32 @@ export class LogArchiver {
 
   /**
    * Continues after the entry `last`, in a new file of `backup`. What was applied before this call also goes to the old file.
-   * `branchPoint`: as in SegmentHead. Never rejects.
+   * Never rejects.
    */
-  begin(backup: string, last: EntryId, branchPoint: string): Promise<void> {
+  begin(backup: string, last: EntryId, label: Label): Promise<void> {
     const now = this.timePointNow();
     return this.enqueue(async () => {
       const repeats = this.isActive;
       await this.writeTimePoints(now.index);
       await this.closeSegment();
-      this.position = { backup, last, branchPoint };
+      this.position = { backup, last, label };
       // A restarted member finds its position by this file, even if nothing is written until then.
       await this.openSegment();
       if (repeats) this.timePoints.unshift(now);
       await this.writeTimePoints();
+    });
+  }
+
+  /** Continues in a new file if the label has changed: the timeline has got its id, or the cluster a member. Never rejects. */
+  async relabel(label: Label): Promise<void> {
+    const { position } = this;
+    if (position === undefined || isDeepStrictEqual(position.label, label)) return;
+    await this.enqueue(async () => {
+      if (this.position !== position) return;
+      await this.writeTimePoints();
+      await this.closeSegment();
+      position.label = label;
+      await this.openSegment();
     });
   }
 
@@ -280,12 +298,12 @@ export class LogArchiver {
   }
 
   private async openSegment(): Promise<OpenSegment> {
-    const { backup, last, branchPoint } = this.position!;
+    const { backup, last, label } = this.position!;
     const { clusterId, memberId } = this.deps.log;
     const path = join(this.directory, segmentName(backup, last.index + 1, memberId));
     const file = await this.deps.disk.create(path);
     this.segment = { file, sizeBytes: 0 };
-    const head = encodeHead({ clusterId, previous: last, branchPoint });
+    const head = encodeHead({ clusterId, previous: last, ...label });
     await file.writeFile(Buffer.concat([encodeFileHead(), head]));
     return this.segment;
   }

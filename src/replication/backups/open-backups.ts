@@ -13,7 +13,7 @@ export function openBackups(
   context: Pick<BackupsDeps, "clock" | "logger" | "disk" | "timers">,
 ): MemberBackups {
   const { clock, logger, disk, timers } = context;
-  const { cluster, peers } = member;
+  const { cluster, peers, random, timelines, acquaintances } = member;
   const role: BackupsDeps["role"] = () => member.core.state.standby;
   const log = archivedLog(member);
   const upkeep = { openStore: () => member.keeper.openView() };
@@ -24,7 +24,11 @@ export function openBackups(
     stalledAtMs = isStalled ? (stalledAtMs ?? clock.monotonicMs()) : undefined;
   });
   const stalledMs = (): number => (stalledAtMs === undefined ? 0 : clock.monotonicMs() - stalledAtMs);
-  return new Backups(options, { clock, logger, upkeep, cluster, peers, role, stalledMs, disk, log, timers });
+  return new Backups(options, {
+    ...{ clock, logger, upkeep, cluster, peers, role, stalledMs, disk, log, timers, random },
+    dataId: acquaintances.dataId,
+    nameTimeline: () => timelines.tryToName(),
+  });
 }
 
 /** The log of a running member, for the archive. */

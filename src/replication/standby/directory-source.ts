@@ -3,24 +3,34 @@
  * date. The log is read as it grows. A copy may have any file half, and may get a later file before an earlier one.
  */
 
-import type { ClusterId, EpochMs } from "../../base/brand.js";
+import type { EpochMs } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
 import { inSteps } from "../../base/next-turn.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { LogPosition } from "../../core/replication/role.js";
-import { newTimeline, type Timeline } from "../../core/replication/timelines.js";
+import type { Timeline } from "../../core/replication/timelines.js";
 import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision } from "../../gen/quorate.js";
-import { formatId } from "../../member/ids.js";
 import { pause } from "../../member/pause.js";
-import { type BackupFiles, listBackups } from "../../storage/backups/backup-files.js";
-import { SegmentReader } from "../../storage/backups/segment-reader.js";
+import { localDisk } from "../../storage/backups/backup-disk.js";
+import type { BackupFiles } from "../../storage/backups/backup-files.js";
 import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
 import { decodeMemberJson } from "../../storage/etcd/etcd-schema.js";
 import { type ImportTarget, importSnapshot } from "../../storage/etcd/import-snapshot.js";
 import { importLimits } from "../../storage/etcd/restore-store.js";
 import { positionOf } from "../../storage/etcd/snapshot-position.js";
+import { Catalog } from "../backups/catalog.js";
+import {
+  type BackupLocation,
+  chooseSeries,
+  parseLocation,
+  type Restorable,
+  restorablesOf,
+  timelinesOf,
+} from "../backups/choose-series.js";
+import { hasSnapshot, isSameSeries, type Series } from "../backups/series.js";
+import { followedSeries, nextSeries, type StandbyStore, storedTimelines } from "./followed-series.js";
 import { standbyLimits } from "./limits.js";
-import { isUnfinished, LogTail } from "./log-tail.js";
+import { LogTail } from "./log-tail.js";
 import { SnapshotFinder, type WholeSnapshot } from "./snapshot-finder.js";
 import { type Followed, LogGone, type Source } from "./source.js";
 
@@ -37,58 +47,67 @@ export class DirectorySource implements Source {
   private readonly snapshots = new SnapshotFinder();
   /** Only a snapshot that was saved later helps: the log after this time is missing. */
   private missingMs: EpochMs = 0;
+  private readonly location: BackupLocation;
+  private readonly catalog: Catalog;
+  /** The store of the last `take`. A full resync reads its log while the standby still has the old one. */
+  private taken: StandbyStore | undefined;
+  /** A standby that cannot continue asks twice a second, and the ends of the logs are costly to find. */
+  private surveyed: { readonly files: string; readonly atMs: number; readonly all: Restorable[] } | undefined;
 
+  /** `from`: DIRECTORY or DIRECTORY#ID. */
   constructor(
-    private readonly directory: string,
-    private readonly clock: Clock,
+    from: string,
+    private readonly deps: { readonly clock: Clock; readonly own: () => StandbyStore },
   ) {
-    this.names = [directory];
+    this.names = [from];
+    this.location = parseLocation(from);
+    this.catalog = new Catalog(this.location.directory, localDisk);
   }
 
+  /** Those that `take` would bring; none if the directory has only the backups of other clusters. */
   async timelines(): Promise<readonly Timeline[]> {
-    const segments = (await this.backups()).flatMap((backup) => backup.segments);
-    for (const { path } of segments.reverse()) {
-      try {
-        await using segment = await SegmentReader.open(path);
-        return [firstTimelineOf(segment.head.clusterId)];
-      } catch (error) {
-        if (!isUnfinished(error)) throw error;
-      }
-    }
-    throw new Error(`no backup in ${this.directory}`);
+    return (await this.next())?.timelines ?? [];
   }
 
-  /** The id of the timeline whose snapshot `take` would read; undefined if it has none, or none can be read. */
+  /** The id of the timeline whose snapshot `take` would read; undefined if none can be read. */
   async newestTimelineId(): Promise<string | undefined> {
-    const snapshot = await this.backups()
-      .then((backups) => this.snapshots.open(backups))
-      .catch(() => undefined);
-    try {
-      return snapshot && positionOf(snapshot.file).timelines.at(-1)?.id;
-    } finally {
-      snapshot?.file.close();
-    }
+    const next = await this.next().catch(() => undefined);
+    if (next === undefined) return undefined;
+    const snapshot = await this.snapshots.open(next.series.backups).catch(() => undefined);
+    snapshot?.file.close();
+    return snapshot && timelinesOf(next.series).at(-1)!.id;
   }
 
   async *follow(from: LogPosition, signal: AbortSignal): AsyncGenerator<Followed> {
+    const { clock, own } = this.deps;
+    const { taken } = this;
+    const store =
+      taken?.logPosition.index === from.index && taken.logPosition.timeMs === from.timeMs ? taken : own();
+    let series: Series | undefined;
     const tail = new LogTail(from);
     let missingSinceMs: number | undefined;
-    for (; !signal.aborted; await pause(this.clock, lookMs)) {
-      const backups = await this.backups();
+    for (; !signal.aborted; await pause(clock, lookMs)) {
+      const all = await this.list();
+      const before = series ?? this.seriesOf(store, await this.survey(all));
+      series = before && all.find((other) => isLaterListing(other, before));
       try {
-        for await (const batch of tail.next(backups)) {
+        for await (const batch of tail.next(series?.backups ?? [])) {
           yield tail.followed(batch);
           missingSinceMs = undefined;
         }
+        // A primary that still runs beside the other cluster soon says so in its log.
+        if (
+          all.some((other) => other.sinceMs > series!.sinceMs && other.backups.at(-1)!.savedMs >= tail.timeMs)
+        )
+          throw new LogGone("the backups that this standby has followed have ended, and others have begun");
         missingSinceMs = undefined;
       } catch (error) {
         if (!(error instanceof LogGone)) throw error;
-        const nowMs = this.clock.monotonicMs();
+        const nowMs = clock.monotonicMs();
         missingSinceMs ??= nowMs;
         if (nowMs - missingSinceMs < copyMsMax) continue;
         this.missingMs = tail.timeMs;
-        if (!backups.some((files) => files.snapshot !== undefined && this.helps(files)))
-          throw new Error(`${error.message}, and no newer snapshot: ${this.directory}`);
+        await this.checkResync(error);
         throw error;
       }
     }
@@ -96,18 +115,66 @@ export class DirectorySource implements Source {
 
   /** A snapshot, always as a whole: its file does not say how it became what it is. */
   async *take(): AsyncGenerator<StandbyTakeResponse> {
-    const backups = await this.backups();
-    const snapshot = await this.snapshots.open(backups.filter((files) => this.helps(files)));
-    if (snapshot === undefined) throw new Error(`no backup in ${this.directory}`);
+    const next = await this.next();
+    if (next === undefined) throw this.otherCluster();
+    const snapshot = await this.snapshots.open(next.helping);
+    if (snapshot === undefined) throw new Error(`no backup in ${this.location.directory}`);
     try {
-      yield* this.answers(snapshot, (await this.timelines())[0]!);
+      yield* this.answers(snapshot, next.timelines);
     } finally {
       snapshot.file.close();
     }
   }
 
-  private backups(): Promise<readonly BackupFiles[]> {
-    return listBackups(this.directory, this.clock.nowMs());
+  /** Undefined if its log is missing, or the operator has chosen another series. */
+  private seriesOf(store: StandbyStore, all: readonly Restorable[]): Series | undefined {
+    const { location } = this;
+    const followed = followedSeries(store, all, location);
+    return location.choice === undefined || chooseSeries(all, location) === followed ? followed : undefined;
+  }
+
+  /** Errors: why no snapshot makes up for the log. */
+  private async checkResync(gone: LogGone): Promise<void> {
+    const next = await this.next();
+    if (next?.helping.some(hasSnapshot)) return;
+    if (next === undefined || !next.isNewest) throw this.otherCluster();
+    throw new Error(`${gone.message}, and no newer snapshot: ${this.location.directory}`);
+  }
+
+  private otherCluster(): Error {
+    const text = `the backups that this standby has followed have ended, and ${this.location.directory} has those of another cluster or copy`;
+    const ways = `to serve them: quorate standby promote; to follow the other one, start the standby with empty data directories`;
+    return new Error(`${text}; the standby keeps its data; ${ways}`);
+  }
+
+  /** What a resync would read. Errors: those of `nextSeries` and of the system. */
+  private async next() {
+    const all = await this.survey(await this.list());
+    const own = this.deps.own();
+    const series = nextSeries(own, all, this.location);
+    if (series === undefined) return undefined;
+    const followed = followedSeries(own, all, this.location);
+    const helping = series.backups.filter((files) => series !== followed || this.helps(files));
+    return {
+      series,
+      helping,
+      timelines: storedTimelines(series, own, followed),
+      isNewest: series === all.at(-1),
+    };
+  }
+
+  /** A snapshot whose log has not arrived yet does not say whose it is. */
+  private async list(): Promise<Series[]> {
+    const all = await this.catalog.list(this.deps.clock.nowMs());
+    return all.filter(({ clusterId }) => clusterId !== undefined);
+  }
+
+  private async survey(listed: readonly Series[]): Promise<Restorable[]> {
+    const files = JSON.stringify(listed.map(({ ids, backups }) => [ids, backups]));
+    const atMs = this.deps.clock.monotonicMs();
+    if (this.surveyed?.files !== files || atMs - this.surveyed.atMs >= copyMsMax)
+      this.surveyed = { files, atMs, all: await restorablesOf(listed, localDisk) };
+    return this.surveyed.all;
   }
 
   private helps({ savedMs, isDatedAhead }: BackupFiles): boolean {
@@ -116,10 +183,10 @@ export class DirectorySource implements Source {
 
   private async *answers(
     { file, savedMs, checkUnchanged }: WholeSnapshot,
-    first: Timeline,
+    histories: Timeline[],
   ): AsyncGenerator<StandbyTakeResponse> {
-    const { applied, revision, timelines } = positionOf(file);
-    const histories = [{ ...(timelines[0] ?? first), id: first.id }, ...timelines.slice(1)];
+    const { applied, revision } = positionOf(file);
+    this.taken = { timelines: histories, revision, logPosition: { ...applied, timeMs: savedMs } };
     const head: StandbyTakeHead = {
       histories,
       index: BigInt(applied.index),
@@ -177,7 +244,8 @@ export class DirectorySource implements Source {
   }
 }
 
-/** The first timeline of the primary may have no id in its backups, or get one later. So its standby names it after the cluster. */
-function firstTimelineOf(clusterId: ClusterId): Timeline {
-  return newTimeline(`cluster ${formatId(clusterId)}`);
+/** A series without an id is known by its files. */
+function isLaterListing(series: Series, before: Series): boolean {
+  const isListed = ({ name }: BackupFiles): boolean => before.backups.some((files) => files.name === name);
+  return isSameSeries(series, before) || series.backups.some(isListed);
 }

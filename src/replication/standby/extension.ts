@@ -181,7 +181,10 @@ function sourceOf(
   { connect }: StandbyPorts,
   roles: RoleMachine,
 ): Source {
-  if (flagOf(settings) === "directory") return new DirectorySource(settings.urls[0]!, clock);
+  if (flagOf(settings) === "directory") {
+    const own = () => ({ ...member.timelines.history, logPosition: member.access.standby.logPosition });
+    return new DirectorySource(settings.urls[0]!, { clock, own });
+  }
   const remembered = (): Remembered => {
     const { follows, others, timelines } = member.access.standby;
     return follows

@@ -9,11 +9,7 @@ import { leavesTimeline, storeEntryKind } from "../../core/replication/store-ent
 import type { FollowedEntry } from "../../gen/quorate.js";
 import { type ArchiveSegment, type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
 import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/segment-format.js";
-import {
-  type SegmentPosition,
-  SegmentReader,
-  TruncatedSegment,
-} from "../../storage/backups/segment-reader.js";
+import { isUnfinished, type SegmentPosition, SegmentReader } from "../../storage/backups/segment-reader.js";
 import { type Followed, LogGone } from "./source.js";
 
 /** How far a segment was read. */
@@ -172,14 +168,4 @@ export class LogTail {
   private gone(): LogGone {
     return new LogGone(`the backups have no entry after ${this.last.index} of the same log`);
   }
-}
-
-/**
- * True if the end of a segment is being written or copied, or was cut by a crash, and if the file is away for a moment: some tools remove the
- * old copy before they name the new one.
- */
-export function isUnfinished(error: unknown): boolean {
-  return (
-    error instanceof TruncatedSegment || ["ENOENT", "ESTALE"].includes((error as NodeJS.ErrnoException).code!)
-  );
 }

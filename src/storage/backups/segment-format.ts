@@ -6,7 +6,8 @@
  *
  * The content is protobuf. The first record is the head, and all others are batches:
  *
- *   head    1: cluster id   2: index   3: term   4: checksum, plus 1, of the entry before the first one   5: branch point
+ *   head    1: cluster id   2: index   3: term   4: checksum, plus 1, of the entry before the first one   5: branch point   6: origin
+ *   origin  1: series   2: its beginning in ms   3: 1 for a fork   4: data id, repeated   5: quorate.v1.StoreHistory, repeated
  *   batch   1: time in ms   2: revision after the batch; left out in the middle of a series   3: raftpb.Entry, repeated
  *
  * A batch without entries says that nothing was written until its time. After a crash the last record may be incomplete.
@@ -14,9 +15,11 @@
 import type { ClusterId, EpochMs, Index, Revision, Term } from "../../base/brand.js";
 import { allocateBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
-import { ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
+import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
 import { entrySizeBytes, readEntry, writeEntry } from "../../core/raft/codec.js";
 import type { Entry } from "../../core/raft/types.js";
+import type { Timeline } from "../../core/replication/timelines.js";
+import { StoreHistory } from "../../gen/quorate.js";
 
 export const formatVersion = 1;
 const magic = utf8Bytes("quoralog");
@@ -37,6 +40,21 @@ export interface SegmentHead {
   readonly previous: EntryId;
   /** Of the timeline that the snapshot of this backup is on (core/replication/timelines.ts). Earlier releases wrote none. */
   readonly branchPoint: string;
+  /** Releases up to 0.3.0 write none, and skip it. */
+  readonly origin: Origin | undefined;
+}
+
+/** Whose backup this is (replication/backups/series.ts). */
+export interface Origin {
+  /** Random. */
+  readonly series: string;
+  /** When the series began. Retention does not move it. */
+  readonly sinceMs: EpochMs;
+  /** True if a copy of a data directory began it, beside a series of the same timeline with entries that the copy lacked. */
+  readonly isFork: boolean;
+  /** The random ids of the members' data directories. */
+  readonly dataIds: readonly string[];
+  readonly timelines: readonly Timeline[];
 }
 
 export interface Batch {
@@ -69,11 +87,12 @@ export function decodeFileHead(bytes: Uint8Array): number | undefined {
   return viewOf(bytes).getUint32(magic.length, true);
 }
 
-export function encodeHead({ clusterId, previous, branchPoint }: SegmentHead): Uint8Array {
+export function encodeHead({ clusterId, previous, branchPoint, origin }: SegmentHead): Uint8Array {
   const { index, term, checksum } = previous;
   const writer = new ProtoWriter(64).raw(roomForHead).bigField(1, clusterId);
   writer.int64Field(2, index).int64Field(3, term);
   writer.int64Field(4, checksum === undefined ? 0 : checksum + 1).bytesField(5, utf8Bytes(branchPoint));
+  if (origin !== undefined) writer.bytesField(6, encodeOrigin(origin));
   return sealRecord(writer);
 }
 
@@ -82,12 +101,14 @@ export function decodeHead(content: Uint8Array): SegmentHead {
   const reader = new ProtoReader(content);
   let clusterId: ClusterId = 0n;
   let branchPoint = "";
+  let origin: Origin | undefined;
   const numbers: [index: Index, term: Term, checksum: number] = [0, 0, 0];
   while (reader.more) {
     const tag = reader.tag();
     const at = (tag >>> 3) - 2;
     if (tag === 8) clusterId = reader.uint64Big();
     else if (tag === 5 * 8 + wireBytes) branchPoint = utf8Text(reader.slice());
+    else if (tag === 6 * 8 + wireBytes) origin = readOrigin(reader.message());
     else if (at >= 0 && at < numbers.length && (tag & 7) === 0) numbers[at] = reader.int64();
     else reader.skip(tag);
   }
@@ -95,8 +116,46 @@ export function decodeHead(content: Uint8Array): SegmentHead {
   return {
     clusterId,
     branchPoint,
+    origin,
     previous: { index, term, checksum: checksum === 0 ? undefined : checksum - 1 },
   };
+}
+
+function encodeOrigin({ series, sinceMs, isFork, dataIds, timelines }: Origin): Uint8Array {
+  const writer = new ProtoWriter(256).bytesField(1, utf8Bytes(series));
+  writer.int64Field(2, sinceMs).int64Field(3, Number(isFork));
+  for (const id of dataIds) writer.bytesField(4, utf8Bytes(id));
+  for (const timeline of timelines) writer.bytesField(5, StoreHistory.encode(timeline).finish());
+  return writer.finish();
+}
+
+function readOrigin(reader: ProtoReader): Origin {
+  const origin = {
+    series: "",
+    sinceMs: 0,
+    isFork: false,
+    dataIds: [] as string[],
+    timelines: [] as Timeline[],
+  };
+  while (reader.more) {
+    const tag = reader.tag();
+    if (tag === 8 + wireBytes) origin.series = utf8Text(reader.slice());
+    else if (tag === 2 * 8) origin.sinceMs = reader.int64();
+    else if (tag === 3 * 8) origin.isFork = reader.int64() !== 0;
+    else if (tag === 4 * 8 + wireBytes) origin.dataIds.push(utf8Text(reader.slice()));
+    else if (tag === 5 * 8 + wireBytes) origin.timelines.push(decodeTimeline(reader.slice()));
+    else reader.skip(tag);
+  }
+  return origin;
+}
+
+function decodeTimeline(bytes: Uint8Array): Timeline {
+  try {
+    return StoreHistory.decode(bytes);
+  } catch (error) {
+    // The decoder throws errors of several kinds, and only for malformed bytes.
+    throw new ProtoError((error as Error).message);
+  }
 }
 
 export function encodeBatch({ timeMs, revision = 0, entries }: Batch): Uint8Array {

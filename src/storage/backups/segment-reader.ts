@@ -3,7 +3,7 @@
  * one ended: tools such as rsync replace a copy by a new file, and a network file system looks for new bytes when a file is opened.
  */
 
-import { allocateBytes } from "../../base/bytes.js";
+import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { ProtoError } from "../../base/protowire.js";
 import { SnapshotError } from "../etcd/snapshot-error.js";
@@ -24,6 +24,21 @@ import {
 export class TruncatedSegment extends Error {
   override readonly name = "TruncatedSegment";
 }
+
+/**
+ * True if the end of a segment is being written or copied, or was cut by a crash, and if the file is away for a moment: some tools remove the
+ * old copy before they name the new one.
+ */
+export function isUnfinished(error: unknown): boolean {
+  return (
+    error instanceof TruncatedSegment || ["ENOENT", "ESTALE"].includes((error as NodeJS.ErrnoException).code!)
+  );
+}
+
+/** Most records are small, and each read is a job in the thread pool. */
+const readAheadBytes = 64 * 1024;
+
+type ReadBytes = (at: number, length: number) => Promise<Uint8Array>;
 
 /** Up to where a segment was read. It names the last record, because the file may be replaced by one with other records. */
 export interface SegmentPosition {
@@ -54,7 +69,12 @@ export class SegmentReader implements AsyncDisposable {
         const text = `${path} has format ${version}, and this release reads formats up to ${formatVersion}`;
         throw new SnapshotError(`${text}. Use the release that wrote it`);
       }
-      const { content, position } = await readRecord(file, fileHeadBytes, size, path);
+      const { content, position } = await readRecord(
+        (at, length) => readAt(file, at, length),
+        fileHeadBytes,
+        size,
+        path,
+      );
       return new SegmentReader(decoded(decodeHead, content, path), file, position, size, path);
     } catch (error) {
       await file.close();
@@ -85,8 +105,9 @@ export class SegmentReader implements AsyncDisposable {
 
   /** Errors: TruncatedSegment, and those of the system. */
   async *batches(): AsyncGenerator<Batch> {
+    const read = readingAhead(this.file, this.sizeBytes);
     while (this.read.at < this.sizeBytes) {
-      const { content, position } = await readRecord(this.file, this.read.at, this.sizeBytes, this.path);
+      const { content, position } = await readRecord(read, this.read.at, this.sizeBytes, this.path);
       this.read = position;
       yield decoded(decodeBatch, content, this.path);
     }
@@ -97,8 +118,18 @@ export class SegmentReader implements AsyncDisposable {
   }
 }
 
+/** For ascending positions. */
+function readingAhead(file: ReadableFile, sizeBytes: number): ReadBytes {
+  let ahead = { at: 0, bytes: emptyBytes };
+  return async (at, length) => {
+    if (at + length > ahead.at + ahead.bytes.length)
+      ahead = { at, bytes: await readAt(file, at, Math.min(length + readAheadBytes, sizeBytes - at)) };
+    return ahead.bytes.subarray(at - ahead.at, at - ahead.at + length);
+  };
+}
+
 async function readRecord(
-  file: ReadableFile,
+  read: ReadBytes,
   at: number,
   sizeBytes: number,
   path: string,
@@ -106,10 +137,10 @@ async function readRecord(
   const start = at + recordHeadBytes;
   const text = `${path} is damaged or truncated at byte ${at} of ${sizeBytes}`;
   if (start > sizeBytes) throw new TruncatedSegment(text);
-  const { length, checksum } = decodeRecordHead(await readAt(file, at, recordHeadBytes));
+  const { length, checksum } = decodeRecordHead(await read(at, recordHeadBytes));
   // Some tools give a copy its size first. No record is empty, but zeros would look like one.
   if (length === 0 || start + length > sizeBytes) throw new TruncatedSegment(text);
-  const content = await readAt(file, start, length);
+  const content = await read(start, length);
   if (crc32c(content) !== checksum) throw new TruncatedSegment(text);
   return { content, position: { recordAt: at, checksum, at: start + length } };
 }

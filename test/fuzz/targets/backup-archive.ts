@@ -1,5 +1,7 @@
 /** A segment of the archived log of a continuous backup. Its snapshots are bbolt files. */
+
 import { crc32c } from "../../../src/base/crc32c.js";
+import { newTimeline } from "../../../src/core/replication/timelines.js";
 import { localDisk, type ReadableFile } from "../../../src/storage/backups/backup-disk.js";
 import {
   encodeBatch,
@@ -26,7 +28,12 @@ export const target: FuzzTarget = {
   seeds: () => [
     Buffer.concat([
       encodeFileHead(),
-      encodeHead({ clusterId: 2n ** 63n, previous: idOf(entry(4)), branchPoint: "1" }),
+      encodeHead({
+        clusterId: 2n ** 63n,
+        previous: idOf(entry(4)),
+        branchPoint: "1",
+        origin: { series: "5f", sinceMs: 9, isFork: true, dataIds: ["d"], timelines: [newTimeline("a", 7)] },
+      }),
       encodeBatch({ timeMs: 1e12, revision: undefined, entries: [entry(5), entry(6, 2)] }),
       encodeBatch({ timeMs: 1e12, revision: 7, entries: [entry(7, 2)] }),
       encodeBatch({ timeMs: 2e12, revision: 7, entries: [] }),

@@ -1,5 +1,6 @@
 /** A member in memory whose log goes to a backup directory by the real archiver. */
 
+import { randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
@@ -43,6 +44,11 @@ export function stateOf(store: LevelRevisionStore): Promise<ReplicatedState> {
 export class ArchivedMember implements ArchivedLog {
   readonly clusterId = 7n;
   readonly memberId = 1n;
+  /** Of its data directory, and of its series. */
+  readonly id = randomBytes(8).toString("hex");
+  /** True: it writes its files as release 0.3.0 does. */
+  isLegacy = false;
+  private sinceMs: number | undefined;
   readonly failures: unknown[] = [];
   /** Entries up to this index were dropped from memory. */
   droppedIndex = 0;
@@ -86,6 +92,13 @@ export class ArchivedMember implements ArchivedLog {
     return this.state.mvcc.revision;
   }
 
+  get label() {
+    const { timelines } = this.state.standby;
+    this.sinceMs ??= this.nowMs;
+    const origin = { series: this.id, sinceMs: this.sinceMs, isFork: false, dataIds: [this.id], timelines };
+    return { branchPoint: branchPointOf(timelines), origin: this.isLegacy ? undefined : origin };
+  }
+
   async catchUp(): Promise<void> {}
 
   idOf(index: number) {
@@ -118,11 +131,11 @@ export class ArchivedMember implements ArchivedLog {
   async snapshot(): Promise<void> {
     this.nowMs += 1_000;
     const view = await this.openStore();
-    const name = backupName("m1", this.nowMs);
+    const name = backupName("m1", this.id, this.nowMs).replace(this.isLegacy ? `-${this.id}` : "", "");
     await this.archiver.begin(
       name,
       this.idOf(this.applied) ?? { index: 0, term: 0, checksum: undefined },
-      branchPointOf(this.state.standby.timelines),
+      this.label,
     );
     const snapshot = await openSnapshot(view);
     const chunks: Uint8Array[] = [];

@@ -10,6 +10,7 @@ import { utf8Bytes } from "../../../src/base/bytes.js";
 import { Later } from "../../../src/base/later.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { newMessage } from "../../../src/base/new-message.js";
+import { seededRandom } from "../../../src/base/prng.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import type { PeerAsker } from "../../../src/core/ports/peer-rpcs.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
@@ -20,6 +21,7 @@ import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored, startMs } from "./archived-member.js";
 
+const random = seededRandom(1);
 const hourMs = 3_600_000;
 let directory: TempDir;
 let log: ArchivedMember;
@@ -48,6 +50,9 @@ function start(id: MemberId, options: { readonly of: readonly MemberId[]; readon
   const backups = new Backups(
     { directory: options.path ?? directory.path, intervalMs: hourMs, kept: 2, name: `a/${id}` },
     {
+      dataId: `${log.id} ${id}`,
+      nameTimeline: async () => {},
+      random,
       upkeep: {
         openStore: async () => {
           await stalls.get(id)?.end;
@@ -105,8 +110,12 @@ function put(): void {
   for (const backups of running.values()) backups.applied();
 }
 
+/** Without the ids of their series. */
 async function filesIn(path: string, ending: string): Promise<readonly string[]> {
-  return (await readdir(path)).filter((name) => name.endsWith(ending)).sort();
+  return (await readdir(path))
+    .filter((name) => name.endsWith(ending))
+    .map((name) => name.replace(/-[0-9a-f]{16}-/, "-"))
+    .sort();
 }
 
 /** What a restore brings back without any target. */
@@ -121,14 +130,13 @@ async function revisionAt(revision: number): Promise<number> {
 describe("one member", () => {
   test("saves when the newest backup is older than the interval, and keeps two with the log after them", async () => {
     await writeFile(join(directory.path, "notes.db"), "of somebody else");
-    await writeFile(join(directory.path, "a%2F1-2026-12-19T01-00-00.db.part"), "left by a crash");
     for (const hours of [0, 0.5, 1, 1.5, 2]) {
       log.nowMs = startMs + hours * hourMs;
       await start(1n, { of: [1n] }).look();
       put();
       await end(1n);
     }
-    expect(await readdir(directory.path).then((names) => names.sort())).toEqual([
+    expect(await filesIn(directory.path, "")).toEqual([
       "a%2F1-2026-12-19T19-00-00.0000000000000003-1.log",
       "a%2F1-2026-12-19T19-00-00.0000000000000004-1.log",
       "a%2F1-2026-12-19T19-00-00.0000000000000005-1.log",

@@ -12,7 +12,7 @@ import { newMessage } from "../../../src/base/new-message.js";
 import { encodeRaftRequest } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
-import { endOfLog } from "../../../src/replication/backups/cluster-backups.js";
+import { endOfLog } from "../../../src/replication/backups/log-end.js";
 import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { formatVersion } from "../../../src/storage/backups/segment-format.js";
@@ -40,7 +40,7 @@ function put(to: ArchivedMember, count: number): void {
 async function goOn(of: ArchivedMember): Promise<void> {
   await of.restart();
   const end = await endOfLog(await listBackups(directory.path, member.nowMs), localDisk);
-  await of.archiver.begin(end!.backup, end!.last, "");
+  await of.archiver.begin(end!.backup, end!.last, of.label);
 }
 
 async function segments(): Promise<readonly string[]> {
@@ -129,11 +129,13 @@ test("a missing or damaged segment is named, with the next state that can be res
   expect(await revisionAt(6)).toBe(6);
 });
 
-test("a restored cluster in the same directory has its own history", async () => {
+test("a cluster that an earlier release has restored in the same directory has its own history", async () => {
+  member.isLegacy = true;
   await member.snapshot();
   put(member, 8);
   await member.archiver.stop();
   const later = await ArchivedMember.start(directory.path, 2);
+  later.isLegacy = true;
   later.nowMs = member.nowMs + 60_000;
   put(later, 1);
   await later.snapshot();

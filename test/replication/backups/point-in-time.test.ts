@@ -15,7 +15,7 @@ import {
   PutRequest,
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
-import { endOfLog } from "../../../src/replication/backups/cluster-backups.js";
+import { endOfLog } from "../../../src/replication/backups/log-end.js";
 import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { runs } from "../../support/runs.js";
@@ -156,7 +156,7 @@ async function take(member: ArchivedMember, step: Step, next: number): Promise<v
     case "restart": {
       await member.restart();
       const end = await endOfLog(await listBackups(member.directory, member.nowMs), localDisk);
-      if (end !== undefined) await member.archiver.begin(end.backup, end.last, "");
+      if (end !== undefined) await member.archiver.begin(end.backup, end.last, member.label);
     }
   }
 }

@@ -9,11 +9,12 @@ import { expect, onTestFinished, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
-import type { LogPosition } from "../../../src/core/replication/role.js";
+import { type LogPosition, nowhere } from "../../../src/core/replication/role.js";
 import { startServer } from "../../../src/embedded/testing.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import type { StandbyTakeHead, StandbyTakeResponse } from "../../../src/gen/quorate.js";
 import { DirectorySource } from "../../../src/replication/standby/directory-source.js";
+import type { StandbyStore } from "../../../src/replication/standby/followed-series.js";
 import { LogGone } from "../../../src/replication/standby/source.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { makeTempDir } from "../../support/temp-dir.js";
@@ -32,6 +33,7 @@ async function replaceFiles(files: readonly string[], original: string, copy: st
 class CopiedBackups {
   /** Called while the source waits for its next look. */
   change = async (): Promise<void> => {};
+  store: StandbyStore = { timelines: [], revision: 1, logPosition: nowhere };
   private waitedMs = 0;
   private readonly clock: Clock = {
     ...nodeClock,
@@ -50,7 +52,7 @@ class CopiedBackups {
     private readonly copy: string,
     public member: ArchivedMember,
   ) {
-    this.source = new DirectorySource(copy, this.clock);
+    this.source = new DirectorySource(copy, { clock: this.clock, own: () => this.store });
   }
 
   static async open(): Promise<CopiedBackups> {
@@ -103,11 +105,14 @@ class CopiedBackups {
     const head = answers[0]!.head!;
     expect(answers.at(-1)!.isLast).toBe(true);
     const site = { index: Number(head.index), term: Number(head.term), timeMs: Number(head.timeMs) };
+    this.store = { timelines: head.histories, revision: Number(head.revision), logPosition: site };
     return { head, site };
   }
 
   /** The indexes of the entries after `site`, until the source has `until`. */
   async follow(site: LogPosition, until: () => number): Promise<number[]> {
+    if (this.store.timelines.length === 0) await this.take();
+    this.store = { ...this.store, logPosition: site };
     const ended = new AbortController();
     const found: number[] = [];
     let after = BigInt(site.index);
@@ -262,6 +267,7 @@ test("a backup that was made while the clock was ahead is not the newest, and ha
 
 test("the log of a restored cluster is another one, also where it has entries with the same index and term", async () => {
   const backups = await CopiedBackups.open();
+  backups.member.isLegacy = true;
   await backups.put(2);
   await backups.member.snapshot();
   await backups.put(3);
@@ -270,6 +276,7 @@ test("the log of a restored cluster is another one, also where it has entries wi
   expect(await backups.follow(site, () => 5)).toEqual([3, 4, 5]);
   const reached = { index: 5, term: 1, timeMs: backups.member.nowMs };
   await backups.restore();
+  backups.member.isLegacy = true;
   await backups.put(3, "of the restored");
   await backups.member.snapshot();
   await backups.put(10, "of the restored");

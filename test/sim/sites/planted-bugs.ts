@@ -98,7 +98,8 @@ function emptyEarly({ running, sleep }: MemberProcess): void {
 }
 
 function keepOneArchive({ running }: MemberProcess): void {
-  Object.assign(running!.backups, { isOnThisTimeline: () => true });
+  const identity = { timelines: [], branchPoint: "", dataIds: ["any"] };
+  Object.defineProperty(running!.backups, "identity", { value: identity });
 }
 
 function snapshotWithoutGap({ running }: MemberProcess): void {

@@ -1,0 +1,70 @@
+/**
+ * A series is the backups of one cluster on one timeline. A directory may have many: a restored cluster keeps its --backup-dir, and so
+ * do an empty restart and a copy for a test. They may all have the same cluster id and member names, so only random ids tell them apart:
+ * that of the timeline, and those of the members' data directories while the timeline has none.
+ */
+import type { ClusterId } from "../../base/brand.js";
+import { relationOf } from "../../core/replication/identity.js";
+import { isNamed } from "../../core/replication/timelines.js";
+import type { BackupFiles } from "../../storage/backups/backup-files.js";
+import type { Origin } from "../../storage/backups/segment-format.js";
+
+/** What the files say about the cluster that has written them. */
+export interface Identity extends Pick<Origin, "timelines" | "dataIds"> {
+  /** As in SegmentHead. */
+  readonly branchPoint: string;
+}
+
+export interface Series extends Identity, Pick<Origin, "sinceMs" | "isFork"> {
+  /** Members with separate directories each draw one. None if only release 0.3.0 or an earlier one has written here. */
+  readonly ids: readonly string[];
+  /** Undefined for snapshots without a log. */
+  readonly clusterId: ClusterId | undefined;
+  /** The oldest first; at least one. */
+  readonly backups: readonly BackupFiles[];
+}
+
+export function isSameTimeline(one: Identity, other: Identity): boolean {
+  if (isNamed(one.timelines) && isNamed(other.timelines)) {
+    const revision = Number.MAX_SAFE_INTEGER;
+    return relationOf({ ...one, revision }, { ...other, revision }) === "same";
+  }
+  return one.branchPoint === other.branchPoint && sharesMembers(one, other);
+}
+
+/** True if the same data directories have written both. A failover and --force-new-cluster keep them; a restore does not. */
+export function sharesMembers(one: Identity, other: Identity): boolean {
+  return one.dataIds.some((id) => other.dataIds.includes(id));
+}
+
+export function isSameSeries(one: Series, other: Series): boolean {
+  if (one.ids.some((id) => other.ids.includes(id))) return true;
+  return !one.isFork && !other.isFork && isSameTimeline(one, other);
+}
+
+/** Joins two parts of one series. */
+export function merged(one: Series, other: Series): Series {
+  return {
+    ids: union(one.ids, other.ids),
+    dataIds: union(one.dataIds, other.dataIds),
+    sinceMs: Math.min(one.sinceMs, other.sinceMs),
+    isFork: one.isFork || other.isFork,
+    clusterId: one.clusterId ?? other.clusterId,
+    branchPoint: one.branchPoint || other.branchPoint,
+    timelines: isNamed(one.timelines) || other.timelines.length === 0 ? one.timelines : other.timelines,
+    backups: backupsIn([one, other]),
+  };
+}
+
+/** The oldest first. */
+export function backupsIn(series: readonly Series[]): BackupFiles[] {
+  return union(...series.map(({ backups }) => backups)).sort((a, b) => a.savedMs - b.savedMs);
+}
+
+export function hasSnapshot({ snapshot }: BackupFiles): boolean {
+  return snapshot !== undefined;
+}
+
+export function union<Item>(...lists: readonly (readonly Item[])[]): Item[] {
+  return [...new Set(lists.flat())];
+}

@@ -1,0 +1,313 @@
+/**
+ * Clusters with the same flags use one backup directory. If these fail, one deletes the backups of another, or a restore or a standby
+ * silently gets the wrong data.
+ */
+import { readdir, rename } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { utf8Bytes } from "../../../src/base/bytes.js";
+import { silentLogger } from "../../../src/base/logger.js";
+import { newMessage } from "../../../src/base/new-message.js";
+import { seededRandom } from "../../../src/base/prng.js";
+import type { Clock } from "../../../src/core/ports/clock.js";
+import { relationOf } from "../../../src/core/replication/identity.js";
+import { nowhere } from "../../../src/core/replication/role.js";
+import { branch, newTimeline } from "../../../src/core/replication/timelines.js";
+import { PutRequest } from "../../../src/gen/etcdserver.js";
+import { Backups } from "../../../src/replication/backups/backups.js";
+import { SeveralSeries } from "../../../src/replication/backups/choose-series.js";
+import type { RestoreTarget } from "../../../src/replication/backups/find-state.js";
+import { DirectorySource } from "../../../src/replication/standby/directory-source.js";
+import type { StandbyStore } from "../../../src/replication/standby/followed-series.js";
+import { LogGone } from "../../../src/replication/standby/source.js";
+import { nodeClock } from "../../../src/server/process/node-clock.js";
+import { localDisk } from "../../../src/storage/backups/backup-disk.js";
+import { run } from "../../cli/fake-host.js";
+import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { ArchivedMember, restored, startMs } from "./archived-member.js";
+
+const hourMs = 3_600_000;
+const random = seededRandom(1);
+let directory: TempDir;
+let nowMs: number;
+let clusters: Cluster[];
+const never = () => () => {};
+const clock: Clock = {
+  ...nodeClock,
+  nowMs: () => nowMs,
+  monotonicMs: () => nowMs,
+  every: never,
+  after: never,
+};
+beforeEach(async () => {
+  directory = await makeTempDir("shared-backups");
+  nowMs = startMs;
+  clusters = [];
+});
+afterEach(async () => {
+  for (const cluster of clusters) await cluster.stop();
+  await directory.remove();
+});
+
+/** All have the same member name, cluster id and member id. Each keeps two snapshots. */
+class Cluster {
+  readonly warnings: string[] = [];
+  dataId: string;
+  private backups: Backups | undefined;
+
+  private constructor(readonly log: ArchivedMember) {
+    this.dataId = log.id;
+    clusters.push(this);
+  }
+
+  /** Without `timeline` it never gets an id, as with etcd members. */
+  static async empty(timeline?: string): Promise<Cluster> {
+    const cluster = new Cluster(await ArchivedMember.start(directory.path));
+    if (timeline !== undefined) cluster.log.state.standby.update({ timelines: [newTimeline(timeline)] });
+    return cluster;
+  }
+
+  /** From the given revision of the timeline `parent`. */
+  static async restored(parent: string, revision: number, timeline: string): Promise<Cluster> {
+    const cluster = await Cluster.empty(parent);
+    await cluster.put(revision - 1);
+    cluster.startTimeline(timeline);
+    return cluster;
+  }
+
+  startTimeline(id: string, revision = this.log.revision): void {
+    const { standby } = this.log.state;
+    standby.update({ timelines: branch({ timelines: standby.timelines, revision }, newTimeline(id), 0) });
+  }
+
+  async look(): Promise<this> {
+    const { log, dataId } = this;
+    const note = (_caller: string, text: string): void => void this.warnings.push(text);
+    this.backups ??= new Backups(
+      { directory: directory.path, intervalMs: hourMs, kept: 2, name: "m1" },
+      {
+        ...{ log, dataId, clock, random, upkeep: log, disk: localDisk },
+        nameTimeline: async () => {},
+        stalledMs: () => 0,
+        role: () => log.state.standby,
+        timers: { heartbeatMs: 100, electionTicks: 10 },
+        cluster: { leader: log.memberId, members: () => [] },
+        peers: { ask: () => Promise.reject(new Error("no peers")) },
+        logger: { ...silentLogger, warn: note },
+      },
+    );
+    await this.backups.look();
+    expect(this.backups.status().problem).toBeUndefined();
+    return this;
+  }
+
+  async put(count: number): Promise<void> {
+    const { log } = this;
+    log.nowMs = nowMs;
+    for (let at = 0; at < count; at++) {
+      log.apply("Put", PutRequest.encode(newMessage(PutRequest, { key: utf8Bytes(log.id) })).finish());
+      nowMs = log.nowMs;
+      this.backups?.applied();
+    }
+    await (this.backups ?? log.archiver).beforeLogCompaction(log.applied);
+  }
+
+  /** With a snapshot, a restart and a write in each hour. */
+  async runFor(hours: number): Promise<this> {
+    for (let hour = 0; hour < hours; hour++) {
+      nowMs += hourMs;
+      await this.look();
+      await this.stop();
+      await this.put(1);
+      await this.look();
+    }
+    await this.stop();
+    return this;
+  }
+
+  /** The same with the files of release 0.3.0, and without retention. */
+  async runLegacyFor(hours: number): Promise<this> {
+    this.log.isLegacy = true;
+    for (let hour = 0; hour < hours; hour++) {
+      nowMs += hourMs;
+      this.log.nowMs = nowMs - 1_000;
+      await this.log.snapshot();
+      await this.put(1);
+    }
+    await this.log.restart();
+    return this;
+  }
+
+  async stop(): Promise<void> {
+    await this.backups?.stop();
+    this.backups = undefined;
+  }
+}
+
+const files = (): Promise<string[]> => readdir(directory.path);
+const snapshots = async (): Promise<string[]> => (await files()).filter((name) => name.endsWith(".db"));
+
+async function revisionOf(from: string, target: RestoreTarget = { kind: "newest" }): Promise<number> {
+  return (await restored(from, target)).mvcc.revision;
+}
+
+async function choices(): Promise<readonly string[]> {
+  const error = await revisionOf(directory.path).catch((error: unknown) => error);
+  expect(error).toBeInstanceOf(SeveralSeries);
+  return (error as SeveralSeries).choices;
+}
+
+/** The newest revision of each candidate that a restore lists. */
+async function offered(): Promise<number[]> {
+  return Promise.all((await choices()).map((choice) => revisionOf(choice)));
+}
+
+const firstClusters = {
+  "with a timeline id": async () => (await Cluster.empty("a")).runFor(2),
+  "without a timeline id": async () => (await Cluster.empty()).runFor(2),
+  "of release 0.3.0": async () => (await Cluster.empty()).runLegacyFor(2),
+};
+
+describe.each(Object.entries(firstClusters))("the backups of a cluster %s", (_name, first) => {
+  test("are continued and pruned by that cluster, also across a rollback", async () => {
+    const cluster = await (await first()).look();
+    const old = await snapshots();
+    expect(old).toHaveLength(2);
+    await cluster.stop();
+    await cluster.runLegacyFor(1);
+    await cluster.runFor(2);
+    expect((await snapshots()).map((name) => old.includes(name))).toEqual([false, false]);
+    expect([await revisionOf(directory.path), cluster.warnings]).toEqual([6, []]);
+  });
+
+  test("outlive an empty restart, and a restore asks", async () => {
+    await first();
+    const old = await files();
+    const empty = await (await Cluster.empty()).runFor(4);
+    expect(await files()).toEqual(expect.arrayContaining(old));
+    expect([await offered(), (await snapshots()).length]).toEqual([[3, 5], 4]);
+    expect(empty.warnings[0]).toContain("--backup-keep does not apply");
+  });
+
+  test("outlive an empty restart that was upgraded afterwards", async () => {
+    await first();
+    await (await (await Cluster.empty()).runLegacyFor(1)).runFor(3);
+    expect([await offered(), (await snapshots()).length]).toEqual([[3, 5], 4]);
+  });
+
+  test("outlive repeated restores, which need no choice", async () => {
+    const parent = (await first()).log.state.standby.timelines[0]?.id ?? "before-restored";
+    const beforeMs = nowMs;
+    await (await Cluster.restored(parent, 2, "b")).runFor(3);
+    expect(await revisionOf(directory.path)).toBe(5);
+    await (await Cluster.restored(parent, 3, "c")).runFor(1);
+    expect(await revisionOf(directory.path)).toBe(4);
+    expect(await revisionOf(directory.path, { kind: "time", timeMs: beforeMs })).toBe(3);
+  });
+
+  test.each(["this release", "0.3.0"])(
+    "are all that a standby reads which %s has filled",
+    async (release) => {
+      await first();
+      const standby = await Standby.filled();
+      if (release === "0.3.0") standby.store = { ...standby.store, timelines: [newTimeline("cluster 7")] };
+      await (await Cluster.empty()).runFor(4);
+      await expect(standby.follow()).rejects.toThrow("another cluster or copy; the standby keeps its data");
+      expect(standby.store.revision).toBe(3);
+    },
+  );
+});
+
+test("twins that save in the same second keep their files, also an unfinished one", async () => {
+  const one = await (await Cluster.empty()).look();
+  await one.stop();
+  const path = join(directory.path, (await snapshots())[0]!);
+  await rename(path, `${path}.part`);
+  await (await Cluster.empty()).look();
+  expect(await files()).toHaveLength(4);
+  await one.runFor(1);
+  expect((await files()).filter((name) => name.endsWith(".part"))).toEqual([]);
+});
+
+test("a restored copy beside its original causes no snapshots, and the command shows how to choose", async () => {
+  const original = await firstClusters["with a timeline id"]();
+  const copy = await Cluster.restored("a", 2, "b");
+  for (const cluster of [copy, original, copy, original]) await (await cluster.look()).put(1);
+  expect([await offered(), (await snapshots()).length]).toEqual([[5, 4], 3]);
+  const restore = (from: string) =>
+    run(["snapshot", "restore", from, "--data-dir", join(directory.path, "data")], { program: "etcdutl" });
+  const [choice] = await choices();
+  const listed = { exitCode: 1, error: expect.stringContaining(`\n  '${choice}'  revisions 2 to 5`) };
+  expect(await restore(directory.path)).toMatchObject(listed);
+  expect(await restore(`${directory.path}#${"0".repeat(16)}`)).toMatchObject(listed);
+  expect(await restore(choice!)).toMatchObject({ exitCode: 0 });
+  await expect(Standby.filled()).rejects.toThrow(SeveralSeries);
+  expect((await Standby.filled(choice)).store.timelines).toMatchObject([{ sourceId: "a" }]);
+});
+
+test("an old copy of the data directory never prunes the writes that it lacks", async () => {
+  const { dataId } = await firstClusters["with a timeline id"]();
+  await Object.assign(await Cluster.empty("a"), { dataId }).runFor(5);
+  expect([await offered(), (await snapshots()).length]).toEqual([[3, 6], 4]);
+});
+
+test.each([
+  { lost: 0, left: 2 },
+  { lost: 1, left: 4 },
+])("after a new timeline that lost $lost writes, $left snapshots stay", async ({ lost, left }) => {
+  const cluster = await firstClusters["with a timeline id"]();
+  cluster.startTimeline("b", cluster.log.revision - lost);
+  await cluster.runFor(3);
+  expect([await revisionOf(directory.path), (await snapshots()).length]).toEqual([6, left]);
+});
+
+test("a standby that began before the timeline had its id follows the restored primary", async () => {
+  const primary = await firstClusters["without a timeline id"]();
+  const standby = await Standby.filled();
+  await primary.look();
+  primary.log.state.standby.update({ timelines: [newTimeline("a")] });
+  await (await primary.look()).stop();
+  await (await Cluster.restored("a", 3, "b")).runFor(2);
+  await expect(standby.follow()).rejects.toThrow(LogGone);
+  const before = standby.store;
+  await standby.take();
+  expect(relationOf(standby.store, before)).toBe("descendant");
+});
+
+class Standby {
+  store: StandbyStore = { timelines: [], revision: 1, logPosition: nowhere };
+  private source!: DirectorySource;
+
+  private constructor(private readonly from: string) {
+    this.restart();
+  }
+
+  static async filled(from = directory.path): Promise<Standby> {
+    const standby = new Standby(from);
+    await standby.take();
+    return standby;
+  }
+
+  async take(): Promise<void> {
+    for await (const { head } of this.source.take()) {
+      if (head === undefined) continue;
+      const logPosition = { index: Number(head.index), term: Number(head.term), timeMs: Number(head.timeMs) };
+      this.store = { timelines: head.histories, revision: Number(head.revision), logPosition };
+    }
+    this.restart();
+  }
+
+  /** Ends only with an error. */
+  async follow(): Promise<void> {
+    for await (const { revision } of this.source.follow(this.store.logPosition, new AbortController().signal))
+      this.store = { ...this.store, revision };
+  }
+
+  private restart(): void {
+    const after: Clock["after"] = (_delayMs, fire) => {
+      nowMs += 10_000;
+      return nodeClock.after(0, fire);
+    };
+    this.source = new DirectorySource(this.from, { clock: { ...clock, after }, own: () => this.store });
+  }
+}
