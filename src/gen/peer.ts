@@ -32,12 +32,28 @@ export interface Reply {
 }
 
 export interface Accepted {
-  /** Where the data of the called member come from (src/core/membership/lineage.ts). */
+  /** Where the data of the called member come from (src/core/identity/lineage.ts). */
   lineage: string;
   /** Its feature version (src/core/apply/own-requests.ts). */
   level: number;
   /** It relays calls, and accepts relayed ones. */
   relays: boolean;
+  origin?: Origin | undefined;
+}
+
+/** See MemberOrigin in src/core/ports/peer-rpcs.ts. */
+export interface Origin {
+  dataId: string;
+  dataIds: MemberData[];
+  forcedId: string;
+  sinceMs: bigint;
+  isRestored: boolean;
+  survivors: bigint[];
+}
+
+export interface MemberData {
+  member: bigint;
+  dataId: string;
 }
 
 export interface Relayed {
@@ -181,6 +197,7 @@ export interface MembersResponse {
   isSettled: boolean;
   /** The last store that has replaced another one there. See Standby.switchedTo. */
   switchedTo: string;
+  origin?: Origin | undefined;
 }
 
 export interface BackupReport {
@@ -251,7 +268,7 @@ export const Reply: MessageFns<Reply> = {
 };
 
 function createBaseAccepted(): Accepted {
-  return { lineage: "", level: 0, relays: false };
+  return { lineage: "", level: 0, relays: false, origin: undefined };
 }
 
 export const Accepted: MessageFns<Accepted> = {
@@ -264,6 +281,9 @@ export const Accepted: MessageFns<Accepted> = {
     }
     if (message.relays !== false) {
       writer.uint32(24).bool(message.relays);
+    }
+    if (message.origin !== undefined) {
+      Origin.encode(message.origin, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -303,6 +323,195 @@ export const Accepted: MessageFns<Accepted> = {
             }
 
             message.relays = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.origin = Origin.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseOrigin(): Origin {
+  return { dataId: "", dataIds: [], forcedId: "", sinceMs: 0n, isRestored: false, survivors: [] };
+}
+
+export const Origin: MessageFns<Origin> = {
+  encode(message: Origin, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.dataId !== "") {
+      writer.uint32(10).string(message.dataId);
+    }
+    for (const v of message.dataIds) {
+      MemberData.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.forcedId !== "") {
+      writer.uint32(26).string(message.forcedId);
+    }
+    if (message.sinceMs !== 0n) {
+      if (BigInt.asIntN(64, message.sinceMs) !== message.sinceMs) {
+        throw new globalThis.Error("value provided for field message.sinceMs of type int64 too large");
+      }
+      writer.uint32(32).int64(message.sinceMs);
+    }
+    if (message.isRestored !== false) {
+      writer.uint32(40).bool(message.isRestored);
+    }
+    if (message.survivors.length !== 0) {
+      writer.uint32(50).fork();
+      for (const v of message.survivors) {
+        if (BigInt.asUintN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field survivors of type uint64 is too large");
+        }
+        writer.uint64(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Origin {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseOrigin();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.dataId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.dataIds.push(MemberData.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.forcedId = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.sinceMs = reader.int64() as bigint;
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.isRestored = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag === 48) {
+              message.survivors.push(reader.uint64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 50) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.survivors.push(reader.uint64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseMemberData(): MemberData {
+  return { member: 0n, dataId: "" };
+}
+
+export const MemberData: MessageFns<MemberData> = {
+  encode(message: MemberData, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.member !== 0n) {
+      if (BigInt.asUintN(64, message.member) !== message.member) {
+        throw new globalThis.Error("value provided for field message.member of type uint64 too large");
+      }
+      writer.uint32(8).uint64(message.member);
+    }
+    if (message.dataId !== "") {
+      writer.uint32(18).string(message.dataId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MemberData {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMemberData();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.member = reader.uint64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.dataId = reader.string();
             continue;
           }
         }
@@ -1525,6 +1734,7 @@ function createBaseMembersResponse(): MembersResponse {
     backups: undefined,
     isSettled: false,
     switchedTo: "",
+    origin: undefined,
   };
 }
 
@@ -1553,6 +1763,9 @@ export const MembersResponse: MessageFns<MembersResponse> = {
     }
     if (message.switchedTo !== "") {
       writer.uint32(74).string(message.switchedTo);
+    }
+    if (message.origin !== undefined) {
+      Origin.encode(message.origin, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -1624,6 +1837,14 @@ export const MembersResponse: MessageFns<MembersResponse> = {
             }
 
             message.switchedTo = reader.string();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.origin = Origin.decode(reader, reader.uint32());
             continue;
           }
         }

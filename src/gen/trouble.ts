@@ -44,6 +44,12 @@ export interface Trouble {
     /** The member is much worse off than a majority of the others: "its disk has stalled". */
     { $case: "degraded"; value: Degraded }
     | //
+    /** A new cluster has stopped serving, because an initial member that never joined it has the data of an earlier one. */
+    { $case: "survivor"; value: DataConflict }
+    | //
+    /** A member has the data of another cluster than its peers, and keeps them. */
+    { $case: "foreign"; value: DataConflict }
+    | //
     /** This primary rejects writes, because it cannot ask whether its standby was promoted, for this reason. */
     { $case: "fenced"; value: string }
     | //
@@ -55,6 +61,13 @@ export interface Trouble {
     { $case: "clock"; value: OtherPlace }
     | { $case: "quota"; value: OtherPlace }
     | undefined;
+}
+
+export interface DataConflict {
+  /** The hexadecimal ID of the member with the other data. */
+  member: string;
+  text: string;
+  advice: string;
 }
 
 export interface Degraded {
@@ -109,6 +122,12 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "degraded":
         Degraded.encode(message.kind.value, writer.uint32(74).fork()).join();
+        break;
+      case "survivor":
+        DataConflict.encode(message.kind.value, writer.uint32(82).fork()).join();
+        break;
+      case "foreign":
+        DataConflict.encode(message.kind.value, writer.uint32(90).fork()).join();
         break;
       case "fenced":
         writer.uint32(162).string(message.kind.value);
@@ -214,6 +233,22 @@ export const Trouble: MessageFns<Trouble> = {
             message.kind = { $case: "degraded", value: Degraded.decode(reader, reader.uint32()) };
             continue;
           }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.kind = { $case: "survivor", value: DataConflict.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.kind = { $case: "foreign", value: DataConflict.decode(reader, reader.uint32()) };
+            continue;
+          }
           case 20: {
             if (tag !== 162) {
               break;
@@ -252,6 +287,74 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "quota", value: OtherPlace.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDataConflict(): DataConflict {
+  return { member: "", text: "", advice: "" };
+}
+
+export const DataConflict: MessageFns<DataConflict> = {
+  encode(message: DataConflict, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.member !== "") {
+      writer.uint32(10).string(message.member);
+    }
+    if (message.text !== "") {
+      writer.uint32(18).string(message.text);
+    }
+    if (message.advice !== "") {
+      writer.uint32(26).string(message.advice);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DataConflict {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDataConflict();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.member = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.text = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.advice = reader.string();
             continue;
           }
         }

@@ -10,11 +10,13 @@ import { SessionTable } from "../core/auth/sessions.js";
 import { leaseTtlSecondsMin } from "../core/lease/lease.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
 import type { MemberBackups } from "../core/ports/backups.js";
+import type { PeerEvents } from "../core/ports/peer-transport.js";
 import type { RevisionStore } from "../core/ports/revision-store.js";
 import { noMember } from "../core/raft/message.js";
 import { ArrivedSnapshots } from "./arrived-snapshots.js";
 import { ChangeDecisions } from "./cluster/change-decisions.js";
 import { ClusterControl } from "./cluster/cluster-control.js";
+import { ClusterIdentity } from "./cluster/cluster-identity.js";
 import { ClusterVersions, versionIntervalMs } from "./cluster/cluster-versions.js";
 import { EarlyElection } from "./cluster/early-election.js";
 import { LeaderWatch } from "./cluster/leader-watch.js";
@@ -66,8 +68,8 @@ export async function assembleMember<Peers extends MemberPeers>(
   const sessions = new SessionTable({ ttlMs: options.sessionTtlMs, nowMs: clock.monotonicMs() });
   const rebuild = stateBuilder(options, ports, sessions);
   const loaded = await load(options, ports, rebuild);
-  const { log, identity, acquaintances } = loaded;
-  const own = { ...options, ...identity };
+  const { log, identity: ids, acquaintances } = loaded;
+  const own = { ...options, ...ids };
 
   const applyPause = new ApplyPause();
   const core = makeCore(own, ports, loaded, {
@@ -78,7 +80,8 @@ export async function assembleMember<Peers extends MemberPeers>(
   const driver = new Driver(own, { core, clock, fail });
   applyPause.onEnd(() => driver.schedule());
   driver.onTick((nowMs) => sessions.tick(nowMs));
-  const peers = connect(options, loaded, ports, { core, driver });
+  const removed: PeerEvents["removed"] = (peer, url) => void identity.hearRemoval(peer, url).catch(fail);
+  const peers = connect(options, loaded, ports, { core, driver, removed });
   const context = { ...ports, ...observer, core, driver, log, peers };
 
   // The store and the log.
@@ -102,6 +105,7 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // The members of the cluster.
   const cluster = new ClusterControl(own, { ...context, leaders });
+  const identity = new ClusterIdentity(own, { ...context, acquaintances, requests });
   const leaveStalledDisk = (): Promise<void> => monitor.leaveStalledDisk();
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
   const changes = new MemberChanges(own, { ...context, decisions, leaders });
@@ -123,18 +127,19 @@ export async function assembleMember<Peers extends MemberPeers>(
   const backups = openBackups(loaded, ports, { ...context, keeper, requests, cluster, health, timelines });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, keeper, cluster, compactor, hashes, requests, backups });
-  const answers = peerAnswers(own, { ...context, leases, decisions, hashes, backups, stores, monitor });
+  const asked = { leases, decisions, hashes, backups, stores, monitor, identity };
 
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
-    ...{ election, warnings, hashes, checks, backups, answers },
+    ...{ election, warnings, hashes, checks, backups, identity },
+    answers: peerAnswers(own, { ...context, ...asked }),
   };
   observer.assembled(parts);
   driver.on("behind", (effects) => observer.turned(effects));
-  followMembers(identity, context);
+  followMembers(ids, context);
   const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor });
-  return new RunningMember(identity, { parts, access, upkeep, publisher, stopTimers, log, fail });
+  return new RunningMember(ids, { parts, access, upkeep, publisher, stopTimers, log, fail });
 }
 
 /** Returns the function that builds the state in memory over a store: at the start, and over each snapshot. */
@@ -160,7 +165,7 @@ function connect<Peers extends MemberPeers>(
   timers: AssembleOptions,
   { identity, acquaintances }: Pick<OpenedLog, "identity" | "acquaintances">,
   ports: MemberPorts<Peers>,
-  { core, driver }: PartContext<"core" | "driver">,
+  { core, driver, removed }: PartContext<"core" | "driver"> & Pick<PeerEvents, "removed">,
 ): Peers {
   const peers = ports.peers(identity, {
     timers,
@@ -175,7 +180,7 @@ function connect<Peers extends MemberPeers>(
       message: (message) => driver.push({ type: "message", message }),
       unreachable: (peer) => driver.push({ type: "unreachable", peer }),
       gone: (peer) => driver.peerGone(peer),
-      removed: ports.removed,
+      removed,
       resumed: () => driver.schedule(),
     },
   });
@@ -230,6 +235,7 @@ function startTimers(options: AssembleOptions & MemberIdentity, deps: TimedParts
     autoCompact(options.autoCompaction, deps),
     keepQuotaAlarm(options, deps),
     () => stores.close(),
+    () => deps.identity.close(),
     () => deps.monitor.stop(),
     () => deps.election.stop(),
   ];

@@ -12,7 +12,7 @@ import type { ChangeRefusal } from "../core/membership/change.js";
 import type { Clock } from "../core/ports/clock.js";
 import type { DiskHeadroom } from "../core/ports/disk-headroom.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
-import type { PeerAsker } from "../core/ports/peer-rpcs.js";
+import type { ClusterDirectory, PeerAsker } from "../core/ports/peer-rpcs.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { NextStores } from "../core/ports/snapshot-store.js";
 import type { Driver } from "./driver.js";
@@ -38,6 +38,8 @@ export interface Surroundings {
   readonly saveWrites: (name: string, lines: AsyncIterable<Uint8Array>) => Promise<string>;
   /** The reason why the memory has no room for more data of this kind; undefined if it has. Asked for each request that adds data. */
   readonly memoryShortage: (kind: DataKind) => string | undefined;
+  /** Asks whichever process listens at a peer URL, outside of any link. Rejects if none answers. */
+  readonly describeAt: (url: string) => Promise<ClusterDirectory>;
   readonly clock: Clock;
   /** CPU time that this process has used, ms. */
   readonly cpuTimeMs: () => number;

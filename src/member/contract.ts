@@ -16,6 +16,7 @@ import type { AuthStore } from "../core/auth/auth-store.js";
 import type { Caller } from "../core/auth/caller.js";
 import type { SessionTable } from "../core/auth/sessions.js";
 import type { Degradation } from "../core/health/degradation.js";
+import type { Conflict } from "../core/identity/conflicts.js";
 import type { KeptSeconds } from "../core/lease/renewal.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
@@ -280,6 +281,7 @@ export interface Member {
   readonly keys: Keys;
   readonly leases: Leases;
   readonly cluster: Cluster;
+  readonly identity: IdentityChecks;
   readonly health: Health;
   readonly changes: Changes;
   readonly versions: Versions;
@@ -290,4 +292,13 @@ export interface Member {
   readonly log: AppliedLog;
   /** The header of an answer that is given now; `revision` where the answer has its own. */
   header(revision?: Revision): HeaderFields;
+}
+
+/** Whether the listed members have the data of one cluster. */
+export interface IdentityChecks {
+  /** Why this new cluster serves no client; undefined if it does. */
+  readonly stopReason: string | undefined;
+  /** Throws StoreError Unavailable with that reason. */
+  checkServing(): void;
+  conflicts(): readonly Conflict[];
 }

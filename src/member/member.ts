@@ -12,6 +12,7 @@ import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
 import type { ArrivedSnapshots } from "./arrived-snapshots.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { ClusterControl } from "./cluster/cluster-control.js";
+import type { ClusterIdentity } from "./cluster/cluster-identity.js";
 import type { ClusterVersions } from "./cluster/cluster-versions.js";
 import type { EarlyElection } from "./cluster/early-election.js";
 import type { LeaderWatch } from "./cluster/leader-watch.js";
@@ -24,6 +25,7 @@ import type {
   Cluster,
   HeaderFields,
   Health,
+  IdentityChecks,
   Keys,
   Leases,
   Member,
@@ -67,6 +69,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly requests: MemberRequests;
   readonly leases: LeaseRouter;
   readonly cluster: ClusterControl;
+  readonly identity: ClusterIdentity;
   readonly health: MemberHealth;
   readonly election: EarlyElection;
   /** Decides changes of the members while this one leads. */
@@ -100,6 +103,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   readonly keys: Keys;
   readonly leases: Leases;
   readonly cluster: Cluster;
+  readonly identity: IdentityChecks;
   readonly health: Health;
   readonly changes: Changes;
   readonly versions: Versions;
@@ -124,6 +128,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.keys = parts.keys;
     this.leases = parts.leases;
     this.cluster = parts.cluster;
+    this.identity = parts.identity;
     this.health = parts.health;
     this.changes = parts.changes;
     this.versions = parts.versions;

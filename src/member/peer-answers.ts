@@ -4,6 +4,7 @@ import { offeredVersion } from "../core/membership/cluster-version.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
+import type { ClusterIdentity } from "./cluster/cluster-identity.js";
 import type { PartContext } from "./context.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { HealthMonitor } from "./health/health-monitor.js";
@@ -21,6 +22,7 @@ export function peerAnswers(
     backups,
     stores,
     monitor,
+    identity,
     clock,
   }: PartContext<"core" | "clock"> & {
     readonly leases: LeaseRouter;
@@ -29,6 +31,7 @@ export function peerAnswers(
     readonly backups: MemberBackups;
     readonly stores: StoreSwitch;
     readonly monitor: HealthMonitor;
+    readonly identity: ClusterIdentity;
   },
 ): PeerAnswers {
   return {
@@ -46,6 +49,7 @@ export function peerAnswers(
         isSettled: core.state.replication.isSettled,
         switchedTo: core.state.replication.switchedTo,
         backups: backups.report(),
+        origin: identity.origin,
       };
     },
     knows: (id) => core.state.membership.member(id) !== undefined,

@@ -2,9 +2,9 @@
 
 import type { MemberId } from "../base/brand.js";
 import type { RouteTimers } from "../core/health/peer-route.js";
+import type { Acquaintances } from "../core/identity/lineage.js";
 import type { Effects } from "../core/member/events.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
-import type { Acquaintances } from "../core/membership/lineage.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog, RecoveredLog } from "../core/ports/durable-log.js";

@@ -50,7 +50,7 @@ export async function openMember(config: ServerConfig, deps: Common): Promise<Op
   const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger }, deps.comesAs);
   const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };
   const lineage = new LineageFile(config.dataDir, logger);
-  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap, lineage });
+  const storage = await openStorage(config, { storeDeps, headroom, wal, bootstrap, lineage, clock });
   const observer = applyObserver({ slowMs: config.warningApplyMs }, deps);
   const ports = memberPorts(
     config,

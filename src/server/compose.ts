@@ -19,6 +19,7 @@ import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
+import type { Successor } from "./bootstrap/successor.js";
 import { type Common, checkData, knownTo, openMember } from "./compose-member.js";
 import { openRouting, type Routing } from "./compose-routing.js";
 import { clientPorts, peerServices } from "./compose-services.js";
@@ -48,10 +49,10 @@ export interface RunningServer {
   /** Resolves with the error if the member cannot continue. Otherwise it never resolves. */
   readonly failed: Promise<Error>;
   /**
-   * Resolves if the member was removed from the cluster. With an identity, it was removed to be repaired, and comes back as that
+   * Resolves if the member was removed from the cluster. With a successor, it was removed to be repaired, and comes back as that
    * member. Otherwise it never resolves.
    */
-  readonly removed: Promise<MemberIdentity | undefined>;
+  readonly removed: Promise<Successor | undefined>;
   /** Closes everything at once. To the other members and the clients it looks like a crash. */
   abort(): Promise<void>;
   /** Ignores clients and other members until `resume`. The timers stop only if the clock of the host does. */
@@ -148,7 +149,7 @@ async function openAll(
   );
   const peers = peerServices(config, member, { ...context, storeDeps, dialers, tokens, router });
   await listeners.open(config.listenPeerUrls, config.peerTls, peers);
-  opened.add({ close: dropDataAside(config, { clock, logger, isVoter: () => isVoter(member) }) });
+  opened.add({ close: dropDataAside(config, { clock, logger, ...asSuccessor(member) }) });
   const requests = instances.reduce(
     (inner, instance) => instance.wrapRequests?.(inner) ?? inner,
     member.requests,
@@ -231,8 +232,11 @@ async function sendClientsAway(
   cancelRefusal();
 }
 
-function isVoter({ cluster, memberId }: Member): boolean {
-  return cluster.members().some(({ id, isLearner }) => id === memberId && !isLearner);
+function asSuccessor({ cluster, memberId, parts }: RunningMember) {
+  return {
+    isVoter: () => cluster.members().some(({ id, isLearner }) => id === memberId && !isLearner),
+    origin: () => parts.identity.origin,
+  };
 }
 
 /** Says how much free space the file system of a directory has. */

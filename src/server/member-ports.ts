@@ -29,7 +29,7 @@ export interface MemberPortsDeps {
   readonly requestTimes: RequestTimes;
   readonly applyObserver: ApplyObserver;
   readonly instances: readonly ExtensionInstance[];
-  readonly bootstrap: Pick<Bootstrap, "founders">;
+  readonly bootstrap: Pick<Bootstrap, "founders" | "describeAt">;
   readonly dialers: PeerDialers;
   readonly removed: () => void;
   readonly fail: (error: unknown) => void;
@@ -46,6 +46,7 @@ export function memberPorts(
     ...storage,
     backups: instances.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
     memoryShortage: (kind) => heap?.shortage(kind),
+    describeAt: (url) => bootstrap.describeAt(url),
     founders: (own) => bootstrap.founders(own),
     peers: (identity, { feedsEtcd, timers, ...asked }) =>
       new PeerLinks(

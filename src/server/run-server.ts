@@ -134,8 +134,8 @@ async function startAs(
     log.warn("server/main", "the data are damaged, and the cluster has a new member in place of this one", {
       error: error.message,
     });
-    await setDataAside(started, log);
-    return startServer(started, host, log, repaired);
+    await setDataAside(started, repaired.oldData, log);
+    return startServer(started, host, log, repaired.identity);
   }
 }
 
@@ -155,8 +155,8 @@ async function serveUntilRemoved(
   const successor = await server.removed;
   if (successor === undefined) life.leave();
   if (successor === undefined || !(await life.pause())) return undefined;
-  await setDataAside(config, log);
-  return successor;
+  await setDataAside(config, successor.oldData, log);
+  return successor.identity;
 }
 
 async function announce(config: ServerConfig, life: ProcessLife, log: LogWriter): Promise<void> {

@@ -2,7 +2,7 @@
  * What operators do wrong with data directories and backups. If these fail, members with different timelines work together without a
  * word, and acknowledged keys are missing on some of them.
  */
-import { mkdirSync, renameSync, rmSync } from "node:fs";
+import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { run } from "../cli/fake-host.js";
@@ -142,20 +142,113 @@ test("members restored from one backup are a cluster; those restored from their 
   expect(await ctl(m3, "get", "a")).toBe("a\n1\n");
 });
 
-test("a member with old data does not mix with a cluster that the others have founded again", async () => {
+const quorate = (...args: readonly string[]) => run(args, { program: "quorate" });
+const whyAt = async (member: MemberPlan): Promise<string> =>
+  (await quorate("why", `--endpoints=${clientEndpoint(member)}`)).out.toString();
+const probe = async (member: MemberPlan, path: string): Promise<number> =>
+  (await fetch(`http://${clientEndpoint(member)}/${path}`)).status;
+
+async function restart(member: MemberPlan, ...extraArgs: readonly string[]): Promise<void> {
+  await stop(member);
+  running.set(member, startMember(binary, member, { members: plan.members, extraArgs }));
+}
+
+/** Types the member command that `advice` names. */
+async function follow(advice: string): Promise<void> {
+  const [, command] = /quorate (member .*? --endpoints=[\w:/.,]+\d)/.exec(advice)!;
+  const { exitCode, error } = await quorate(...command!.split(" "));
+  expect(exitCode, error).toBe(0);
+}
+const discardFlagIn = (advice: string): string => /--discard-data=[\w,]+/.exec(advice)![0];
+
+/** m1 and m2 lose their data, and bootstrap again while m3 is down. */
+async function bootstrapTwice(): Promise<[MemberPlan, MemberPlan, MemberPlan]> {
   const [m1, m2, m3] = plan.members as [MemberPlan, MemberPlan, MemberPlan];
   start(m1, m2, m3);
-  await healthy(m1, m2, m3);
-  for (const value of ["1", "2", "3"]) await ctl(m1, "put", "old", value);
+  await Promise.all(plan.members.map((member) => logs(member, "ready to serve")));
+  await ctl(m3, "put", "old", "1");
   await stop(m1, m2, m3);
   wipe(m1, m2);
   start(m1, m2);
   await healthy(m1, m2);
   await ctl(m1, "put", "new", "1");
+  return [m1, m2, m3];
+}
+
+test("a second bootstrap stops when the survivor answers, and the advice brings its data back to all", async () => {
+  const [m1, m2, m3] = await bootstrapTwice();
   start(m3);
-  await logs(m3, "has other data than before");
-  expect(await ctl(m2, "get", "new")).toBe("new\n1\n");
-  expect(await ctl(m2, "get", "old")).toBe("");
+  for (const member of [m1, m2]) {
+    await logs(member, "stopped serving");
+    await expect(ctl(member, "put", "new", "2")).rejects.toThrow("m3 has the data of an earlier cluster");
+    expect([await probe(member, "livez"), await probe(member, "readyz")]).toEqual([200, 503]);
+  }
+  await expect(ctl(m1, "member", "repair", "m3")).rejects.toThrow("repair refused");
+  await logs(m3, "started member");
+  for (const member of [m1, m3])
+    expect(await whyAt(member)).toContain("restart m3 once with --force-new-cluster");
+  const discard = discardFlagIn(await whyAt(m1));
+
+  await stop(m2, m3);
+  await restart(m1);
+  await logs(m1, "started member");
+  await expect(ctl(m1, "get", "new", "--consistency=s")).rejects.toThrow("earlier cluster");
+
+  // The flag names no data of m3, so all members can have it.
+  await restart(m3, "--force-new-cluster", discard);
+  await healthy(m3);
+  await restart(m1, discard);
+  await follow(await logs(m1, "bootstraps no other"));
+  await restart(m1, discard);
+  await healthy(m1);
+  expect(await ctl(m1, "get", "", "--prefix", "--consistency=s")).toBe("old\n1\n");
+});
+
+test("a second bootstrap serves again once it has removed the survivor, which keeps its data", async () => {
+  const [m1, , m3] = await bootstrapTwice();
+  start(m3);
+  await logs(m1, "stopped serving");
+  await follow(await whyAt(m1));
+  await healthy(m1);
+  expect(await ctl(m1, "get", "", "--prefix")).toBe("new\n1\n");
+  await expect.poll(() => whyAt(m3)).toContain("The data of m3 belong to another cluster");
+  expect(await ctl(m3, "get", "", "--prefix", "--consistency=s")).toBe("old\n1\n");
+});
+
+test("a survivor is rebuilt by another cluster only after the operator has named its data", async () => {
+  const [m1, , m3] = await bootstrapTwice();
+  const repair = quorate("member", "repair", "m3", `--endpoints=${clientEndpoint(m1)}`);
+  await expect.poll(() => ctl(m1, "member", "list")).toContain("unstarted");
+  start(m3);
+  const { exitCode, error } = await repair;
+  expect(exitCode).toBe(1);
+  await logs(m3, "a peer runs in another cluster");
+  expect(await ctl(m3, "get", "old", "--consistency=s")).toBe("old\n1\n");
+  await restart(m3, discardFlagIn(error));
+  await healthy(m3);
+  expect(await ctl(m3, "get", "", "--prefix", "--consistency=s")).toBe("new\n1\n");
+});
+
+test("an initial member that is started alone by mistake does not stop the earlier cluster", async () => {
+  const [m1, m2, m3] = plan.members as [MemberPlan, MemberPlan, MemberPlan];
+  start(m1, m2);
+  await healthy(m1, m2);
+  running.set(m3, startMember(binary, m3, { members: [m3], extraArgs: [] }));
+  await logs(m1, "a peer runs in another cluster");
+  expect(await ctl(m1, "put", "a", "1")).toBe("OK\n");
+});
+
+test("an old member that joins a forced cluster keeps its data, which may have more writes", async () => {
+  const [m1, m2] = plan.members as [MemberPlan, MemberPlan];
+  start(m1, m2);
+  await Promise.all([m1, m2].map((member) => logs(member, "ready to serve")));
+  await stop(m2);
+  await restart(m1, "--force-new-cluster");
+  await healthy(m1);
+  await ctl(m1, "member", "add", "m2", "--learner", "--auto-promote", `--peer-urls=${advertisedPeerUrl(m2)}`);
+  start(m2);
+  await logs(m2, "keeping old data");
+  expect(readdirSync(m2.dataDir).join()).toContain("member.kept-");
 });
 
 test("the old log of a member is not replayed over a backup", async () => {

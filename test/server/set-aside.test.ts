@@ -1,50 +1,97 @@
-/** If these fail, a repaired member loses its old data before it has the new ones, or fills its disk with them for ever. */
-import { existsSync } from "node:fs";
-import { mkdir, readdir, writeFile } from "node:fs/promises";
+/** If these fail, a repair deletes the only copy of some data, or a member fills its disk with old data for ever. */
+import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
-import { dropDataAside, setDataAside } from "../../src/server/data-dir/set-aside.js";
+import type { Origin } from "../../src/core/replication/identity.js";
+import type { Successor } from "../../src/server/bootstrap/successor.js";
+import { intactLineage, writeLineage } from "../../src/server/data-dir/lineage-file.js";
+import { discardNamedData, dropDataAside, setDataAside } from "../../src/server/data-dir/set-aside.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
-test("the data of a removed member stay until its successor has a vote", async () => {
-  const { path, remove } = await makeTempDir("aside");
-  try {
-    const config = { dataDir: join(path, "data"), walDir: join(path, "wal") };
-    const store = join(config.dataDir, "member", "store");
-    await mkdir(store, { recursive: true });
-    await mkdir(config.walDir);
-    for (const directory of [store, config.walDir]) await writeFile(join(directory, "file"), "old");
-    await setDataAside(config, silentLogger);
-    expect((await readdir(path)).sort()).toEqual(["data", "wal.replaced"]);
-    expect(existsSync(join(config.dataDir, "member.replaced", "store", "file"))).toBe(true);
-    // The successor was repaired too, before it had a vote.
-    await mkdir(config.walDir);
-    await setDataAside(config, silentLogger);
-    expect(existsSync(config.walDir)).toBe(false);
-    expect(existsSync(join(path, "wal.replaced", "file"))).toBe(true);
+const space = vi.hoisted(() => ({ freeBytes: 0 }));
+vi.mock("../../src/storage/disk-space.js", () => ({ spaceOf: async () => space }));
 
-    const looks: (() => void)[] = [];
-    let stopped = 0;
-    const clock = {
-      ...nodeClock,
-      every: (_ms: number, look: () => void) => {
-        looks.push(look);
-        return () => void stopped++;
-      },
+const own = { dataIds: { 2: "b", 3: "c" }, forcedId: "" };
+const replaced = ["member.replaced", "wal.replaced"];
+let config: { dataDir: string; walDir: string };
+beforeEach(async () => {
+  const { path, remove } = await makeTempDir("aside");
+  config = { dataDir: path, walDir: join(path, "wal") };
+  space.freeBytes = 1e9;
+  return remove;
+});
+
+const left = async () => (await readdir(config.dataDir)).map((name) => name.replace(/-\w+$/, "")).sort();
+const discard = (id: string, checkUnused = async () => {}) =>
+  discardNamedData({ ...config, discardData: [id] }, { logger: silentLogger, checkUnused });
+
+async function create(dataId: string): Promise<void> {
+  const memberDir = join(config.dataDir, "member");
+  for (const directory of [memberDir, config.walDir]) await mkdir(directory);
+  writeLineage({ memberDir }, { dataId, backupId: "", inLog: true, known: own.dataIds });
+}
+
+async function repair(dataId: string, oldData: Successor["oldData"]): Promise<void> {
+  await create(dataId);
+  await setDataAside(config, oldData, silentLogger);
+}
+
+/** Lets the successor look once. Returns whether it still waits. */
+function look(origin: Origin, isVoter: boolean): boolean {
+  let timer: (() => void) | undefined;
+  const every = (_ms: number, fire: () => void) => {
+    timer = fire;
+    return () => {
+      timer = undefined;
     };
-    let isVoter = false;
-    dropDataAside(config, { isVoter: () => isVoter, clock, logger: silentLogger });
-    looks[0]!();
-    expect(existsSync(join(config.dataDir, "member.replaced"))).toBe(true);
-    isVoter = true;
-    looks[0]!();
-    const left = async () => [...(await readdir(path)), ...(await readdir(config.dataDir)), stopped];
-    await expect.poll(left).toEqual(["data", 1]);
-    dropDataAside(config, { isVoter: () => true, clock, logger: silentLogger });
-    expect(looks).toHaveLength(1);
-  } finally {
-    await remove();
-  }
+  };
+  const deps = { isVoter: () => isVoter, origin: () => origin, logger: silentLogger };
+  dropDataAside(config, { ...deps, clock: { ...nodeClock, every } });
+  timer?.();
+  return timer !== undefined;
+}
+
+test("the data of a removed member stay until its successor has a vote", async () => {
+  await repair("a", "continued");
+  // The successor was repaired too, before it had a vote.
+  await repair("d", "continued");
+  expect(look(own, false)).toBe(true);
+  expect(await left()).toEqual(replaced);
+  expect(intactLineage(join(config.dataDir, "member.replaced"))?.dataId).toBe("a");
+  expect(look(own, true)).toBe(false);
+  await expect.poll(left).toEqual([]);
+  expect(look(own, false)).toBe(false);
+});
+
+test.each([
+  ["forced", { ...own, forcedId: "f" }],
+  ["bootstrapped again", { ...own, dataIds: { 2: "x", 3: "y" } }],
+])("in a cluster that was %s, they stay until the operator names them", async (_how, origin) => {
+  await repair("a", "unproven");
+  look(origin, true);
+  await expect.poll(left).toEqual(["member.kept", "wal.kept"]);
+  const [name] = await readdir(config.dataDir);
+  await discard(name!.split("-")[1]!);
+  expect(await left()).toEqual([]);
+});
+
+test("neither a full disk nor older data delete what is not shown to be continued", async () => {
+  space.freeBytes = 0;
+  await repair("a", "continued");
+  expect(await left()).toEqual([]);
+  await repair("d", "unproven");
+  await repair("e", "unproven");
+  expect(await left()).toEqual([...replaced, "member.kept", "wal.kept"].sort());
+});
+
+test("--discard-data deletes only the named data, and not under a running member", async () => {
+  await repair("a", "unproven");
+  await create("d");
+  await discard("b");
+  await expect(discard("d", () => Promise.reject(new Error("locked")))).rejects.toThrow("locked");
+  expect(await left()).toHaveLength(4);
+  await discard("d");
+  expect(await left()).toEqual(replaced);
 });

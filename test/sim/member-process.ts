@@ -9,9 +9,9 @@ import { limits } from "../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { memoryShares } from "../../src/base/memory-shares.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
+import { Acquaintances } from "../../src/core/identity/lineage.js";
 import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import type { Effects } from "../../src/core/member/events.js";
-import { Acquaintances } from "../../src/core/membership/lineage.js";
 import type { MemberBackups } from "../../src/core/ports/backups.js";
 import { ampleRoom, type DiskHeadroom } from "../../src/core/ports/disk-headroom.js";
 import type { LogAppend, RecoveredLog } from "../../src/core/ports/durable-log.js";
@@ -218,6 +218,8 @@ export class MemberProcess implements Process {
       saveWrites: (name, lines) => saveLines(this, `given-up/${name}.jsonl`, lines),
       backups: (member) => deps.backups?.(this, member) ?? noBackups,
       memoryShortage: () => undefined,
+      // All machines have the data of one cluster.
+      describeAt: () => Promise.reject(new Error("not simulated")),
       founders: async () => machine.founders,
       peers: () => deps.links(this),
       clock,

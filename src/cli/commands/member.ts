@@ -147,7 +147,7 @@ interface Watched {
   readonly host: CliHost;
 }
 
-/** Errors: CliFailure if the member was removed meanwhile. */
+/** Errors: CliFailure if the member was removed meanwhile, or keeps its data. */
 async function untilRebuilt(id: bigint, { client, session, host }: Watched): Promise<void> {
   const name = `Member ${id.toString(16)}`;
   const say = (text: string): void => host.error(`${name} ${text}\n`);
@@ -164,13 +164,23 @@ async function untilRebuilt(id: bigint, { client, session, host }: Watched): Pro
       if (own === undefined) say("has started, and receives the data.");
       own ??= session.client(member.clientURLs);
       await showReceived(own, { client, session }, progress);
-    } else if (!isWaiting) {
+    } else {
+      await checkNotForeign(id, client, session);
+      if (!isWaiting) say("waits for its process. If that has exited, start it with the same flags.");
       isWaiting = true;
-      say("waits for its process. If that has exited, start it with the same flags.");
     }
   }
   progress.end();
   say("has all data and a vote: it is rebuilt.");
+}
+
+/** Errors: CliFailure if the process at the member's URLs has the data of another cluster: it will never rebuild itself. */
+async function checkNotForeign(id: bigint, client: QuorateClient, session: Session): Promise<void> {
+  // After a failure, the next look asks again.
+  const status = await client.maintenance.status(session.startClock()()).catch(() => undefined);
+  for (const { kind } of status?.troubles ?? [])
+    if (kind?.$case === "foreign" && kind.value.member === id.toString(16))
+      throw new CliFailure(ExitCode.Error, `${kind.value.text}. ${kind.value.advice}`);
 }
 
 /** Undefined if the cluster has no leader at the moment. */

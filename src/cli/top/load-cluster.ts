@@ -1,4 +1,5 @@
 /** Asks each member by itself how it does, so that the answer does not depend on a majority. */
+
 import type {
   BusyName,
   Member,
@@ -16,6 +17,7 @@ import {
 } from "./cluster-view.js";
 import { safe } from "./lines.js";
 import { busiestOf, paceOf, type Work, workBetween } from "./rates.js";
+import { isConflict } from "./trouble-problems.js";
 
 /** A member that hangs must not hold up the others. */
 const answerMsMax = 2_000;
@@ -106,9 +108,12 @@ export class ClusterReader {
 
   private takeList(answers: readonly Answer[]): void {
     if (!answers.some((answer) => this.isOwn(answer))) this.clusterId = largestCluster(answers);
+    const own = answers.filter((answer) => this.isOwn(answer));
+    // Another cluster with the same id may not list the member that reports it.
+    const reporting = own.filter(({ status }) => status.troubles.some(({ kind }) => isConflict(kind?.$case)));
     // The one that has applied most knows the newest members.
     let newestIndex = -1n;
-    for (const { status, members } of answers.filter((answer) => this.isOwn(answer))) {
+    for (const { status, members } of reporting.length > 0 ? reporting : own) {
       if (members instanceof RefusedList || status.raftAppliedIndex <= newestIndex) continue;
       newestIndex = status.raftAppliedIndex;
       this.members = members;

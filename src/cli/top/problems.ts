@@ -17,7 +17,7 @@ import {
   silentProblem,
   toleranceOf,
 } from "./link-problems.js";
-import { isApart, troubleProblems } from "./trouble-problems.js";
+import { isApart, isConflict, troubleProblems } from "./trouble-problems.js";
 
 /** A member this far behind does not catch up by itself under load. */
 const lagEntries = 5_000;
@@ -46,6 +46,10 @@ export function problemsOf(view: ClusterView): readonly Problem[] {
   };
   const silent = members.filter(isSilent);
   const said = troubleProblems(members);
+  // The view then mixes two clusters, so the usual advice could cost the only copy.
+  const survivors = said.filter(({ kind }) => kind === "survivor");
+  const conflicts = survivors.length > 0 ? survivors : said.filter(({ kind }) => isConflict(kind));
+  if (conflicts.length > 0) return conflicts;
   const apart = said.filter(({ kind }) => kind === "apart");
   // All that answer know of no cluster, and so where nobody else is.
   if (apart.length > 0 && apart.length + silent.length === members.length) return apart;

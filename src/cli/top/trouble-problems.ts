@@ -24,6 +24,11 @@ export function troubleProblems(members: readonly MemberView[]): readonly Troubl
   return [...found.values()];
 }
 
+/** True for the troubles of members that have the data of different clusters. */
+export function isConflict(kind: Kind["$case"] | undefined): boolean {
+  return kind === "survivor" || kind === "foreign";
+}
+
 export function isApart(status: MemberStatus): boolean {
   return kindsIn(status).some(({ $case }) => $case === "apart");
 }
@@ -48,6 +53,11 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
         advice: `It says: ${kind.value.replaceAll('"', "'")}`,
         page: "members",
       };
+    case "survivor":
+    case "foreign": {
+      const { member, text, advice } = kind.value;
+      return { about: member, text, advice, page: "members" };
+    }
     case "degraded":
       return {
         about: name,

@@ -2,11 +2,13 @@
  * What members ask each other, besides Raft's messages. `net/peer/rpc-codecs.ts` has the codec of each RPC. A new
  * RPC needs a row here, its codec, and its answer in `member/peer-answers.ts`.
  */
+
 import type { ClusterId, EpochMs, Index, LeaseId, MemberId, Revision } from "../../base/brand.js";
 import type { Vitals } from "../health/vitals.js";
 import type { RenewalOutcome } from "../lease/renewal.js";
 import type { ChangedMembers, ChangeRefusal, MemberChange } from "../membership/change.js";
 import type { MemberRecord } from "../membership/member-record.js";
+import type { Origin } from "../replication/identity.js";
 
 export interface PeerRpcs {
   /** For the leader. One outcome for each lease, in order. */
@@ -112,6 +114,19 @@ export interface ClusterDirectory {
   readonly switchedTo: string;
   /** Undefined if the answering member has no --backup-dir. */
   readonly backups: BackupReport | undefined;
+  /** Absent for etcd, and for release 0.3.0. */
+  readonly origin?: MemberOrigin | undefined;
+}
+
+/** What a member tells of its data, so that others know its cluster from one with the same flags. */
+export interface MemberOrigin extends Origin {
+  /** Of its own data directory. */
+  readonly dataId: string;
+  /** When the cluster was bootstrapped; 0 if it was restored, or an earlier release did that. */
+  readonly sinceMs: EpochMs;
+  readonly isRestored: boolean;
+  /** Initial members that have never joined, and have answered with the data of an earlier cluster. */
+  readonly survivors: readonly MemberId[];
 }
 
 /** From the reports of all, the members choose the one that saves the backups. */

@@ -19,8 +19,8 @@ export interface PeerEvents {
   unreachable(peer: MemberId): void;
   /** The process of `peer` has probably ended: its connections closed, and its port refuses new ones, and no relay reaches it. */
   gone(peer: MemberId): void;
-  /** Another member says that this one was removed from the cluster. */
-  removed(): void;
+  /** The process at this URL of `peer` says that this member was removed. It may belong to another cluster. */
+  removed(peer: MemberId, url: string): void;
   /** After a freeze of this member, it is known again which links carry entries. */
   resumed(): void;
 }

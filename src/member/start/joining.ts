@@ -2,8 +2,9 @@
  * A member that begins with data from a backup, or with none, knows nothing of its cluster until it has applied the first entry of a
  * leader. The others may have gone on without it since the backup. So it serves no data until then.
  */
+
+import type { Acquaintances } from "../../core/identity/lineage.js";
 import type { MemberCore } from "../../core/member/core.js";
-import type { Acquaintances } from "../../core/membership/lineage.js";
 
 export class Joining {
   private hasJoined = false;

@@ -46,6 +46,7 @@ export async function load(
     if (forceNewCluster && memoryLog.lastIndex() > 0) {
       const applied = store.durableApplied.index;
       const nextId = unpromotedId(randomId(ports.random));
+      opened.acquaintances.noteForced(nextId);
       const timeline = { hasId: state.replication.timelines.length > 0, nextId };
       const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline });
       await opened.log.append([lone], { mustSync: true });

@@ -9,7 +9,7 @@
  */
 
 import type { MemberId } from "../../base/brand.js";
-import { storeError } from "../../base/etcd/errors.js";
+import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { type MemberChange, readPeerUrls } from "../../core/membership/change.js";
@@ -87,6 +87,7 @@ function ownMethods(member: Member): readonly ServiceMethod[] {
       json: ["cluster/member/repair"],
       ...administration,
       handle: async ({ ID }, caller) => {
+        checkRepairable(member, ID);
         const { peerUrls } = await known(member, ID, caller);
         return add(member, { kind: "repair", id: ID, peerUrls }, caller);
       },
@@ -101,6 +102,14 @@ async function known(member: Member, wanted: MemberId, caller: Caller): Promise<
   const found = member.cluster.members().find(({ id }) => id === wanted);
   if (found === undefined) throw storeError("MemberNotFound");
   return found;
+}
+
+/** A member with the data of another cluster would not rebuild itself. */
+function checkRepairable({ identity }: Member, id: MemberId): void {
+  const conflict = identity.conflicts().find(({ member }) => member === id);
+  if (conflict === undefined) return;
+  const text = `etcdserver: repair refused. ${conflict.text}. ${conflict.advice}`;
+  throw new StoreError({ code: "Other", status: "FailedPrecondition", text });
 }
 
 function plannedLearner(peerURLs: readonly string[], replaces: MemberId): Addition {

@@ -81,6 +81,12 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
   const kinds: TroubleKind[] = [];
   const troubles: { kind: TroubleKind }[] = [];
   if (apart !== undefined) kinds.push({ $case: "apart", value: apart });
+  for (const { kind: $case, member: id, ...words } of member.identity.conflicts()) {
+    const kind = { $case, value: { member: id.toString(16), ...words } };
+    // The data of a peer are no error of this member.
+    if (member.identity.stopReason === undefined) troubles.push({ kind });
+    else kinds.push(kind);
+  }
   const reason = degradationText(member.health);
   // A member without a leader has said so above, and the links show why.
   if (reason !== undefined && status.leader !== 0n) {

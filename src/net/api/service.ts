@@ -31,6 +31,7 @@ import type { CallRow, Needs } from "./call-row.js";
 import { ClientVersions } from "./client-versions.js";
 import { asUnknown } from "./error-table.js";
 import { type LeaderLoss, wantsLeader } from "./leader-loss.js";
+import { isRouted } from "./routing/needs.js";
 
 type Declared<Method, Request> = Omit<Method, "handle" | "path"> &
   CallRow<Request> & {
@@ -144,7 +145,7 @@ export function checked(method: ServiceMethod, first: (request: unknown) => void
 }
 
 export interface ServeDeps extends CallerCheckDeps {
-  readonly member: Pick<Member, "cluster" | "access">;
+  readonly member: Pick<Member, "cluster" | "access" | "identity">;
   readonly leaderLoss: LeaderLoss;
   readonly registry: MetricRegistry;
 }
@@ -171,10 +172,12 @@ export function served(methods: readonly ServiceMethod[], deps: ServeDeps): read
 
 function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcMethod {
   const callers = versions[method.kind === "unary" ? "unary" : "stream"];
-  const { cluster } = deps.member;
+  const { cluster, identity } = deps.member;
+  const isAboutData = servesData(method);
   const { voter } = method.needs;
   const needsVoter = (request: unknown): boolean => (typeof voter === "function" ? voter(request) : voter);
   const check = (request: unknown, call: CallContext): void => {
+    if (isAboutData) identity.checkServing();
     if (cluster.isLearner && needsVoter(request)) throw storeError("NotSupportedForLearner");
     callers.count(call);
     if (wantsLeader(call) && cluster.isWithoutLeader) throw storeError("NoLeader");
@@ -188,6 +191,11 @@ function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcM
     case "bidi":
       return serveBidi(method, callerCheck, check, deps);
   }
+}
+
+/** True for the calls that a stopped cluster refuses. Its operator must still log in, to change the members. */
+function servesData(method: ServiceMethod): boolean {
+  return isRouted(method) && method.path !== "/etcdserverpb.Auth/Authenticate";
 }
 
 type Check = (request: unknown, call: CallContext) => void;
@@ -267,6 +275,7 @@ function serveBidi(
   check: Check,
   { member, leaderLoss }: ServeDeps,
 ): RpcMethod {
+  const isAboutData = servesData(method);
   return {
     ...method,
     handle: async (requests: RequestStream<unknown>, call: CallContext, sink: ResponseSink<unknown>) => {
@@ -278,7 +287,11 @@ function serveBidi(
         catchUpMsMax: leaderLoss.detectionMs,
         counts: requests.counts,
       };
-      const admit = callerCheck.streamCallers(call, untilMs, rules);
+      const callerOf = callerCheck.streamCallers(call, untilMs, rules);
+      const admit: Admit<unknown> = (request) => {
+        if (isAboutData) member.identity.checkServing();
+        return callerOf(request);
+      };
       return leaderLoss.watch(call, method.handle(requests, admit, call, sink));
     },
   };

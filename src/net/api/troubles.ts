@@ -18,6 +18,9 @@ function sentenceOf(kind: TroubleKind): string {
   switch (kind.$case) {
     case "apart":
       return `apart from the cluster: ${kind.value}`;
+    case "survivor":
+    case "foreign":
+      return kind.value.text;
     case "degraded":
       return `degraded: ${kind.value.reason}`;
     case "backup":

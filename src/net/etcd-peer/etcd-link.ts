@@ -186,7 +186,7 @@ export class EtcdLink implements Link {
   private handleFailure(url: string, error: Error, wasOpen: boolean): void {
     const { events } = this.deps;
     const isRefusal = error instanceof StreamRefusal;
-    if (isRefusal && error.status === refusalStatuses.removed) events.removed();
+    if (isRefusal && error.status === refusalStatuses.removed) events.removed(url);
     events.failed(url, error, isRefusal);
     if (!wasOpen) return;
     if (this.openUrl === undefined) {
@@ -214,7 +214,7 @@ export class EtcdLink implements Link {
     const request = { method: "POST", path: etcdPaths.raft, headers, body } as const;
     exchange(this.requests.open, url, { ...request, timeoutMs: limits.peerSilentMsMax })
       .then(({ status, body: answer }) => {
-        if (status === forbiddenStatus && answer.includes(removedText)) events.removed();
+        if (status === forbiddenStatus && answer.includes(removedText)) events.removed(url);
         if (status !== 204) throw new Error(`the peer answers with status ${status}`);
         this.sent.add(body.length);
       })

@@ -1,6 +1,6 @@
 /** Which callers may speak with this member. The protocol of the caller decides in which form it hears a refusal. */
 import type { ClusterId, MemberId } from "../../base/brand.js";
-import type { Lineage } from "../../core/membership/lineage.js";
+import type { Lineage } from "../../core/identity/lineage.js";
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
 import { noMember } from "../../core/raft/message.js";
 

@@ -1,8 +1,8 @@
 /** What the two ends of a link say about themselves before they exchange messages. */
 import type { ClusterId, MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
+import type { Lineage } from "../../core/identity/lineage.js";
 import { readPeerUrls } from "../../core/membership/change.js";
-import type { Lineage } from "../../core/membership/lineage.js";
 import { firstFeatureVersion } from "../../core/membership/membership.js";
 
 /** The feature version of members that do not say it (core/apply/own-requests.ts). */

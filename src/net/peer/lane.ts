@@ -16,6 +16,7 @@ import { RpcStatus, StatusCode } from "../../http2/rpc.js";
 import { readLineage } from "./introduction.js";
 import type { LinkDeps } from "./link.js";
 import { introductionMetadata, type LaneName } from "./metadata.js";
+import { fromWireOrigin } from "./origin-codec.js";
 import { Outlet } from "./outlet.js";
 import { Redial } from "./redial.js";
 import { isRefusal, saysRemoved, speaksOtherProtocol } from "./refusal-status.js";
@@ -61,7 +62,8 @@ export interface LaneDeps extends LinkDeps {
 /** Throws RpcStatus if this member must not speak with the sender of this first reply. Returns whether that one takes part in relaying. */
 export function checkAccepted({ content }: Reply, meet: LinkDeps["meet"]): boolean {
   const said = content?.$case === "accepted" ? content.value : undefined;
-  const objection = meet(readLineage(said?.lineage), said?.level || firstFeatureVersion);
+  const origin = said?.origin && fromWireOrigin(said.origin);
+  const objection = meet(readLineage(said?.lineage), said?.level || firstFeatureVersion, origin);
   if (objection !== undefined) throw new RpcStatus(StatusCode.FailedPrecondition, objection);
   return said?.relays === true;
 }
@@ -220,7 +222,7 @@ export class Lane {
     this.redial.later(isOther ? limits.peerProtocolMs : 0);
     if (isOther) this.deps.otherProtocol();
     else this.deps.events.failed(url, error, isRefusal(error));
-    if (saysRemoved(error)) this.deps.events.removed();
+    if (saysRemoved(error)) this.deps.events.removed(url);
     this.deps.events.changed();
   }
 }

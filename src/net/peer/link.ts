@@ -1,9 +1,9 @@
 /** The link to one peer in one protocol. `PeerLink` chooses the protocol, and keeps the links. */
 import type { MemberId } from "../../base/brand.js";
 import type { Logger } from "../../base/logger.js";
-import type { Lineage } from "../../core/membership/lineage.js";
+import type { Lineage } from "../../core/identity/lineage.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { AnswerOf, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
+import type { AnswerOf, MemberOrigin, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
@@ -43,7 +43,11 @@ export interface LinkDeps {
   /** Each of them in turn; undefined while none is known. */
   readonly nextUrl: () => string | undefined;
   /** Returns why this member must not speak with the peer, whose data come from there. */
-  readonly meet: (lineage: Lineage | undefined, featureVersion: number) => string | undefined;
+  readonly meet: (
+    lineage: Lineage | undefined,
+    featureVersion: number,
+    origin?: MemberOrigin,
+  ) => string | undefined;
   readonly events: LinkEvents;
 }
 
@@ -51,8 +55,8 @@ export interface LinkEvents {
   readonly message: (message: Message) => void;
   /** A message was dropped, or a connection for messages broke. */
   readonly unreachable: () => void;
-  /** The peer says that this member was removed from the cluster. */
-  readonly removed: () => void;
+  /** The process at `url` says that this member was removed from the cluster. */
+  readonly removed: (url: string) => void;
   /** `active`, `isCalled` or `program` may have changed. */
   readonly changed: () => void;
   /** The peer could not be called, or refuses this member. */

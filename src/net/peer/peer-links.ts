@@ -10,10 +10,10 @@ import type { MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import type { RouteTimers } from "../../core/health/peer-route.js";
-import type { Acquaintances, Lineage } from "../../core/membership/lineage.js";
+import type { Acquaintances, Lineage } from "../../core/identity/lineage.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { AnswerOf, PeerAsker, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
+import type { AnswerOf, MemberOrigin, PeerAsker, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import {
   type Peer,
   type PeerEvents,
@@ -242,6 +242,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     return this.deps.acquaintances;
   }
 
+  get origin(): MemberOrigin {
+    return this.deps.acquaintances.origin(this.options.memberId, this.deps);
+  }
+
   /** Returns why this member must not speak with `peer`. */
   meet(peer: MemberId, lineage: Lineage | undefined, featureVersion: number): string | undefined {
     // etcd has no lineage. What it must not get is known elsewhere (`feedsEtcd`).
@@ -288,11 +292,17 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
       ...this.deps,
       introduction,
       relaying: this,
-      meet: (lineage, featureVersion) => this.meet(peer.id, lineage, featureVersion),
+      meet: (lineage, featureVersion, origin) =>
+        this.meet(peer.id, lineage, featureVersion) ??
+        (origin && this.deps.acquaintances.compare(peer.id, origin, this.origin)),
       refused: (reason) => {
         this.deps.acquaintances.refusal = reason;
       },
-      events: { ...events, unreachable: () => events.unreachable(peer.id) },
+      events: {
+        ...events,
+        unreachable: () => events.unreachable(peer.id),
+        removed: (url) => events.removed(peer.id, url),
+      },
       gone: () => events.gone(peer.id),
       left: () => this.dropIfLeft(peer.id, link),
     });

@@ -1,6 +1,7 @@
 /**
  * The messages of each RPC in `ports/peer-rpcs.ts`. The service in proto/peer.proto has a call with the same name for each.
  */
+
 import { ProtoError } from "../../base/protowire.js";
 import { degradations } from "../../core/health/degradation.js";
 import type { RenewalOutcome } from "../../core/lease/renewal.js";
@@ -19,6 +20,7 @@ import type {
 } from "../../http2/generated-codec.js";
 import { type GeneratedMessage, generatedCodec } from "../../http2/generated-codec.js";
 import { type Asker, Refusal } from "./admission.js";
+import { fromWireOrigin, toWireOrigin } from "./origin-codec.js";
 
 /** How an RPC and its answer stand in their messages. */
 interface RpcForm<Request, Answer, RequestMessage, AnswerMessage> {
@@ -150,8 +152,9 @@ const forms: {
     asker: "anyone",
     toRequest: () => ({}),
     fromRequest: () => undefined,
-    toAnswer: ({ clusterVersion = "", members, backups, ...same }) => ({
+    toAnswer: ({ clusterVersion = "", members, backups, origin, ...same }) => ({
       ...same,
+      origin: origin && toWireOrigin(origin),
       clusterVersion,
       members: members.map(toStoredMember),
       backups: backups && {
@@ -160,8 +163,9 @@ const forms: {
         archivedIndex: BigInt(backups.archivedIndex),
       },
     }),
-    fromAnswer: ({ clusterVersion, members, backups, ...same }) => ({
+    fromAnswer: ({ clusterVersion, members, backups, origin, ...same }) => ({
       ...same,
+      origin: origin && fromWireOrigin(origin),
       clusterVersion: clusterVersion === "" ? undefined : clusterVersion,
       members: members.map(fromStoredMember),
       backups: backups && {

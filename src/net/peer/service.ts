@@ -2,6 +2,7 @@
  * The gRPC service for other members (proto/peer.proto). A caller is refused before any of its messages is read if it belongs to another
  * cluster, if it was removed, or if neither this member nor any that it can ask knows it.
  */
+
 import { PassThrough } from "node:stream";
 import type { MemberId } from "../../base/brand.js";
 import { failpoints, sleepAt } from "../../base/etcd/failpoint.js";
@@ -9,8 +10,8 @@ import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { ownFeatureVersion } from "../../core/apply/own-requests.js";
-import type { Lineage } from "../../core/membership/lineage.js";
-import type { AnswerOf, PeerAnswers, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
+import type { Lineage } from "../../core/identity/lineage.js";
+import type { AnswerOf, MemberOrigin, PeerAnswers, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
 import type { Peer, PeerEvents } from "../../core/ports/peer-transport.js";
 import type { SnapshotReceiver } from "../../core/ports/snapshot-store.js";
 import type { Message } from "../../core/raft/message.js";
@@ -30,6 +31,7 @@ import { type AdmissionDeps, type Asker, admit, Refusal, removedText } from "./a
 import { lineageText } from "./introduction.js";
 import { echoPath, type PeerCall, raftPath } from "./lane.js";
 import { type LaneName, readCaller, readLane, readRelay } from "./metadata.js";
+import { toWireOrigin } from "./origin-codec.js";
 import { Outlet } from "./outlet.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { messageMemory, takeMessage } from "./received-message.js";
@@ -45,6 +47,7 @@ const caller = "transport/peer";
 export interface CalledLinks extends RelayChannels {
   /** True if this member takes part in relaying. */
   readonly relays: boolean;
+  readonly origin: MemberOrigin;
   /** A member has made its call for messages. False: it gets no link. */
   attach(peer: Peer, lane: LaneName, call: PeerCall): boolean;
   detach(peer: Peer, lane: LaneName, call: PeerCall): void;
@@ -104,11 +107,12 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
     handle: async (requests, call, sink) => {
       const peer = await admitted(call, "member", deps);
       const lineage = lineageText(deps.lineage);
+      const origin = toWireOrigin(deps.links.origin);
       sink.write([
         Reply.encode({
           content: {
             $case: "accepted",
-            value: { lineage, level: ownFeatureVersion, relays: deps.links.relays },
+            value: { lineage, origin, level: ownFeatureVersion, relays: deps.links.relays },
           },
         }).finish(),
       ]);

@@ -5,6 +5,7 @@
 
 import { isTestedEtcd } from "../../base/etcd/version.js";
 import type { Logger } from "../../base/logger.js";
+import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import { formatId } from "../../member/ids.js";
 import { type MemberIdentity, stretched } from "../../member/settings.js";
 import type { Founder } from "../../member/start/bootstrap.js";
@@ -16,9 +17,9 @@ import type { ServerConfig } from "../flags/server-config.js";
 import type { PeerDialers } from "../network/peer-connector.js";
 import { patientResolver } from "./host-resolver.js";
 import { foundingOf } from "./initial-cluster.js";
-import { type AskDirectory, askAll, checkNeverStarted, joinCluster, otherUrls } from "./join.js";
+import { type AskDirectory, askAll, identityOfEmpty, joinCluster, otherUrls } from "./join.js";
 import { findInitialCluster } from "./resolve.js";
-import { findSuccessor } from "./successor.js";
+import { findSuccessor, type Predecessor, type Successor } from "./successor.js";
 
 export interface BootstrapDeps extends PeerDialers {
   /** Ends the wait for host names that are not known yet. */
@@ -55,26 +56,25 @@ export class Bootstrap {
       const { memberId, clusterId, otherUrls } = await this.found();
       const own = { memberId, clusterId };
       const answers = await askAll(otherUrls, this.asker(knownTimeoutMs));
-      // After `member repair` the disk may be new, and the flags still those of the first start.
-      const successor = findSuccessor({ peerUrls: this.config.advertisePeerUrls, own }, answers);
-      if (successor !== undefined) return successor;
-      checkNeverStarted(own, answers);
-      return own;
+      const { name, advertisePeerUrls: peerUrls } = this.config;
+      return identityOfEmpty({ name, own, peerUrls }, answers);
     } catch (error) {
       throw error instanceof ConfigError ? new DiscoveryError(error.message) : error;
     }
   }
 
-  /**
-   * The learner that `member repair` has added in place of this member, if the members at `urls` know one. `own` is undefined if
-   * the log can not be read.
-   */
+  /** The learner that `member repair` has added in place of this member, if the members at `urls` know one. */
   async successor(
-    own: MemberIdentity | undefined,
+    predecessor: Omit<Predecessor, "peerUrls">,
     urls: readonly string[],
-  ): Promise<MemberIdentity | undefined> {
+  ): Promise<Successor | undefined> {
     const answers = await askAll(urls, this.asker(knownTimeoutMs));
-    return findSuccessor({ peerUrls: this.config.advertisePeerUrls, own }, answers);
+    return findSuccessor({ ...predecessor, peerUrls: this.config.advertisePeerUrls }, answers);
+  }
+
+  /** As `Surroundings.describeAt`. */
+  describeAt(url: string): Promise<ClusterDirectory> {
+    return this.asker(joinTimeoutMs)(url);
   }
 
   /** The peer URLs of the others in the flags. */

@@ -4,15 +4,18 @@
  */
 
 import { clusterVersion } from "../../base/etcd/version.js";
+import { shell } from "../../base/printed-text.js";
+import { hasCluster, hasJoined } from "../../core/identity/origin.js";
 import { isVersionAbove } from "../../core/membership/cluster-version.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { ConfigError } from "../flags/config-error.js";
-import { loggedUrls, urlTexts } from "../flags/urls.js";
+import { isOneOf, loggedUrls, type ServerUrl, urlTexts } from "../flags/urls.js";
 import type { ResolveHost } from "./host-resolver.js";
 import { differenceOf, type InitialCluster } from "./initial-cluster.js";
+import { findSuccessor } from "./successor.js";
 
 /** Asks the member at a peer URL. Rejects if it does not answer in time. */
 export type AskDirectory = (url: string) => Promise<ClusterDirectory>;
@@ -56,15 +59,59 @@ export async function joinCluster(
   );
 }
 
+/** A member without data, as its flags describe it. */
+export interface InitialMember {
+  readonly name: string;
+  readonly own: MemberIdentity;
+  readonly peerUrls: readonly ServerUrl[];
+}
+
 /**
- * Throws ConfigError if the member `own` of a new cluster has been there before. Its data is gone, and with it the votes that
- * it gave: it could vote twice in a term.
+ * Who an empty member with the state `new` is, given the answers of the listed peers. Throws ConfigError if one of them has a cluster that
+ * does not wait for this member: it would bootstrap a second one, or vote twice in a term.
  */
-export function checkNeverStarted(own: MemberIdentity, answers: readonly ClusterDirectory[]): void {
-  for (const { clusterId, members } of answers) {
-    const known = members.find(({ id }) => id === own.memberId);
-    if (clusterId === own.clusterId && known !== undefined) refuseKnown(known);
-  }
+export function identityOfEmpty(member: InitialMember, answers: readonly ClusterDirectory[]): MemberIdentity {
+  const { own } = member;
+  // After `member repair` the disk may be new, and the flags still those of the first start.
+  const successor = findSuccessor({ ...member, data: "empty" }, answers);
+  if (successor !== undefined) return successor.identity;
+  const records = answers.filter(hasCluster).map((answer) => {
+    const known = answer.members.find(({ id }) => id === own.memberId);
+    if (answer.clusterId !== own.clusterId || known === undefined) throw secondCluster(member, answer);
+    if (answer.origin?.isRestored && !hasJoined(known))
+      throw new ConfigError(
+        "a member in --initial-cluster was restored from a backup; restore this one from the same file, or run " +
+          `"etcdctl member repair ${formatId(known.id)}" at a member with a leader, and start this one again`,
+      );
+    return known;
+  });
+  records.forEach(refuseKnown);
+  return own;
+}
+
+function secondCluster(
+  { name, own, peerUrls }: InitialMember,
+  { clusterId, members }: ClusterDirectory,
+): ConfigError {
+  const isOwn = isOneOf(peerUrls);
+  const listed = members.find((member) => loggedUrls(member.peerUrls).some(isOwn));
+  const endpoints = members.flatMap((member) => (member === listed ? [] : member.clientUrls)).join();
+  const command =
+    listed === undefined
+      ? shell`member add ${name} --learner --auto-promote --peer-urls=${urlTexts(peerUrls).join()}`
+      : `member repair ${formatId(listed.id)}`;
+  const isAdded = listed !== undefined && !hasJoined(listed);
+  const first = isAdded
+    ? ""
+    : `run "quorate ${command}${endpoints && shell` --endpoints=${endpoints}`}", and `;
+  const flags =
+    clusterId === own.clusterId && !isAdded
+      ? "the same flags"
+      : "--initial-cluster-state=existing, and exactly that cluster's members in --initial-cluster";
+  return new ConfigError(
+    `a member in --initial-cluster already belongs to cluster ${formatId(clusterId)}, so this one bootstraps no other; ` +
+      `to join it, ${first}start this member with ${flags}`,
+  );
 }
 
 /** The answers of the members at `urls` that are there. */
@@ -87,7 +134,8 @@ function refuseKnown({ id, clientUrls }: MemberRecord): void {
   if (clientUrls.length === 0) return;
   throw new ConfigError(
     `member ${formatId(id)} has already been bootstrapped, and its data is gone; run ` +
-      `"etcdctl member repair ${formatId(id)}" at another member, and start this one again with the same flags`,
+      `"etcdctl member repair ${formatId(id)}" at another member, and start this one again with the same flags; ` +
+      "if most members have lost their data, restart one that has kept them with --force-new-cluster instead",
   );
 }
 

@@ -3,6 +3,8 @@
  * learner, with a new id and without data.
  */
 
+import type { OwnData } from "../../core/identity/lineage.js";
+import { kinshipOf } from "../../core/identity/origin.js";
 import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { isOneOf, loggedUrls, type ServerUrl } from "../flags/urls.js";
@@ -11,24 +13,36 @@ export interface Predecessor {
   readonly peerUrls: readonly ServerUrl[];
   /** Undefined if its log can not be read. */
   readonly own: MemberIdentity | undefined;
+  readonly data: OwnData;
+}
+
+export interface Successor {
+  readonly identity: MemberIdentity;
+  /** "continued": the successor's cluster is shown to have every write that the predecessor has acknowledged. */
+  readonly oldData: "empty" | "continued" | "unproven";
 }
 
 /**
  * The learner with a URL of the predecessor, if one of the members that answered knows it: another may not have applied yet what
- * that one has. It must not have started yet, because then it may have acknowledged entries.
+ * that one has. It must not have started yet, because then it may have acknowledged entries. Another cluster has no say.
  */
 export function findSuccessor(
-  { peerUrls, own }: Predecessor,
+  { peerUrls, own, data }: Predecessor,
   answers: readonly ClusterDirectory[],
-): MemberIdentity | undefined {
+): Successor | undefined {
   const isOwn = isOneOf(peerUrls);
-  for (const { clusterId, members } of answers) {
+  for (const { clusterId, members, origin } of answers) {
     if (own !== undefined && own.clusterId !== clusterId) continue;
+    const kinship = data === "empty" ? undefined : kinshipOf(origin, data);
+    if (kinship === "foreign") continue;
     const successor = members.find(
       ({ id, isLearner, clientUrls, peerUrls: urls }) =>
         isLearner && clientUrls.length === 0 && id !== own?.memberId && loggedUrls(urls).some(isOwn),
     );
-    if (successor !== undefined) return { clusterId, memberId: successor.id };
+    if (successor === undefined) continue;
+    const identity = { clusterId, memberId: successor.id };
+    if (data === "empty") return { identity, oldData: "empty" };
+    return { identity, oldData: kinship === "own" ? "continued" : "unproven" };
   }
   return undefined;
 }

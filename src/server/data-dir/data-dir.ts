@@ -3,6 +3,7 @@
  * program. LevelDB's lock in member/store keeps a second process out. The kernel releases it when the process ends, even
  * after a crash.
  */
+
 import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "../../base/logger.js";
@@ -10,6 +11,7 @@ import { directoryMode, makeDirectory } from "../../storage/directory.js";
 import { ConfigError } from "../flags/config-error.js";
 import { givenUpFolder } from "./diverged-writes-file.js";
 import { refuseEtcdData } from "./etcd-guard.js";
+import { keptPrefix } from "./set-aside.js";
 
 /** The root of an ext4 file system has this folder from the beginning. */
 const folderOfVolume = "lost+found";
@@ -39,6 +41,7 @@ export function prepareDataDir(dataDir: string, log: Logger): DataDirState {
   touchPrivateDir(dataDir, log);
   const names = readdirSync(dataDir).sort();
   for (const name of names) {
+    if (name.startsWith(keptPrefix)) continue;
     if (["member", "member.replaced", givenUpFolder, "fixtures", folderOfVolume].includes(name)) continue;
     log.warn("server/data-dir", "found invalid file under data directory", {
       filename: name,

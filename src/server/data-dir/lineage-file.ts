@@ -1,4 +1,4 @@
-/** Keeps where the data of a member come from (core/membership/lineage.ts) in `<data-dir>/member/lineage`, beside store and log. */
+/** Keeps where the data of a member come from (core/identity/lineage.ts) in `<data-dir>/member/lineage`, beside store and log. */
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,7 +6,7 @@ import { crc32c } from "../../base/crc32c.js";
 import { DamageError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import { oneAtATime } from "../../base/one-at-a-time.js";
-import { Acquaintances, type LineageRecord } from "../../core/membership/lineage.js";
+import { Acquaintances, type LineageRecord } from "../../core/identity/lineage.js";
 import { makeDirectory } from "../../storage/directory.js";
 import { replaceFile, replaceFileNow } from "../../storage/replace-file.js";
 import { ConfigError } from "../flags/config-error.js";
@@ -56,12 +56,13 @@ export class LineageFile implements MemberLocation {
 }
 
 /** The lineage of a member without a log, which is about to get one. A start that was interrupted has written it already. */
-export function newLineage(location: LineageFile): Acquaintances {
+export function newLineage(location: LineageFile, nowMs: number): Acquaintances {
   const record = readLineage(location) ?? {
     dataId: newDataId(),
     backupId: undefined,
     inLog: true,
     known: {},
+    sinceMs: Math.floor(nowMs),
   };
   makeDirectory(location.memberDir);
   writeLineage(location, record);
@@ -93,6 +94,16 @@ export function existingLineage(
 
 function keeping(file: LineageFile, record: LineageRecord): Acquaintances {
   return new Acquaintances(record, (changed) => file.keep(changed));
+}
+
+/** Undefined if the file is missing or damaged. */
+export function intactLineage(memberDir: string): LineageRecord | undefined {
+  try {
+    return readLineage({ memberDir });
+  } catch (error) {
+    if (error instanceof DamageError) return undefined;
+    throw error;
+  }
 }
 
 function readLineage({ memberDir }: MemberLocation): LineageRecord | undefined {

@@ -24,11 +24,13 @@ import type { ServerConfig } from "../flags/server-config.js";
 import { clusterInLog, withAdvice } from "./damage-advice.js";
 import { keepEtcdOut } from "./etcd-guard.js";
 import { existingLineage, type LineageFile, newLineage } from "./lineage-file.js";
+import { discardNamedData } from "./set-aside.js";
 
 interface OpenStorageDeps {
   readonly storeDeps: RevisionStoreDeps;
   readonly headroom: ReservedHeadroom;
   readonly lineage: LineageFile;
+  readonly clock: Pick<Clock, "nowMs">;
   readonly wal: Omit<WalDeps, "releaseReserve">;
   /** Says which member this is if there is no log yet. */
   readonly bootstrap: Pick<Bootstrap, "identity">;
@@ -54,11 +56,13 @@ export async function openStorage(
   config: ServerConfig,
   deps: OpenStorageDeps,
 ): Promise<{ readonly store: RevisionStore; readonly log: Promise<OpenedLog> }> {
-  const { bootstrap, headroom, storeDeps, lineage } = deps;
+  const { headroom, storeDeps } = deps;
   const storeDir = storeDirectory(config);
   const wal = { ...deps.wal, releaseReserve: () => headroom.giveUp() };
-  const opening = headroom.lend(() => openRevisionStore(storeDir, memoryShares, storeDeps));
-  const log = openOrCreateLog(config, opening, { bootstrap, lineage, wal }).catch((error: unknown) => {
+  const open = () => headroom.lend(() => openRevisionStore(storeDir, memoryShares, storeDeps));
+  await discardNamedData(config, { logger: storeDeps.logger, checkUnused: () => checkUnused(open) });
+  const opening = open();
+  const log = openOrCreateLog(config, opening, { ...deps, wal }).catch((error: unknown) => {
     throw asRefusal(config.walDir, error);
   });
   // If the store fails to open, nobody awaits the log. Its error must not become an unhandled rejection.
@@ -70,6 +74,15 @@ export async function openStorage(
   } catch (error) {
     if (error instanceof DamageError) throw withAdvice(error, await clusterInLog(config.walDir));
     throw asRefusal(storeDir, error);
+  }
+}
+
+/** Rejects if another process has the store's lock. None runs on a damaged store. */
+async function checkUnused(open: () => Promise<RevisionStore>): Promise<void> {
+  try {
+    await (await open()).close();
+  } catch (error) {
+    if (!(error instanceof DamageError)) throw error;
   }
 }
 
@@ -87,7 +100,7 @@ export async function reopenStore(config: ServerConfig, deps: RevisionStoreDeps)
 async function openOrCreateLog(
   config: ServerConfig,
   storeOpening: Promise<RevisionStore>,
-  { bootstrap, lineage, wal }: Pick<OpenStorageDeps, "bootstrap" | "lineage"> & { readonly wal: WalDeps },
+  { bootstrap, lineage, wal, clock }: OpenStorageDeps & { readonly wal: WalDeps },
 ): Promise<OpenedLog> {
   const segmentBytes = limits.walSegmentBytes;
   const exists = await walExists(config.walDir);
@@ -106,7 +119,7 @@ async function openOrCreateLog(
     );
   }
   const identity = await bootstrap.identity();
-  const acquaintances = newLineage(lineage);
+  const acquaintances = newLineage(lineage, clock.nowMs());
   const metadata = encodeIdentity(identity, acquaintances.dataId);
   return { ...(await createWal(config.walDir, { metadata, segmentBytes }, wal)), identity, acquaintances };
 }

@@ -1,57 +1,81 @@
 /**
- * Moves the data of a removed member out of the way of its successor (bootstrap/successor.ts). They stay until the successor has a
- * vote, and with it all data:
+ * Moves the data of a removed member out of the way of its successor (bootstrap/successor.ts), and is the only code that deletes a member's
+ * directory. It does so if the cluster is shown to continue the data, or if the operator names them in `--discard-data`.
  *
- *   <data-dir>/member.replaced   the store, and the Raft log if it lies there
- *   <wal-dir>.replaced           the Raft log, if --wal-dir is given
+ *   <data-dir>/member.replaced    until the successor has a vote, and with it all data
+ *   <data-dir>/member.kept-<id>   from then on, if its cluster may lack some of these
+ *
+ * A separate `--wal-dir` gets the same suffixes.
  */
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { readdir, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Logger } from "../../base/logger.js";
+import { discardAdvice } from "../../core/identity/conflicts.js";
+import { storedOrigin } from "../../core/identity/lineage.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { continues, type Origin, relationOf } from "../../core/replication/identity.js";
 import { renameDurably, syncDirectory } from "../../storage/directory.js";
 import { spaceOf } from "../../storage/disk-space.js";
+import type { Successor } from "../bootstrap/successor.js";
 import type { ServerConfig } from "../flags/server-config.js";
+import { intactLineage, newDataId } from "./lineage-file.js";
 
 const caller = "server/set-aside";
-const suffix = ".replaced";
+const replaced = ".replaced";
+const kept = ".kept-";
+export const keptPrefix = `member${kept}`;
 const lookIntervalMs = 5_000;
 
 type DataDirs = Pick<ServerConfig, "dataDir" | "walDir">;
 
 /** The store first: a start that finds a log without its store asks for its successor again. */
-export async function setDataAside(config: DataDirs, logger: Logger): Promise<void> {
-  for (const path of pathsOf(config)) {
+export async function setDataAside(
+  config: DataDirs,
+  oldData: Successor["oldData"],
+  logger: Logger,
+): Promise<void> {
+  // The older ones stay, because these belong to a successor that never had a vote.
+  const hasOlder = pathsOf(config, replaced).some((path) => existsSync(path));
+  if (hasOlder && oldData === "unproven") return keep(config, "", logger);
+  const dataId = lineageOf(config, "")?.dataId;
+  let isDeleted = oldData === "empty" || hasOlder;
+  for (const path of pathsOf(config, "")) {
     if (!existsSync(path)) continue;
-    const aside = `${path}${suffix}`;
     const [usedBytes, { freeBytes }] = [await bytesIn(path), await spaceOf(path)];
     const fields = { path, "used-bytes": usedBytes, "free-bytes": freeBytes };
-    // If there are older ones, these belong to a successor that never had a vote.
-    if (existsSync(aside) || freeBytes < usedBytes) {
-      await rm(path, { recursive: true });
-      await syncDirectory(dirname(path));
+    const isShort = freeBytes < usedBytes;
+    isDeleted ||= isShort && oldData === "continued";
+    if (isDeleted) {
+      await remove(path);
       logger.warn(caller, "deleted the data of the removed member", fields);
-    } else {
-      await renameDurably(path, aside);
-      logger.info(caller, "set the data of the removed member aside", fields);
+      continue;
     }
+    await renameDurably(path, `${path}${replaced}`);
+    logger.info(caller, "set the data of the removed member aside", fields);
+    if (isShort)
+      logger.warn(caller, "the disk may be too small for the old data and the new ones", adviceFor(dataId));
   }
 }
 
-/** Deletes what was set aside, once this member has a vote. Call the result to end the wait for that. */
+interface SuccessorDeps {
+  readonly isVoter: () => boolean;
+  readonly origin: () => Origin;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Deletes or keeps what was set aside, once this member has a vote. Call the result to end the wait for that. */
 export function dropDataAside(
   config: DataDirs,
-  {
-    isVoter,
-    clock,
-    logger,
-  }: { readonly isVoter: () => boolean; readonly clock: Clock; readonly logger: Logger },
+  { isVoter, origin, clock, logger }: SuccessorDeps,
 ): () => void {
-  const paths = pathsOf(config).map((path) => `${path}${suffix}`);
-  if (!paths.some((path) => existsSync(path))) return () => {};
+  if (!pathsOf(config, replaced).some((path) => existsSync(path))) return () => {};
+  const old = lineageOf(config, replaced);
   const drop = async (): Promise<void> => {
-    for (const path of paths) await rm(path, { recursive: true, force: true });
+    if (old === undefined || !continues(relationOf(origin(), storedOrigin(old))))
+      return keep(config, replaced, logger);
+    await removeAll(config, replaced);
     logger.info(caller, "deleted the data of the removed member, because this one has all data and a vote");
   };
   const stop = clock.every(lookIntervalMs, () => {
@@ -64,8 +88,65 @@ export function dropDataAside(
   return stop;
 }
 
-function pathsOf({ dataDir, walDir }: DataDirs): readonly string[] {
-  return [join(dataDir, "member"), walDir];
+/** Before a start: deletes the data that `--discard-data` names, and reminds of those that are still kept. */
+export async function discardNamedData(
+  config: DataDirs & Pick<ServerConfig, "discardData">,
+  { logger, checkUnused }: { readonly logger: Logger; readonly checkUnused: () => Promise<void> },
+): Promise<void> {
+  const { dataDir, discardData } = config;
+  const names = readdirSync(dataDir).filter((name) => name.startsWith(keptPrefix));
+  const keptIds = names.map((name) => name.slice(keptPrefix.length));
+  for (const id of keptIds) if (!discardData.includes(id)) logKept(config, id, logger);
+  if (discardData.length === 0) return;
+  const named = [
+    ...["", replaced].map((suffix) => ({ suffix, id: lineageOf(config, suffix)?.dataId })),
+    ...keptIds.map((id) => ({ suffix: `${kept}${id}`, id })),
+  ].filter(({ id }) => id !== undefined && discardData.includes(id));
+  for (const { suffix, id } of named) {
+    if (suffix === "") await checkUnused();
+    await removeAll(config, suffix);
+    logger.warn(caller, "deleted the data that --discard-data names", { "data-id": id });
+  }
+  if (named.length === 0) logger.warn(caller, "--discard-data names no data of this member; remove the flag");
+}
+
+async function keep(config: DataDirs, suffix: string, logger: Logger): Promise<void> {
+  const id = newDataId();
+  for (const path of pathsOf(config, ""))
+    await renameDurably(`${path}${suffix}`, `${path}${kept}${id}`).catch(ignoreMissing);
+  logKept(config, id, logger);
+}
+
+function logKept({ dataDir }: DataDirs, id: string, logger: Logger): void {
+  const fields = { path: join(dataDir, `${keptPrefix}${id}`), ...adviceFor(id) };
+  logger.warn(caller, "keeping old data, because this cluster is not shown to continue them", fields);
+}
+
+function adviceFor(id: string | undefined) {
+  return { advice: id && `to delete the old data, ${discardAdvice("this member", id)}` };
+}
+
+/** The lineage goes last, so that the next start can finish after a crash. */
+async function removeAll(config: DataDirs, suffix: string): Promise<void> {
+  const [memberDir, walDir] = pathsOf(config, suffix);
+  for (const path of [walDir, join(memberDir, "wal"), join(memberDir, "store"), memberDir])
+    await remove(path);
+}
+
+async function remove(path: string): Promise<void> {
+  await rm(path, { recursive: true }).then(() => syncDirectory(dirname(path)), ignoreMissing);
+}
+
+function ignoreMissing(error: NodeJS.ErrnoException): void {
+  if (error.code !== "ENOENT") throw error;
+}
+
+function lineageOf(config: DataDirs, suffix: string) {
+  return intactLineage(pathsOf(config, suffix)[0]);
+}
+
+function pathsOf({ dataDir, walDir }: DataDirs, suffix: string): readonly [string, string] {
+  return [join(dataDir, `member${suffix}`), `${walDir}${suffix}`];
 }
 
 async function bytesIn(directory: string): Promise<number> {

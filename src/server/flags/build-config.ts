@@ -66,6 +66,8 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     dataDir,
     /** Directory of the Raft log. */
     walDir: values.text("wal-dir") || join(dataDir, "member", "wal"),
+    /** Ids of the data whose loss the operator accepts. */
+    discardData: values.list("discard-data"),
     listenPeerUrls: values.urls("listen-peer-urls"),
     listenClientUrls: values.urls("listen-client-urls"),
     /** If not empty, HTTP is served at these URLs and the client URLs serve only gRPC. */

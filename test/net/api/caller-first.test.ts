@@ -2,6 +2,7 @@
  * When the caller is checked. If this fails, a client without a login keeps a member busy, or a stream is denied a permission whose
  * grant was acknowledged.
  */
+
 import { create, type DescField, type DescMessage, ScalarType, toBinary } from "@bufbuild/protobuf";
 import { describe, expect, test } from "vitest";
 import { concatBytes, emptyBytes, utf8Bytes } from "../../../src/base/bytes.js";
@@ -21,6 +22,7 @@ import { served } from "../../../src/net/api/service.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { freshAccess, identificationOf } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
+import { oneCluster } from "../../support/one-cluster.js";
 import { everyMethod } from "./every-method.js";
 
 const key = utf8Bytes("a/");
@@ -65,6 +67,7 @@ function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
     keys: { watch: () => stream, openRange: read },
     leases: { renew: () => Later.of(60) },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
+    identity: oneCluster,
   } as unknown as Member;
   const admitted: string[] = [];
   const declared = everyMethod(member).map((method) => heard(method, () => void admitted.push(method.path)));

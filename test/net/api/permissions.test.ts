@@ -37,6 +37,7 @@ import {
 } from "../../access/calls.js";
 import { freshAccess, identificationOf, type TestAccess } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
+import { oneCluster } from "../../support/one-cluster.js";
 import { requestStream } from "../../support/request-stream.js";
 import { everyMethod } from "./every-method.js";
 
@@ -57,7 +58,12 @@ function methodsOf(
   { isWithoutLeader, catchUp } = { isWithoutLeader: false, catchUp: () => {} },
 ): readonly RpcMethod[] {
   const cluster = { isLearner: false, isWithoutLeader, leader: 1n };
-  const member = { cluster, access, requests: { linearize: async () => catchUp() } } as unknown as Member;
+  const member = {
+    cluster,
+    identity: oneCluster,
+    access,
+    requests: { linearize: async () => catchUp() },
+  } as unknown as Member;
   return serveAll(everyMethod(member).map(withoutWork).map(wrapped), member);
 }
 
@@ -238,6 +244,7 @@ test("a read is checked with the users of the moment when it reads", async () =>
       },
     },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
+    identity: oneCluster,
   } as unknown as Member;
   const registry = new MetricRegistry();
   const times = new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger });
@@ -283,6 +290,7 @@ test("the keys of a lease are named only to callers who may read them", async ()
       keys: async () => [Buffer.from(key).toString("latin1")],
     },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
+    identity: oneCluster,
   } as unknown as Member;
   const method = serveAll(leaseMethods(member, { ttlSecondsMin: 1 }), member).find(({ path }) =>
     path.endsWith("/LeaseTimeToLive"),

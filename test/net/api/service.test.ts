@@ -39,6 +39,7 @@ import { serviceOptions, startServer } from "../../http2/support.js";
 import { freshAccess, identificationOf } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
 import { postJson } from "../../support/http-post.js";
+import { oneCluster } from "../../support/one-cluster.js";
 import { requestStream } from "../../support/request-stream.js";
 import { everyJsonPath } from "./every-method.js";
 import { healthyState } from "./http/fake-member.js";
@@ -58,7 +59,7 @@ function serve(
   registry = new MetricRegistry(),
 ): readonly RpcMethod[] {
   const cluster = { isLearner, isWithoutLeader, leader: 1n } as Member["cluster"];
-  const member = { cluster, access: freshAccess() } as unknown as Member;
+  const member = { cluster, identity: oneCluster, access: freshAccess() } as unknown as Member;
   const leaderLoss = new LeaderLoss({ electionMs: 1_000 }, { member, clock });
   return served(methods, {
     member,
@@ -111,6 +112,7 @@ describe("a learner", () => {
     } as Partial<Member["upkeep"]>,
     health: { degradation: undefined },
     header: () => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision: store.revision }),
+    identity: oneCluster,
   } as unknown as Member;
   const registry = new MetricRegistry();
   const leases = { ttlSecondsMin: 1 };

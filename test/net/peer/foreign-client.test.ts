@@ -59,7 +59,12 @@ test("takes raft's messages, and replies to a member that it cannot call", async
   await expect.poll(() => replies.length).toBe(1);
   expect(replies[0]!.content).toEqual({
     $case: "accepted",
-    value: { lineage: "2 -", level: ownFeatureVersion, relays: false },
+    value: {
+      lineage: "2 -",
+      level: ownFeatureVersion,
+      relays: false,
+      origin: expect.objectContaining({ dataId: "2" }),
+    },
   });
 
   const heartbeat = { type: MessageType.MsgHeartbeat, from: 1n, to: 2n, term: 3n, commit: 4n };

@@ -7,7 +7,7 @@ import { storeError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
-import { Acquaintances, type Lineage } from "../../../src/core/membership/lineage.js";
+import { Acquaintances, type Lineage } from "../../../src/core/identity/lineage.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import { firstFeatureVersion } from "../../../src/core/membership/membership.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
@@ -203,6 +203,7 @@ export class Member {
         methods: peerMethods({
           ...common,
           links: {
+            origin: acquaintances.origin(this.id, { member: () => undefined, isRemoved: () => false }),
             attach: (peer, lane, call) => this.links.attach(peer, lane, call),
             detach: (peer, lane, call) => this.links.detach(peer, lane, call),
             attachRelayed: (peer, relay, call) => this.links.attachRelayed(peer, relay, call),

@@ -10,7 +10,7 @@ import { etcdFlagNames } from "./etcd-flag-names.js";
 const ownFlagNames = [
   ...["enable-dashboard", "dashboard"],
   ...["quota-auto-disarm", "backup-dir", "backup-interval", "backup-keep"],
-  ...["cluster-version-max", "allow-untested-etcd", "degraded-mitigation"],
+  ...["cluster-version-max", "allow-untested-etcd", "degraded-mitigation", "discard-data"],
   ...["fleetlock-groups", "fleetlock-user", "fleetlock-machine-id", "listen-fleetlock-urls"],
   ...["standby-of", "standby-user", "standby-trusted-ca-file", "standby-cert-file", "standby-key-file"],
   ...["standby-forward", "standby-practice"],

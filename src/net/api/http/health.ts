@@ -68,8 +68,11 @@ async function readFailure(
   kind: "serializable" | "linearizable",
 ): Promise<string | undefined> {
   try {
-    // This wait ends at the latest after the member's own request timeout.
-    if (kind === "linearizable") await member.requests.linearize(ownServer);
+    if (kind === "linearizable") {
+      // This wait ends at the latest after the member's own request timeout.
+      await member.requests.linearize(ownServer);
+      member.identity.checkServing();
+    }
     member.keys.range(probe, ownServer);
     return undefined;
   } catch (error) {

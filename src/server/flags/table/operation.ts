@@ -137,6 +137,12 @@ export const unsafeFlags: FlagGroup = {
       "false",
       "Start a new one-member cluster from this member's data, to recover from a lost quorum.",
     ),
+    flag(
+      "discard-data",
+      "strings",
+      "",
+      "Delete this member's data at start if they have one of these IDs, from `quorate why` or the log. Not in etcd.",
+    ),
     flag("unsafe-no-fsync", "bool", "false", "Skip fsync: an acknowledged write can be lost."),
   ],
 };

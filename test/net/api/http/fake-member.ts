@@ -4,6 +4,7 @@ import type { AlarmRecord } from "../../../../src/core/apply/alarms.js";
 import type { MemberRecord } from "../../../../src/core/membership/member-record.js";
 import type { Member, MemberStatus } from "../../../../src/member/contract.js";
 import { Waiter } from "../../../../src/member/requests/waiters.js";
+import { oneCluster } from "../../../support/one-cluster.js";
 
 /** The state that a member shows to probes. Tests change it between requests. */
 export interface MemberState {
@@ -53,6 +54,7 @@ export const timeout = storeError("Timeout");
 /** Returns a member with only the methods that the HTTP endpoints use. A call of any other method fails the test. */
 export function fakeMember(state: MemberState): Member {
   const member: Partial<Member> = {
+    identity: oneCluster,
     upkeep: only<Member["upkeep"]>({
       alarms: () => state.alarms,
       shortage: () => state.shortage,

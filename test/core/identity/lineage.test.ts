@@ -1,6 +1,8 @@
 /** If these fail, members with different data form one cluster, and acknowledged keys are missing on some of them. */
+
 import { describe, expect, test } from "vitest";
-import { Acquaintances, type LineageRecord } from "../../../src/core/membership/lineage.js";
+import { Acquaintances, type LineageRecord } from "../../../src/core/identity/lineage.js";
+import { kinshipOf } from "../../../src/core/identity/origin.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 
 const [first, second] = [1n, 2n];
@@ -59,5 +61,36 @@ describe("after a restore", () => {
   test("founders of a new cluster do not take over the backup of a member that was restored", () => {
     const founder = memberWith({ backupId: undefined });
     expect(founder.own.meet(second, { dataId: "a", backupId: "beef" }, m2)).toContain("same backup");
+  });
+});
+
+describe("the identity of a cluster", () => {
+  const allJoined = { member: () => m2, isRemoved: () => false };
+  const originOf = (id: bigint, record: Partial<LineageRecord>) =>
+    memberWith(record).own.origin(id, allJoined);
+
+  test("outlives the members that one which is down has known", () => {
+    const down = originOf(first, { dataId: "a", known: { 2: "b" } });
+    let last = originOf(second, { dataId: "b", known: { 1: "a" }, sinceMs: 5 });
+    for (const id of [3n, 4n]) {
+      const { own } = memberWith({ dataId: `d${id}`, sinceMs: 9 });
+      expect(own.compare(id - 1n, last, own.origin(id, allJoined))).toBeUndefined();
+      last = own.origin(id, allJoined);
+    }
+    expect([kinshipOf(last, down), last.sinceMs]).toEqual(["own", 5]);
+  });
+
+  test("keeps apart two members that have never met, if they know a third one with different data", () => {
+    const { own, kept } = memberWith({ known: { 3: "c" } });
+    const other = originOf(second, { dataId: "b", known: { 3: "x" } });
+    expect(own.compare(second, other, own.origin(first, allJoined))).toContain("another cluster");
+    expect(kept).toEqual([]);
+  });
+
+  test("leaves out a member that has only called", () => {
+    const { own } = memberWith({ known: { 2: "b" } });
+    expect(own.origin(first, { ...allJoined, member: () => ({ ...m2, clientUrls: [] }) }).dataIds).toEqual({
+      1: "1",
+    });
   });
 });

@@ -1,0 +1,189 @@
+/**
+ * Tells apart data that do not belong together. Ids of members and clusters come from URLs and flags, so a member comes back under the
+ * same ids after its disk was lost, or after it was restored from a backup. Its log begins like the others', and would continue with their
+ * entries.
+ *
+ * So each data directory has a random id. Members remember the ids of the others, and speak with nobody whose data are not those that
+ * they know. Members that were restored know each other no more. They compare what they were restored from.
+ *
+ * Example: m1, m2 and m3 form a cluster. The disk of m3 is lost, and m3 is restored from last night's backup. It has a new id, so m1 and
+ * m2 refuse it. Where all three are restored from one file, they begin without memories and agree on the backup.
+ *
+ * Members pass on the ids that they know. Together these are the identity of the cluster, also after all its members were replaced.
+ */
+import type { EpochMs, MemberId } from "../../base/brand.js";
+import type { MemberRecord } from "../membership/member-record.js";
+import type { MemberOrigin } from "../ports/peer-rpcs.js";
+import type { Origin } from "../replication/identity.js";
+import { hasJoined, isAwaited, kinshipOf } from "./origin.js";
+
+/** Where the data of a member come from. */
+export interface Lineage {
+  /** Random: of this data directory. */
+  readonly dataId: string;
+  /**
+   * Of the backup with which the cluster began; the same for all members that were restored from it. "" if it began without one.
+   * Undefined for a new member that has met no other yet: it takes over what that one has.
+   */
+  readonly backupId: string | undefined;
+}
+
+/** To be kept with the data. */
+export interface LineageRecord extends Lineage {
+  /** False for data of a release that did not write the id into its log. */
+  readonly inLog: boolean;
+  /** The data of the other members, by the hexadecimal id of the member. */
+  readonly known: Readonly<Record<string, string>>;
+  /** These three are as in `MemberOrigin`, and absent until there is something to note. */
+  readonly forcedId?: string;
+  readonly sinceMs?: EpochMs;
+  readonly survivors?: readonly string[];
+}
+
+/** "empty": no backup, and no entry of a leader. Undefined: data that nothing ties to a cluster. */
+export type OwnData = Origin | "empty" | undefined;
+
+/** The origin of a data directory whose store is not open. `memberId`: its own, if known. */
+export function storedOrigin({ dataId, known, forcedId = "" }: LineageRecord, memberId?: MemberId): Origin {
+  return {
+    dataIds: memberId === undefined ? known : { ...known, [memberId.toString(16)]: dataId },
+    forcedId,
+  };
+}
+
+/** What the log says about members. */
+interface LoggedMembers {
+  member(id: MemberId): MemberRecord | undefined;
+  isRemoved(id: MemberId): boolean;
+}
+
+export class Acquaintances implements Lineage {
+  /** Why another member refused this one last. */
+  refusal: string | undefined;
+  private readonly withOtherData = new Set<MemberId>();
+  /** By peer: the data of another cluster that have answered at its URL. */
+  private readonly foreign = new Map<MemberId, string | undefined>();
+
+  constructor(
+    private record: LineageRecord,
+    /** Keeps the record. It changes rarely, mostly when this member first hears of another one. */
+    private readonly keep: (record: LineageRecord) => void,
+  ) {}
+
+  get dataId(): string {
+    return this.record.dataId;
+  }
+
+  get backupId(): string | undefined {
+    return this.record.backupId;
+  }
+
+  /** False if this member has never heard of a survivor. */
+  get knowsSurvivors(): boolean {
+    return this.record.survivors !== undefined;
+  }
+
+  /** Leaves out the peers that have not joined: they may still begin again, or have the data of another cluster. */
+  origin(memberId: MemberId, log: LoggedMembers): MemberOrigin {
+    const { dataId, backupId, known, sinceMs = 0, survivors = [] } = this.record;
+    const joined = Object.entries(known).filter(
+      ([id]) => hasJoined(log.member(idOf(id))) || (log.isRemoved(idOf(id)) && !survivors.includes(id)),
+    );
+    const awaited = survivors.flatMap((id) => log.member(idOf(id)) ?? []).filter(isAwaited);
+    return {
+      ...storedOrigin({ ...this.record, known: Object.fromEntries(joined) }, memberId),
+      dataId,
+      sinceMs,
+      isRestored: Boolean(backupId),
+      survivors: awaited.map(({ id }) => id),
+    };
+  }
+
+  /** `peer` has accepted a call of this member. Returns why they must not speak with each other, or else learns what the peer knows. */
+  compare(peer: MemberId, other: MemberOrigin, own: MemberOrigin): string | undefined {
+    if (kinshipOf(other, own) === "foreign") return foreignText(peer);
+    const learned = Object.entries(other.dataIds).filter(([id]) => !(id in own.dataIds));
+    this.update({
+      known: { ...this.record.known, ...Object.fromEntries(learned) },
+      forcedId: own.forcedId || other.forcedId,
+      sinceMs: Math.min(own.sinceMs, other.sinceMs),
+    });
+    return undefined;
+  }
+
+  /** True if `peer` was last seen with another data directory than the known one. */
+  hasOtherData(peer: MemberId): boolean {
+    return this.withOtherData.has(peer);
+  }
+
+  /** From now on, calls of `peer` with these data are refused too. */
+  noteForeign(peer: MemberId, dataId: string | undefined): void {
+    this.foreign.set(peer, dataId);
+  }
+
+  noteForced(forcedId: string): void {
+    this.update({ forcedId });
+  }
+
+  /** False if that was known. */
+  noteSurvivor(peer: MemberId): boolean {
+    return this.update({ survivors: [...new Set(this.record.survivors).add(peer.toString(16))] });
+  }
+
+  /**
+   * This member meets `peer`. Returns the reason why they must not speak with each other, or undefined if they may. `member` is what the
+   * log says about the peer. `hasQuorum`: this member works in a majority, without the peer, so its data are the newer ones. Peers of other
+   * programs and of older releases have no lineage.
+   */
+  meet(
+    peer: MemberId,
+    lineage: Lineage | undefined,
+    member: MemberRecord | undefined,
+    hasQuorum = false,
+  ): string | undefined {
+    if (lineage === undefined) return undefined;
+    const name = `member ${peer.toString(16)}${member?.name ? ` (${member.name})` : ""}`;
+    const { record } = this;
+    const id = peer.toString(16);
+    const known = record.known[id];
+    // A member that has never served clients may begin again: it has acknowledged nothing.
+    if (known !== undefined && known !== lineage.dataId && hasJoined(member)) {
+      this.withOtherData.add(peer);
+      return (
+        `${name} has other data than before: they were lost, or restored from a backup; ${repairOf(id)}` +
+        (hasQuorum ? quorumText : ", or restore all members from one file")
+      );
+    }
+    // The log of a new member names nobody, until it gets the log of the others.
+    const backupId = record.backupId ?? (member === undefined ? lineage.backupId : "");
+    if (lineage.backupId !== undefined && backupId !== lineage.backupId) {
+      const problem = `${name} was not restored from the same backup as this member`;
+      if (hasQuorum) return `${problem}; ${repairOf(id)}${quorumText}`;
+      return (
+        `${problem}; if the other members have a quorum, repair the one that was restored ("etcdctl member repair"); ` +
+        "otherwise restore all members from one file, with the same flags"
+      );
+    }
+    if (this.foreign.get(peer) === lineage.dataId) return foreignText(peer);
+    this.withOtherData.delete(peer);
+    if (known !== lineage.dataId || backupId !== record.backupId)
+      this.update({ backupId, known: { ...record.known, [id]: lineage.dataId } });
+    return undefined;
+  }
+
+  /** False if nothing has changed. */
+  private update(change: Partial<LineageRecord>): boolean {
+    const record = { ...this.record, ...change };
+    if (JSON.stringify(record) === JSON.stringify(this.record)) return false;
+    this.record = record;
+    this.keep(record);
+    return true;
+  }
+}
+
+const idOf = (hex: string): MemberId => BigInt(`0x${hex}`);
+const foreignText = (peer: MemberId): string =>
+  `member ${peer.toString(16)} has the data of another cluster with the same ID`;
+const repairOf = (id: string): string =>
+  `run "etcdctl member repair ${id}" at a member that has kept its data`;
+const quorumText = ": those members have a quorum and the newer data";

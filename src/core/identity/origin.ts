@@ -1,0 +1,42 @@
+/** What the answer of a process at a peer URL says about its cluster, and whether that is the own one. */
+import type { ClusterId } from "../../base/brand.js";
+import type { MemberRecord } from "../membership/member-record.js";
+import type { ClusterDirectory } from "../ports/peer-rpcs.js";
+import { type Origin, relationOf } from "../replication/identity.js";
+
+/**
+ * "own": the same Raft log. "forced": that log after `--force-new-cluster`, which may have lost writes. "foreign": another cluster, whatever
+ * its ids. "unknown": nothing can be compared, as with etcd and with release 0.3.0.
+ */
+export type Kinship = "own" | "forced" | "foreign" | "unknown";
+
+export function kinshipOf(other: Origin | undefined, own: Origin | undefined): Kinship {
+  if (other === undefined || own === undefined) return "unknown";
+  const relation = relationOf(other, own);
+  if (relation !== "unrelated") return relation === "same" ? "own" : "forced";
+  return Object.keys(own.dataIds).some((member) => member in other.dataIds) ? "foreign" : "unknown";
+}
+
+/** A member publishes its client URLs as soon as it has a leader. Initial members have their names before that. */
+export function hasJoined(member: MemberRecord | undefined): boolean {
+  return member !== undefined && member.clientUrls.length > 0;
+}
+
+/** True for an initial member that has never joined. One that was added later has no name until it joins. */
+export function isAwaited(member: MemberRecord): boolean {
+  return member.name !== "" && !hasJoined(member);
+}
+
+/** False for a member that still waits for its first leader, and has no data. */
+export function hasCluster({ members, origin }: ClusterDirectory): boolean {
+  return members.some(hasJoined) || origin?.isRestored === true;
+}
+
+/**
+ * True if the other cluster was bootstrapped before the own one, so that a member which is started alone by mistake stops nobody. If neither
+ * knows when, the same flags are the sign of a second bootstrap.
+ */
+export function isEarlier(other: ClusterDirectory, own: { clusterId: ClusterId; sinceMs: number }): boolean {
+  const sinceMs = other.origin?.sinceMs ?? 0;
+  return sinceMs === own.sinceMs ? other.clusterId === own.clusterId : sinceMs < own.sinceMs;
+}

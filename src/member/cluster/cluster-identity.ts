@@ -1,0 +1,211 @@
+/**
+ * Finds out whether the processes at the peer URLs belong to this member's cluster.
+ *
+ * Example: m1 and m2 lose their disks while m0 is down, and bootstrap an empty cluster with the old ids. When m0 answers again, they stop
+ * serving, until m0 is removed or joins them. m0 keeps running, whatever they tell it.
+ *
+ * A caller can claim anything, so only answers count. A process that starts at a peer URL need not call, so this member asks again each
+ * election timeout, but only while an initial member is awaited or a link is refused.
+ */
+import type { MemberId } from "../../base/brand.js";
+import { StoreError } from "../../base/etcd/errors.js";
+import { ownServer } from "../../core/auth/caller.js";
+import { type Conflict, foreignConflict, survivorConflict } from "../../core/identity/conflicts.js";
+import type { Acquaintances, OwnData } from "../../core/identity/lineage.js";
+import {
+  hasCluster,
+  hasJoined,
+  isAwaited,
+  isEarlier,
+  type Kinship,
+  kinshipOf,
+} from "../../core/identity/origin.js";
+import type { MemberRecord } from "../../core/membership/member-record.js";
+import type { ClusterDirectory, MemberOrigin } from "../../core/ports/peer-rpcs.js";
+import type { PartContext } from "../context.js";
+import type { IdentityChecks } from "../contract.js";
+import { formatId } from "../ids.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings, Timers } from "../settings.js";
+
+const caller = "member/identity";
+
+interface IdentityDeps extends PartContext<"core" | "driver" | "peers" | "describeAt" | "logger" | "fail"> {
+  readonly acquaintances: Acquaintances;
+  readonly requests: Pick<MemberRequests, "linearize" | "withdraw">;
+  readonly removed: () => void;
+}
+
+export class ClusterIdentity implements IdentityChecks {
+  /** The last answers of the peers that run in another cluster. */
+  private readonly foreign = new Map<MemberId, ClusterDirectory>();
+  /** The peers whose answer is outstanding. */
+  private readonly asked = new Set<MemberId>();
+  private isClosed = false;
+
+  constructor(
+    private readonly options: Settings<"memberId" | "clusterId"> & Timers,
+    private readonly deps: IdentityDeps,
+  ) {
+    let ticks = 0;
+    deps.driver.onTick(() => {
+      if (ticks++ % options.electionTicks === 0) this.look();
+    });
+  }
+
+  get origin(): MemberOrigin {
+    return this.deps.acquaintances.origin(this.options.memberId, this.membership);
+  }
+
+  get data(): OwnData {
+    if (!this.isNew) return this.origin;
+    return this.origin.isRestored ? undefined : "empty";
+  }
+
+  get stopReason(): string | undefined {
+    // Each request of a client comes here.
+    if (!this.deps.acquaintances.knowsSurvivors) return undefined;
+    const [survivor] = this.survivors;
+    return survivor && `${survivor.name} has the data of an earlier cluster; see "quorate why"`;
+  }
+
+  checkServing(): void {
+    if (this.stopReason !== undefined) throw this.stopError();
+  }
+
+  conflicts(): readonly Conflict[] {
+    const members = this.membership.members();
+    const own = this.membership.member(this.options.memberId);
+    if (own === undefined) return [];
+    const stopped = [...this.foreign.values()].flatMap((answer) => stopsFor(own, answer));
+    // A member without a cluster has nothing to choose: it needs a repair, which its links say.
+    if (stopped.length > 0 || !members.some(hasJoined)) return stopped.slice(0, 1);
+    const { survivors, origin } = this;
+    if (survivors.length > 0) return survivors.map((member) => survivorConflict(member, members, origin));
+    const foreign = members.filter(({ id }) => this.foreign.has(id));
+    if (2 * votersIn(foreign) > votersIn(members)) return [foreignConflict(own, origin.dataId)];
+    return foreign.map((member) => foreignConflict(member, this.foreign.get(member.id)!.origin?.dataId));
+  }
+
+  /** The process at `url` says that this member was removed. It says so again at each call, so silence can be ignored. */
+  async hearRemoval(peer: MemberId, url: string): Promise<void> {
+    const answer = await this.describe([url]);
+    if (answer === undefined) return;
+    if (this.isNew || this.kinshipOf(peer, answer) !== "foreign") this.deps.removed();
+    else this.noteForeign(peer, answer);
+  }
+
+  close(): void {
+    this.isClosed = true;
+  }
+
+  private get membership() {
+    return this.deps.core.state.membership;
+  }
+
+  /** True until a leader has sent an entry: the log has one for each initial member. */
+  private get isNew(): boolean {
+    return this.deps.core.raft.state.log.lastIndex() <= this.membership.members().length;
+  }
+
+  private get survivors(): readonly MemberRecord[] {
+    return this.origin.survivors.map((id) => this.membership.member(id)!);
+  }
+
+  private look(): void {
+    const { peers, fail } = this.deps;
+    const others = this.membership.members().filter(({ id }) => id !== this.options.memberId);
+    // Then all are asked, because another member may have seen the awaited one.
+    const isIncomplete = others.some((member) => isAwaited(member) && !peers.about(member.id).isActive);
+    for (const member of others) {
+      const { id } = member;
+      const isDoubtful = isAwaited(member) || this.foreign.has(id) || peers.about(id).problem?.isRefusal;
+      if (!(isIncomplete || isDoubtful) || this.asked.has(id)) continue;
+      this.asked.add(id);
+      this.examine(member).then(() => this.asked.delete(id), fail);
+    }
+  }
+
+  private async examine(member: MemberRecord): Promise<void> {
+    const { id, peerUrls } = member;
+    const answer = await this.describe(peerUrls);
+    const kinship = answer && this.kinshipOf(id, answer);
+    if (kinship === "foreign" && answer?.members.some(hasJoined)) this.noteForeign(id, answer);
+    else this.foreign.delete(id);
+    if (answer === undefined) return;
+    if (kinship === "own") for (const survivor of answer.origin!.survivors) this.stopFor(survivor);
+    else if (this.maySurvive(member, answer) && (kinship === "foreign" || (await this.hasOtherLog(answer))))
+      this.stopFor(id);
+  }
+
+  private maySurvive(member: MemberRecord, answer: ClusterDirectory): boolean {
+    const { isRestored, sinceMs } = this.origin;
+    if (isRestored || !isAwaited(member) || !hasCluster(answer)) return false;
+    // An outdated DNS record can lead to a member of any cluster.
+    const ownsUrl = answer.members.some((listed) => sharesUrl(listed, member));
+    return ownsUrl && isEarlier(answer, { clusterId: this.options.clusterId, sinceMs });
+  }
+
+  /** The proof that needs no ids: a member has joined there, and the newest state of this cluster says that it never has. */
+  private async hasOtherLog({ members, origin }: ClusterDirectory): Promise<boolean> {
+    if (origin?.isRestored) return true;
+    const isUnheardOf = ({ id }: MemberRecord): boolean =>
+      !hasJoined(this.membership.member(id)) && !this.membership.isRemoved(id);
+    try {
+      await this.deps.requests.linearize(ownServer);
+    } catch (error) {
+      if (error instanceof StoreError) return false;
+      throw error;
+    }
+    return members.filter(hasJoined).some(isUnheardOf);
+  }
+
+  private kinshipOf(peer: MemberId, { clusterId, origin }: ClusterDirectory): Kinship {
+    if (clusterId !== this.options.clusterId) return "foreign";
+    const kinship = kinshipOf(origin, this.origin);
+    return kinship === "unknown" && this.deps.acquaintances.hasOtherData(peer) ? "foreign" : kinship;
+  }
+
+  private stopFor(id: MemberId): void {
+    const { acquaintances, requests, logger } = this.deps;
+    const member = this.membership.member(id);
+    if (this.isClosed || id === this.options.memberId || member === undefined || !isAwaited(member)) return;
+    if (!acquaintances.noteSurvivor(id)) return;
+    logger.warn(caller, "stopped serving", { "remote-peer-id": formatId(id), reason: this.stopReason });
+    requests.withdraw(({ way }) => way === "grpc" || way === "json", this.stopError());
+  }
+
+  private stopError(): StoreError {
+    const text = `etcdserver: this member serves no data: ${this.stopReason}`;
+    return new StoreError({ code: "Other", status: "Unavailable", text });
+  }
+
+  private noteForeign(peer: MemberId, answer: ClusterDirectory): void {
+    if (!this.foreign.has(peer))
+      this.deps.logger.warn(caller, 'a peer runs in another cluster; see "quorate why"', {
+        "remote-peer-id": formatId(peer),
+      });
+    this.foreign.set(peer, answer);
+    // A new member lets the peer refuse it, because that one knows the remedy.
+    if (!this.isNew) this.deps.acquaintances.noteForeign(peer, answer.origin?.dataId);
+  }
+
+  private async describe(urls: readonly string[]): Promise<ClusterDirectory | undefined> {
+    const answer = await Promise.any(urls.map((url) => this.deps.describeAt(url))).catch(() => undefined);
+    return this.isClosed ? undefined : answer;
+  }
+}
+
+/** The conflict as the answering cluster sees it, if that has stopped because of `own`. It may know `own` under another id. */
+function stopsFor(own: MemberRecord, { members, origin }: ClusterDirectory): readonly Conflict[] {
+  const listed = members.find((member) => sharesUrl(member, own));
+  return listed && origin?.survivors.includes(listed.id) ? [survivorConflict(listed, members, origin)] : [];
+}
+
+function sharesUrl(one: MemberRecord, other: MemberRecord): boolean {
+  return one.peerUrls.some((url) => other.peerUrls.includes(url));
+}
+
+function votersIn(members: readonly MemberRecord[]): number {
+  return members.filter(({ isLearner }) => !isLearner).length;
+}
