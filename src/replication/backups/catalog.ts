@@ -71,14 +71,14 @@ export class Catalog {
     return heads;
   }
 
-  /** The series of a backup that begins without an origin. */
+  /** The series of a backup that an earlier release has begun. */
   private async leadingTo(
     next: Listed,
     earlier: readonly Listed[],
     all: readonly Series[],
   ): Promise<Series | undefined> {
-    const { origin, clusterId, branchPoint, previous } = next.head;
-    if (origin !== undefined) return undefined;
+    const { clusterId, branchPoint, previous } = next.head;
+    if (next.files.series !== undefined) return undefined;
     let beforeGap: Series | undefined;
     for (const series of all.toReversed()) {
       if (series.clusterId !== clusterId || series.branchPoint !== branchPoint) continue;
@@ -109,7 +109,7 @@ export class Catalog {
 
 function partOf(files: BackupFiles, head?: SegmentHead): Series {
   const { sinceMs = files.savedMs, isFork = false, dataIds = [], timelines = [] } = head?.origin ?? {};
-  const id = head === undefined ? files.series : head.origin?.series;
+  const id = head?.origin?.series ?? files.series;
   return {
     ...{ sinceMs, isFork, dataIds, timelines },
     ids: id === undefined ? [] : [id],

@@ -146,7 +146,7 @@ export function supersedes(later: Restorable, series: Restorable, all: readonly 
   return sharesMembers(later, series) || series.revision <= parent.lastRevision;
 }
 
-/** A state that is restored before its timeline has an id keeps no trace of its cluster. This guess never deletes anything. */
+/** A state that is restored before its timeline has an id keeps no trace of its cluster. Retention never relies on this guess. */
 function mayComeFrom(later: Restorable, series: Restorable, all: readonly Restorable[]): boolean {
   const [first, second] = later.timelines.map(underSourceId);
   const { clusterId } = series;

@@ -63,8 +63,8 @@ export class ClusterBackups {
     if (current !== undefined) return this.continuing(current, own);
     // Without an origin, only the log shows whose they are.
     const unclaimed = all.filter(
-      ({ ids, clusterId, branchPoint }) =>
-        ids.length === 0 && clusterId === log.clusterId && branchPoint === own.branchPoint,
+      ({ dataIds, clusterId, branchPoint }) =>
+        dataIds.length === 0 && clusterId === log.clusterId && branchPoint === own.branchPoint,
     );
     let isFork = false;
     for (const series of [...related, ...unclaimed]) {

@@ -96,9 +96,8 @@ export class DirectorySource implements Source {
           missingSinceMs = undefined;
         }
         // A primary that still runs beside the other cluster soon says so in its log.
-        if (
-          all.some((other) => other.sinceMs > series!.sinceMs && other.backups.at(-1)!.savedMs >= tail.timeMs)
-        )
+        const younger = all.slice(all.indexOf(series!) + 1);
+        if (younger.some(({ backups }) => backups.at(-1)!.savedMs >= tail.timeMs))
           throw new LogGone("the backups that this standby has followed have ended, and others have begun");
         missingSinceMs = undefined;
       } catch (error) {

@@ -52,7 +52,9 @@ export function nextSeries(
   const followed = followedSeries(own, all, location);
   const related = all.filter((series) => {
     if (followed === undefined) return isRelated(own, series);
-    const isShown = isRelated(series, followed) || followed.ids.length === 0;
+    // Release 0.3.0 may have given the timeline no id. A restore from it still says which writes it lacks.
+    const isLegacyRestore = followed.ids.length === 0 && series.timelines.length > 1;
+    const isShown = isRelated(series, followed) || isLegacyRestore;
     return (
       series === followed || (isShown && (location.choice !== undefined || supersedes(series, followed, all)))
     );

@@ -2,11 +2,11 @@
  * The files of a backup directory. A snapshot is named by its member, the random id of its series, and its time in UTC. The log that
  * follows it has the same name with the index of its first entry and the member that wrote it:
  *
- *   m1-5f0c2a9e41d7b386-2026-12-19T18-04-05.db                                     complete, with its SHA-256
- *   m1-5f0c2a9e41d7b386-2026-12-19T18-04-05.0000000000012345-8e9e05c52164694d.log  the log after it, in segments
- *   m1-5f0c2a9e41d7b386-2026-12-20T18-04-05.db.part                                being written, or left by a crash
+ *   m1-id=5f0c2a9e41d7b386-2026-12-19T18-04-05.db                                     complete, with its SHA-256
+ *   m1-id=5f0c2a9e41d7b386-2026-12-19T18-04-05.0000000000012345-8e9e05c52164694d.log  the log after it, in segments
+ *   m1-id=5f0c2a9e41d7b386-2026-12-20T18-04-05.db.part                                being written, or left by a crash
  *
- * Releases up to 0.3.0 write no id, and read it as a part of the member's name.
+ * Releases up to 0.3.0 write no id, and read it as a part of the member's name. There, an equals sign is encoded.
  */
 
 import { join } from "node:path";
@@ -50,7 +50,7 @@ export function isDatedAhead(savedMs: EpochMs, nowMs: EpochMs): boolean {
 /** The time is rounded up, so that everything in the snapshot is older. */
 export function backupName(member: string, series: string, savedMs: EpochMs): string {
   const stamp = new Date(Math.ceil(savedMs / 1_000) * 1_000).toISOString().slice(0, 19);
-  return `${encodeURIComponent(member)}-${series}-${stamp.replaceAll(":", "-")}`;
+  return `${encodeURIComponent(member)}-id=${series}-${stamp.replaceAll(":", "-")}`;
 }
 
 export function segmentName(backup: string, firstIndex: Index, writer: MemberId): string {
@@ -77,7 +77,7 @@ export async function listBackups(
   return [...found]
     .map(([name, files]) => {
       const savedMs = timeIn(name);
-      const [, member, series] = /^(.+?)(?:-([0-9a-f]{16}))?$/.exec(name.slice(0, -stampLength))!;
+      const [, member, series] = /^(.+?)(?:-id=([0-9a-f]{16}))?$/.exec(name.slice(0, -stampLength))!;
       const times = { savedMs, earliestMs: savedMs - 1_000, isDatedAhead: isDatedAhead(savedMs, nowMs) };
       return { name, member: decoded(member!), series, ...times, ...files };
     })

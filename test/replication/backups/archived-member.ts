@@ -131,7 +131,7 @@ export class ArchivedMember implements ArchivedLog {
   async snapshot(): Promise<void> {
     this.nowMs += 1_000;
     const view = await this.openStore();
-    const name = backupName("m1", this.id, this.nowMs).replace(this.isLegacy ? `-${this.id}` : "", "");
+    const name = backupName("m1", this.id, this.nowMs).replace(this.isLegacy ? `-id=${this.id}` : "", "");
     await this.archiver.begin(
       name,
       this.idOf(this.applied) ?? { index: 0, term: 0, checksum: undefined },

@@ -114,7 +114,7 @@ function put(): void {
 async function filesIn(path: string, ending: string): Promise<readonly string[]> {
   return (await readdir(path))
     .filter((name) => name.endsWith(ending))
-    .map((name) => name.replace(/-[0-9a-f]{16}-/, "-"))
+    .map((name) => name.replace(/-id=[0-9a-f]{16}-/, "-"))
     .sort();
 }
 

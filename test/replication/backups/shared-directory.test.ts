@@ -218,6 +218,14 @@ describe.each(Object.entries(firstClusters))("the backups of a cluster %s", (_na
   );
 });
 
+test("an upgrade right after a snapshot adopts the earlier ones too", async () => {
+  const cluster = await firstClusters["of release 0.3.0"]();
+  await cluster.log.snapshot();
+  await cluster.log.restart();
+  await cluster.runFor(3);
+  expect([await revisionOf(directory.path), (await snapshots()).length]).toEqual([6, 2]);
+});
+
 test("twins that save in the same second keep their files, also an unfinished one", async () => {
   const one = await (await Cluster.empty()).look();
   await one.stop();

@@ -10,6 +10,7 @@ import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import { type LogPosition, nowhere } from "../../../src/core/replication/role.js";
+import { branch, newTimeline } from "../../../src/core/replication/timelines.js";
 import { startServer } from "../../../src/embedded/testing.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import type { StandbyTakeHead, StandbyTakeResponse } from "../../../src/gen/quorate.js";
@@ -72,6 +73,8 @@ class CopiedBackups {
     await this.member.archiver.stop();
     this.member = await ArchivedMember.start(this.original);
     this.member.nowMs = nowMs + 60_000;
+    const before = { timelines: [newTimeline("before-restored")], revision: 1 };
+    this.member.state.standby.update({ timelines: branch(before, newTimeline("b"), 0) });
   }
 
   async put(count: number, value = "of the first"): Promise<void> {
@@ -195,6 +198,8 @@ test("a running standby has all that was written, however often the copy is repl
   isOver = true;
   await copying;
   expect((await b.standby.status()).problem).toBe("");
+  // Only its backups have asked for the id of the timeline.
+  expect((await a.standby.status()).histories).toHaveLength(1);
 });
 
 test("a snapshot is used only when all of it has arrived, and until then the one before it", async () => {
