@@ -60,6 +60,8 @@ export interface PromoteOptions {
   readonly afterLastWrite?: boolean;
   /** The standby is a copy for a drill. It becomes a standalone cluster, and the primary forgets it. */
   readonly isPractice?: boolean;
+  /** Also at a cluster that is no standby: it records a promotion, for which the sites that know it stop. */
+  readonly force?: boolean;
 }
 
 /** Available as `client.standby`. */
@@ -72,11 +74,18 @@ export class StandbyCalls {
   }
 
   /** Makes a standby the primary: a failover. With `afterLastWrite` it is a switchover, which stops the primary's writes first and loses none. */
-  promote(
-    { afterLastWrite = false, isPractice = false }: PromoteOptions = {},
+  async promote(
+    { afterLastWrite = false, isPractice = false, force }: PromoteOptions = {},
     options: CallOptions = {},
   ): Promise<StandbyPromoteResponse> {
-    return this.connection.unary(methods.promote, { afterLastWrite, isPractice }, options);
+    const response = await this.connection.unary(
+      methods.promote,
+      { afterLastWrite, isPractice, force },
+      options,
+    );
+    if (force === true && response.wasPromoted)
+      throw unsent(GrpcCode.Unimplemented, "this release of the cluster cannot force a promotion");
+    return response;
   }
 
   /** Demotes this cluster and sends its clients to `successors`. Without any, it resumes writes, unless the other cluster is a primary. */

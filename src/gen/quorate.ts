@@ -427,10 +427,12 @@ export interface StandbyStatusResponse {
   authRevision: bigint;
   /** Changes whenever the member waits for the state of the other sites. They answer with StandbyFence. */
   round: bigint;
-  /** The cluster was restored, has --standby-of, and has no write on its new timeline. That timeline then replaces no other one. */
+  /** The cluster was restored, has --standby-of, and has no write on its new timeline. It follows that primary if it loses nothing. */
   yields: boolean;
   /** The replication role of this member, which is finer than `role`: standalone, primary, standby, joining, fenced, switching or demoted. */
   memberRole: string;
+  /** The standby has writes that its primary lacks, and replicates nothing until an operator decides. `problem` has the commands. */
+  waits?: boolean | undefined;
 }
 
 export interface StandbyFenceRequest {
@@ -472,6 +474,8 @@ export interface StandbyPromoteRequest {
   afterLastWrite: boolean;
   /** For a drill: afterwards it is a stranger to all clusters, which neither miss it nor report a split brain. */
   isPractice: boolean;
+  /** Also at a cluster that is no standby: it records a promotion, for which the sites that know it stop. */
+  force?: boolean | undefined;
 }
 
 export interface StandbyPromoteResponse {
@@ -510,7 +514,7 @@ export interface StandbyConfirmRequest {
 export interface StandbyConfirmResponse {
   /** The cluster knows no site with a URL of `left`. */
   isUnknown: boolean;
-  /** Names of the members that are not known to run release 0.3 or later. If there are any, `left` was not recorded as forgotten. */
+  /** Only release 0.3.0 sets it: the members because of which it has not added `left` to StandbyState.forgotten. */
   blockingMembers: string[];
 }
 
@@ -632,7 +636,7 @@ export interface SiteEntry {
 /** The cluster forgets each other site that has one of these client URLs. */
 export interface ForgottenSite {
   endpoints: string[];
-  /** True: it also lists the site in StandbyState.forgotten. Set only if no member runs release 0.2, which ignores this field. */
+  /** True: it also lists the site in StandbyState.forgotten. Only release 0.3.0 sets it. */
   isListed: boolean;
 }
 
@@ -651,6 +655,8 @@ export interface FollowBegun {
   atMs: bigint;
   /** True: nothing happens if the cluster has keys already. */
   isNew: boolean;
+  /** An operator gives up the writes that this timeline of the other cluster lacks. It has no effect on the store. */
+  chosenTimeline?: string | undefined;
 }
 
 /** All members replace their store by another one, which they have got before. */
@@ -691,7 +697,7 @@ export interface StandbyState {
   isProvisional: boolean;
   /** Other clusters that share a timeline: standbys that this one has had, and those that it has followed. Each with all its URLs. */
   relatives: FollowedCluster[];
-  /** Sites that `standby forget` has named. Release 0.2 ignores this field. */
+  /** Sites that `standby forget` has named. Only release 0.3.0 reads it. */
   forgotten: FollowedCluster[];
 }
 
@@ -3719,6 +3725,7 @@ function createBaseStandbyStatusResponse(): StandbyStatusResponse {
     round: 0n,
     yields: false,
     memberRole: "",
+    waits: undefined,
   };
 }
 
@@ -3807,6 +3814,9 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
     }
     if (message.memberRole !== "") {
       writer.uint32(154).string(message.memberRole);
+    }
+    if (message.waits !== undefined) {
+      writer.uint32(160).bool(message.waits);
     }
     return writer;
   },
@@ -3974,6 +3984,14 @@ export const StandbyStatusResponse: MessageFns<StandbyStatusResponse> = {
             }
 
             message.memberRole = reader.string();
+            continue;
+          }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.waits = reader.bool();
             continue;
           }
         }
@@ -4286,7 +4304,7 @@ export const StandbyReader: MessageFns<StandbyReader> = {
 };
 
 function createBaseStandbyPromoteRequest(): StandbyPromoteRequest {
-  return { afterLastWrite: false, isPractice: false };
+  return { afterLastWrite: false, isPractice: false, force: undefined };
 }
 
 export const StandbyPromoteRequest: MessageFns<StandbyPromoteRequest> = {
@@ -4296,6 +4314,9 @@ export const StandbyPromoteRequest: MessageFns<StandbyPromoteRequest> = {
     }
     if (message.isPractice !== false) {
       writer.uint32(16).bool(message.isPractice);
+    }
+    if (message.force !== undefined) {
+      writer.uint32(24).bool(message.force);
     }
     return writer;
   },
@@ -4327,6 +4348,14 @@ export const StandbyPromoteRequest: MessageFns<StandbyPromoteRequest> = {
             }
 
             message.isPractice = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.force = reader.bool();
             continue;
           }
         }
@@ -5782,7 +5811,7 @@ export const TimelineStarted: MessageFns<TimelineStarted> = {
 };
 
 function createBaseFollowBegun(): FollowBegun {
-  return { endpoints: [], atMs: 0n, isNew: false };
+  return { endpoints: [], atMs: 0n, isNew: false, chosenTimeline: undefined };
 }
 
 export const FollowBegun: MessageFns<FollowBegun> = {
@@ -5798,6 +5827,9 @@ export const FollowBegun: MessageFns<FollowBegun> = {
     }
     if (message.isNew !== false) {
       writer.uint32(24).bool(message.isNew);
+    }
+    if (message.chosenTimeline !== undefined) {
+      writer.uint32(34).string(message.chosenTimeline);
     }
     return writer;
   },
@@ -5837,6 +5869,14 @@ export const FollowBegun: MessageFns<FollowBegun> = {
             }
 
             message.isNew = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.chosenTimeline = reader.string();
             continue;
           }
         }

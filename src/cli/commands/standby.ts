@@ -1,6 +1,5 @@
 /** `standby`: replication status, failover, switchover and failback. */
 import { switchFlag, textFlag } from "../../base/go/flags.js";
-import { escapeControls } from "../../base/printed-text.js";
 import { writesAfter } from "../../core/replication/timelines.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
 import { type CommandSpec, type Subcommand, subcommands } from "../command.js";
@@ -118,10 +117,14 @@ is lost.
 If the primary still works, --after-last-write makes it a switchover, which loses nothing: the primary stops its writes, and the standby
 replicates the last one. If that fails, the primary resumes by itself. The command can be repeated, at any member.
 
+At a primary, --force records a new promotion. That makes a restored site win, or revokes an abandoned failover: the sites that know this
+one stop, and its standbys give up the writes that it lacks.
+
 $ quorate standby promote --endpoints=http://10.1.0.1:2379`,
   flags: [
     switchFlag("after-last-write", "switchover: stop the primary's writes, and replicate all of them first"),
     switchFlag("practice", "for a drill: the primary continues, and forgets this copy"),
+    switchFlag("force", "also at a primary: record a promotion, for which the other sites stop"),
   ],
   async run(context) {
     if (context.positional.length > 0) throw badArguments("standby promote command requires no arguments");
@@ -129,7 +132,8 @@ $ quorate standby promote --endpoints=http://10.1.0.1:2379`,
     const afterLastWrite = context.flags.bool("after-last-write");
     const isPractice = context.flags.bool("practice");
     if (afterLastWrite && isPractice) throw badArguments("practice must not end the writes of the primary");
-    const promoted = await session.client().standby.promote({ afterLastWrite, isPractice });
+    const force = context.flags.bool("force");
+    const promoted = await session.client().standby.promote({ afterLastWrite, isPractice, force });
     const { revision, timeMs, wasPromoted } = promoted;
     const time = new Date(Number(timeMs)).toISOString();
     session.printer.print({
@@ -147,7 +151,7 @@ const followCommand: Subcommand = {
   description: `Makes this cluster a standby of the one at these URLs. It keeps its members, and serves its old data until it has those of the other
 cluster. Each member saves the diverged writes of this cluster in a file, whose name \`standby status\` shows.
 
-Use it to bring an old primary back as a standby, and to resolve a split brain.
+Use it to bring an old primary back as a standby, to resolve a split brain, and at a standby that waits because it would lose writes.
 
 $ quorate standby follow http://10.1.0.1:2379 --endpoints=http://10.0.0.1:2379`,
   async run(context) {
@@ -222,7 +226,7 @@ const forgetCommand: Subcommand = {
     const session = await context.session();
     // The request of `forget()`, which returns nothing.
     const request = { history: "", revision: 0n, left: [...endpoints] };
-    const { isUnknown, blockingMembers } = await session.client().standby.confirm(request);
+    const { isUnknown } = await session.client().standby.confirm(request);
     const urls = endpoints.join(",");
     const unknown = `This cluster knows no site at ${urls}: it is forgotten already, or 'quorate why' names it by another URL`;
     session.printer.print({
@@ -230,13 +234,6 @@ const forgetCommand: Subcommand = {
       text: isUnknown ? unknown : `Forgot ${urls}`,
       response: { header: undefined },
     });
-    if (blockingMembers.length === 0) return;
-    context.host.error(
-      `Warning: could not record ${urls} as forgotten. This cluster no longer waits for that site or reports it, but the site may still stop this one through --standby-of, or after a restore.
-These members run an earlier release, or do not answer at their client URLs: ${escapeControls(blockingMembers.join(", "))}
-Repeat the command when all members are up and upgraded. With TLS, they need the --standby-*-file flags to ask each other.
-`,
-    );
   },
 };
 

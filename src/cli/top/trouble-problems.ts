@@ -77,7 +77,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return {
         about: other,
         text: `This cluster and the one at ${other} come from the same data, and both accept writes (split brain)`,
-        advice: shell`Choose one; the writes of the other are saved in a file. To keep this one: quorate standby follow ${own} --endpoints=${other}. To keep that one: quorate standby follow ${other} --endpoints=${own}`,
+        advice: shell`Choose one; the writes that only the other has are lost, except for a copy in a file. To keep this one: quorate standby follow ${own} --endpoints=${other}. To keep that one: quorate standby follow ${other} --endpoints=${own}`,
       };
     }
     case "standby": {
@@ -93,7 +93,8 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return {
         about: other,
         text: `This cluster is a standby of ${other} and refuses writes (${kind.value.state})`,
-        advice: "Write there. If that cluster is lost: quorate standby promote",
+        advice:
+          "Write there. If that cluster is gone, fail over, which loses the writes that this one lacks: quorate standby promote",
       };
     }
     case "successor": {
@@ -101,7 +102,7 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return {
         about: other,
         text: `This cluster has handed over to ${other} and refuses writes`,
-        advice: shell`Write there. To make this one its standby: quorate standby follow ${other}. If that cluster was not promoted: quorate standby resume`,
+        advice: shell`Write there. To make this one its standby, which moves the writes that only it has into a file: quorate standby follow ${other}. If that cluster was not promoted: quorate standby resume`,
       };
     }
     case "saved":
@@ -114,7 +115,8 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
       return {
         about: kind.value,
         text: kind.value,
-        advice: "Remove the flag, or start with empty data directories",
+        advice:
+          "Remove the flag if this cluster is the primary. Empty data directories make it a standby, and lose its data",
       };
     case "fenced":
       return {

@@ -158,7 +158,7 @@ export class Applier {
     const { id, field } = request;
     this.deps.membership.raiseFeatureVersion(ownRequest(field)?.featureVersion ?? 0);
     const outcome = outcomeOf(() => {
-      this.deps.replication.checkOpen(field, request.body);
+      this.deps.replication.checkWritable(field, request.body);
       return this.dispatch(request, index, awaited);
     });
     if (outcome instanceof StoreError || "kind" in outcome) return { id, field, outcome };

@@ -34,7 +34,7 @@ export interface Replication {
   readonly switchedTo: string;
 
   /** To be called before each request is applied. Errors: FailedPrecondition for a request that would change a read-only store. */
-  checkOpen(field: number, body: Uint8Array): void;
+  checkWritable(field: number, body: Uint8Array): void;
   /** Applies an entry about the role or the timelines. Errors: FailedPrecondition for a switchover that has ended. */
   apply(field: number, body: Uint8Array): ApplyResult | Steps<ApplyResult> | ReplicatedRequest;
   /** The record for the store that replaces this one. */

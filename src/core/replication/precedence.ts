@@ -1,17 +1,16 @@
 /**
- * Which of two related histories has replaced the other. The order is total, so of any number of primaries that meet, one
- * always continues. It depends on the timelines alone, so both sides come to the same result.
+ * What one site may do to another without an operator. Only a promotion ranks two related histories, because an operator has chosen that
+ * site. A restore and --force-new-cluster are repairs, and choose nothing.
  *
- * 1. The latest promotion wins: an operator has chosen that site. A restore and --force-new-cluster are repairs, and choose nothing.
- * 2. Otherwise the history wins that left their common timeline first. So a repair of the other one changes no result.
- *
- * Example: a primary is on timeline a when its standby is promoted to b. The primary is revived by force, which starts x. (a, b) has
- * replaced both (a) and (a, x). If an operator then resumes the old primary, that starts r, and (a, x, r) replaces (a, b).
+ * Example: a primary is on timeline a when its standby is promoted to b. The primary is revived by force, which starts x. (a, b)
+ * supersedes both (a) and (a, x), and neither of those supersedes the other. `standby promote --force` at the old primary starts r, and
+ * (a, x, r) supersedes (a, b).
  *
  * The time of a promotion is part of its timeline's id. Members of all releases store an id as it is, and would drop a new field.
  */
-import type { EpochMs } from "../../base/brand.js";
-import { endOf, type History, type Timeline } from "./timelines.js";
+import type { EpochMs, Revision } from "../../base/brand.js";
+import { continues, relationOf } from "./identity.js";
+import { commonPosition, type History, reachedTimelines, startOf, type Timeline } from "./timelines.js";
 
 /** The id of a timeline that a promotion starts. It counts as later than `afterMs`, whatever the clock says. */
 export function promotionId(random: string, nowMs: EpochMs, afterMs: EpochMs): string {
@@ -28,18 +27,43 @@ export function lastPromotionMs(timelines: readonly Timeline[]): EpochMs {
   return timelines.reduce((latest, _, at) => Math.max(latest, promotionMs(timelines, at)), 0);
 }
 
-/** Positive if `one` has replaced `other`, negative for the reverse. 0 if both are on the same timeline, or unrelated. */
-export function compareTimelines(one: readonly Timeline[], other: readonly Timeline[]): number {
-  const common = lastCommon(one, other);
-  const [next, otherNext] = [one[common + 1], other[common + 1]];
-  if (common === -1) return 0;
-  if (next === undefined || otherNext === undefined) return one.length - other.length;
+/** The history of a site that may still write, and whose revision is unknown or outdated. */
+export function openEnded(timelines: readonly Timeline[]): History {
+  return { timelines, revision: Number.MAX_SAFE_INTEGER };
+}
+
+export function areRelated(one: readonly Timeline[], other: readonly Timeline[]): boolean {
+  return relationOf(openEnded(one), openEnded(other)) !== "unrelated";
+}
+
+/** True if both are related, and `one` has the later promotion. */
+export function supersedes(one: readonly Timeline[], other: readonly Timeline[]): boolean {
   return (
-    lastPromotionMs(one) - lastPromotionMs(other) ||
-    endOf(other[common]!) - endOf(one[common]!) ||
-    Number(next.firstRevision - otherNext.firstRevision) ||
-    (next.id > otherNext.id ? 1 : -1)
+    areRelated(one, other) && lastPromotionMs(one) > lastPromotionMs(other) && !mayHaveResumed(other, one)
   );
+}
+
+/** True if `own` loses no write when `other` replaces it. */
+export function hasAllWrites(other: History, own: History): boolean {
+  return continues(relationOf(other, upToLastWrite(own)));
+}
+
+/** Without the newest timelines on which nothing was written. */
+function upToLastWrite(history: History): History {
+  const timelines = reachedTimelines(history);
+  const { revision } = history;
+  const parent = timelines.at(-2);
+  if (parent === undefined || revision > startOf(timelines, timelines.length - 1))
+    return { timelines, revision };
+  return upToLastWrite({ timelines: timelines.slice(0, -1), revision: Number(parent.lastRevision) });
+}
+
+/** The revision above which `other` must continue when `own` follows it, if any. The bump of a restore that only seeds a standby is none. */
+export function divergedRevision(other: readonly Timeline[], own: History): Revision | undefined {
+  const common = commonPosition(own, other);
+  if (common === undefined || (isFreshlyRepaired(own) && hasAllWrites(openEnded(other), own)))
+    return undefined;
+  return common.revision < own.revision ? own.revision : undefined;
 }
 
 /** True if the history `one` includes the current timeline of `other`. */
@@ -47,27 +71,15 @@ export function descendsFrom(one: readonly Timeline[], other: readonly Timeline[
   return one.some(({ id }) => id === other.at(-1)?.id);
 }
 
-/** True if `one` has left their common timeline no later than `other`, and has only been repaired since, like a copy for a test. */
-export function isOlderCopy(one: readonly Timeline[], other: readonly Timeline[]): boolean {
-  const common = lastCommon(one, other);
-  if (common === -1 || endOf(one[common]!) > endOf(other[common]!)) return false;
-  return one.every((_, at) => at <= common || promotionMs(one, at) === 0);
-}
-
 /**
  * True if the order is unknown, because `one` may have been resumed after `other` left it. Release 0.2 stored a `standby resume` like a
  * repair. A promotion by a later release counts as later than that.
  */
-export function mayHaveResumed(one: readonly Timeline[], other: readonly Timeline[]): boolean {
-  const common = lastCommon(one, other);
+function mayHaveResumed(one: readonly Timeline[], other: readonly Timeline[]): boolean {
+  const common = one.findLastIndex(({ id }, at) => id === other[at]?.id);
   const isUndated = ({ id, isProvisional }: Timeline, at: number): boolean =>
     at > common && !isProvisional && /^[0-9a-f]{16}$/.test(id) && promotionMs(one, at) === 0;
   return one.some(isUndated) && !other.some(({ id }, at) => at > common && timeIn(id));
-}
-
-/** -1 for unrelated histories. */
-function lastCommon(one: readonly Timeline[], other: readonly Timeline[]): number {
-  return one.findLastIndex(({ id }, at) => id === other[at]?.id);
 }
 
 /** True if a restore or --force-new-cluster has started the current timeline. */
@@ -77,8 +89,7 @@ export function isRepaired(timelines: readonly Timeline[]): boolean {
 
 /** True for a repaired store without a write since. It loses nothing if it gives up its timeline. */
 export function isFreshlyRepaired({ timelines, revision }: History): boolean {
-  if (!isRepaired(timelines)) return false;
-  return revision <= Number(timelines.at(-1)!.firstRevision || timelines.at(-2)!.lastRevision);
+  return isRepaired(timelines) && revision <= startOf(timelines, timelines.length - 1);
 }
 
 /** 0 if no promotion has started the timeline. Of a promotion by 0.2 or earlier, only the time of the standby's data is known. */

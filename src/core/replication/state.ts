@@ -16,7 +16,6 @@
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import type { StoreError } from "../../base/etcd/errors.js";
-import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
 import {
   type FollowedCluster,
@@ -25,7 +24,6 @@ import {
   SiteEntry,
   StandbyEntry,
 } from "../../gen/quorate.js";
-import { decodeLeaseId } from "../apply/lease-requests.js";
 import { decodeRaftRequest, RequestField } from "../apply/raft-request.js";
 import { changesStore } from "../apply/request-table.js";
 import type { ApplyResult } from "../apply/result.js";
@@ -39,7 +37,6 @@ import {
   endResync,
   type ReplicationDeps,
 } from "./incremental-resync.js";
-import { isFreshlyRepaired, isRepaired } from "./precedence.js";
 import {
   decodeReplicationRecord,
   encodeReplicationRecord,
@@ -62,7 +59,6 @@ import {
   beginToFollow,
   followSwitchover,
   forget,
-  hasAnyOf,
   promote,
   startTimeline,
   switchOver,
@@ -77,8 +73,11 @@ export class ReplicationState implements Replication, KeptRecord {
   isSettled = false;
   /** True while this member holds keep-alives (replication/standby/role-machine.ts). */
   holdsLeases = false;
-  /** Up to this revision, a repaired store has only lost the keys of leases. Not stored: after a start, those count as writes. */
-  private unwrittenRevision: Revision = 0;
+  /**
+   * The timeline for which `standby follow` has given up writes of this store; "" if none. Not stored, because the stores of all releases
+   * must agree. So it ends with the resync, and a member that restarts before then waits for the command again.
+   */
+  chosenTimeline = "";
   /** The URLs that the last entry of `standby follow` has named, until the role machine takes them. */
   namedPrimary: readonly string[] | undefined;
   /** Since the start of this member. */
@@ -100,16 +99,6 @@ export class ReplicationState implements Replication, KeptRecord {
 
   get isReadOnly(): boolean {
     return !acceptsWrites(this.record.role);
-  }
-
-  /** True for a repaired store without a write since. The end of a lease is none, because it needs no client. */
-  get isUnwritten(): boolean {
-    const { timelines } = this;
-    const { revision } = this.deps.store;
-    return (
-      isFreshlyRepaired({ timelines, revision }) ||
-      (isRepaired(timelines) && revision <= this.unwrittenRevision)
-    );
   }
 
   /** True while the store is incomplete and cannot be read. */
@@ -152,12 +141,6 @@ export class ReplicationState implements Replication, KeptRecord {
     return this.record.relatedSites;
   }
 
-  /** True if `standby forget` has named the site that has one of `urls`, and that site has not become known again. */
-  hasForgotten(urls: readonly string[]): boolean {
-    const isIn = (sites: readonly FollowedCluster[]): boolean => sites.some((site) => hasAnyOf(site, urls));
-    return isIn(this.record.forgottenSites) && !isIn(this.relatedSites);
-  }
-
   /**
    * `awaited`: the cluster that this one may be about to follow. Errors for a request that would change the store: FailedPrecondition
    * while another cluster is the primary, Unavailable while this one does not know it yet.
@@ -165,17 +148,6 @@ export class ReplicationState implements Replication, KeptRecord {
   checkWritable(field: number, body: Uint8Array, awaited?: readonly string[]): void {
     if ((!this.isReadOnly && awaited === undefined) || !changesStore(field, body)) return;
     throw this.elsewhere(awaited);
-  }
-
-  checkOpen(field: number, body: Uint8Array): void {
-    this.checkWritable(field, body);
-    const { store, leases } = this.deps;
-    // The last revocation may have been refused.
-    if (this.unwrittenRevision > store.revision) this.unwrittenRevision = store.revision;
-    if (field !== RequestField.LeaseRevoke || !this.isUnwritten) return;
-    const keys = leases.find(decodeLeaseId(body))?.keyCount ?? 0;
-    // Not all members call this for a longer entry (`Applier.prepare`), and they should agree.
-    if (keys > 0 && keys <= limits.applyStepKeys) this.unwrittenRevision = store.revision + 1;
   }
 
   /** The error for a request that another cluster must answer, or may have to: `awaited`, as of `checkWritable`. */
@@ -235,6 +207,7 @@ export class ReplicationState implements Replication, KeptRecord {
         if (acceptPart(this, step.value)) copyRevisions(step.value, deps);
         break;
       case "taken":
+        this.chosenTimeline = "";
         endResync(this, step.value, deps);
         break;
       case "storeCleared":
@@ -254,6 +227,7 @@ export class ReplicationState implements Replication, KeptRecord {
         break;
       case "followBegun":
         this.namedPrimary = step.value.endpoints;
+        this.chosenTimeline = step.value.chosenTimeline ?? "";
         beginToFollow(this, step.value, deps);
         break;
       case "followedCluster":

@@ -72,11 +72,14 @@ export function endOf({ lastRevision }: Timeline): Revision {
   return lastRevision === 0n ? Number.POSITIVE_INFINITY : Number(lastRevision);
 }
 
+/** The store's revision before the first write of a timeline. */
+export function startOf(timelines: readonly Timeline[], at: number): Revision {
+  return Number(timelines[at]!.firstRevision || (timelines[at - 1]?.lastRevision ?? 0n));
+}
+
 /** The timelines that a store has begun. In the middle of a resync, a standby also lists the later ones of its primary. */
 export function reachedTimelines({ timelines, revision }: History): readonly Timeline[] {
-  const startOf = (at: number): Revision =>
-    Number(timelines[at]!.firstRevision || (timelines[at - 1]?.lastRevision ?? 0n));
-  return timelines.filter((_, at) => startOf(at) <= revision);
+  return timelines.filter((_, at) => startOf(timelines, at) <= revision);
 }
 
 /** The revisions that the timelines skip, in ascending order. */

@@ -1,10 +1,12 @@
 /** The commands that change a cluster's role: `standby promote`, `follow` and `resume`. Each can be repeated, at any member. */
+import type { Revision } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
 import type { QuorateClient } from "../../client/client.js";
 import { QuorateClientError } from "../../client/errors.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { writesElsewhere } from "../../core/replication/errors.js";
-import { commonPosition, type Timeline } from "../../core/replication/timelines.js";
+import { areRelated, divergedRevision, hasAllWrites, openEnded } from "../../core/replication/precedence.js";
+import type { Timeline } from "../../core/replication/timelines.js";
 import {
   type StandbyBeginRequest,
   type StandbyBeginResponse,
@@ -20,9 +22,9 @@ import { generatedHeader } from "../../net/api/header.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Conditions } from "./conditions.js";
 import { DirectorySource } from "./directory-source.js";
-import { type Fence, replaces, type SiteState } from "./fence.js";
+import { adopts, type Fence, replaces, type SiteState } from "./fence.js";
 import { standbyLimits } from "./limits.js";
-import { promoteWithGap, type TimelineDeps } from "./new-timeline.js";
+import { promoteByForce, promoteWithGap, type TimelineDeps } from "./new-timeline.js";
 import { otherPrimaryAmong, tryLogin, withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import { nameTimeline } from "./primary.js";
@@ -78,13 +80,16 @@ export class StandbyCommands {
   }
 
   private async promote(
-    { afterLastWrite, isPractice }: StandbyPromoteRequest,
+    { afterLastWrite, isPractice, force = false }: StandbyPromoteRequest,
     caller: Caller,
   ): Promise<StandbyPromoteResponse> {
     const { member, fence, status, replicator, switchover } = this.deps;
+    if (force && (afterLastWrite || isPractice))
+      throw refused("InvalidArgument", "--force cannot be combined with --after-last-write or --practice");
     await member.requests.linearize(caller);
     const { follows, isPartial } = member.access.standby;
     if (isPartial) throw refused("FailedPrecondition", "this standby has not completed its full resync yet");
+    if (!follows && force) return this.promoteAgain(caller);
     // Somebody else has typed it too, or the answer was lost.
     if (!follows) return this.promotedBefore();
     if (this.options.isPractice && afterLastWrite)
@@ -109,6 +114,19 @@ export class StandbyCommands {
     return this.promoted({ wasPromoted: false });
   }
 
+  /** Gives a cluster that is no standby the latest promotion. */
+  private async promoteAgain(caller: Caller): Promise<StandbyPromoteResponse> {
+    const { member, clock, roles, fence, probe } = this.deps;
+    if (roles.role.kind === "joining") throw refused("FailedPrecondition", "this standby has no data yet");
+    await nameTimeline(this.deps);
+    // The other sites' promotions count as earlier then, whatever their clocks say.
+    await probe.ask();
+    const known = { revision: member.header().revision, ageMs: 0 };
+    await promoteByForce(this.deps, fence.nextTimelineId(), known, caller);
+    roles.dispatch({ type: "verified" });
+    return { ...this.promoted({ wasPromoted: false }), timeMs: BigInt(Math.round(clock.nowMs())) };
+  }
+
   /** Succeeds only at a cluster that accepts writes. */
   private async promotedBefore(): Promise<StandbyPromoteResponse> {
     const { member, conditions, roles } = this.deps;
@@ -120,7 +138,9 @@ export class StandbyCommands {
       throw refused("FailedPrecondition", `${nothing}; it has handed over to ${others.join(",")}; ${resume}`);
     if (roles.role.kind === "fenced")
       throw refused("FailedPrecondition", `${nothing}; it still asks whether it was replaced`);
-    if (!roles.acceptsWrites || !wasPromoted(timelines)) throw refused("FailedPrecondition", nothing);
+    const force = "to make it win against another primary, whose diverged writes are then lost: --force";
+    if (!roles.acceptsWrites || !wasPromoted(timelines))
+      throw refused("FailedPrecondition", `${nothing}; ${force}`);
     return this.promoted({ wasPromoted: true });
   }
 
@@ -157,15 +177,20 @@ export class StandbyCommands {
       if (role === "standby") throw writesElsewhere({ others, follows: true });
       await this.checkDirectory(histories);
       this.checkRelated(histories);
-      const diverged = this.divergedRevision(histories);
+      const { history } = member.timelines;
+      // No client of the primary has seen the revisions of a drill.
+      const diverged = this.options.isPractice ? undefined : divergedRevision(histories, history);
+      const losesWrites = !member.access.standby.isReadOnly || !hasAllWrites(openEnded(histories), history);
+      const chosenTimeline = losesWrites ? histories.at(-1)?.id : undefined;
       const urls = clientUrlsOf(member);
+      const site = { status, urls: endpoints };
       // It may learn at any moment that it was replaced, and then both would stop. So it stops now, and resumes on a timeline that wins.
       const mustStop =
-        role === "active" && roles.role.kind === "primary" && replaces(own(), { status, urls: endpoints });
+        role === "active" && roles.role.kind === "primary" && (replaces(own(), site) || adopts(own(), site));
       if (mustStop) await other.standby.handOver(urls, { timeoutMs });
       // Before clients are sent there. The few writes that come meanwhile fall into the gap, too.
       else if (role === "active") await reportDiverged(other, diverged);
-      await beginToFollow(this.deps, { endpoints, theirs: histories }, caller);
+      await beginToFollow(this.deps, { endpoints, theirs: histories, chosenTimeline }, caller);
       // It had handed over to this cluster, which is now its standby.
       if (mustStop || (role === "handed over" && others.some((url) => urls.includes(url)))) {
         await other.standby.handOver([], { force: true, timeoutMs });
@@ -195,18 +220,11 @@ export class StandbyCommands {
     const own = member.timelines.history;
     const isSame = !member.access.standby.isReadOnly && theirs.at(-1)?.id === own.timelines.at(-1)?.id;
     if (isSame && theirs.length > 0) throw refused("InvalidArgument", "a cluster cannot follow itself");
-    if (own.revision > 1 && commonPosition(own, theirs) === undefined)
+    if (own.revision > 1 && !areRelated(theirs, own.timelines))
       throw refused(
         "FailedPrecondition",
         "both clusters have data of their own; a standby of another cluster begins with empty data directories",
       );
-  }
-
-  /** The last revision of this cluster, if the other one lacks it. No client of the primary has seen those of a drill. */
-  private divergedRevision(theirs: readonly Timeline[]): bigint | undefined {
-    const own = this.deps.member.timelines.history;
-    const common = commonPosition(own, theirs)?.revision ?? own.revision;
-    return common < own.revision && !this.options.isPractice ? BigInt(own.revision) : undefined;
   }
 
   /** A step of a switchover, a demotion by an operator, or `standby resume`. */
@@ -252,7 +270,10 @@ function wasPromoted(timelines: readonly Timeline[]): boolean {
 }
 
 /** The other cluster then continues above the revisions that clients have seen here (new-timeline.ts). */
-async function reportDiverged(other: QuorateClient, divergedRevision: bigint | undefined): Promise<void> {
-  if (divergedRevision === undefined) return;
-  await other.standby.confirm({ history: "", revision: 0n, left: [], divergedRevision }, { timeoutMs });
+async function reportDiverged(other: QuorateClient, revision: Revision | undefined): Promise<void> {
+  if (revision === undefined) return;
+  await other.standby.confirm(
+    { history: "", revision: 0n, left: [], divergedRevision: BigInt(revision) },
+    { timeoutMs },
+  );
 }

@@ -1,54 +1,38 @@
 /**
- * The fencing rule (docs/recover/fencing.md): a site stops accepting writes when it learns that a related site has replaced its timeline
- * (core/replication/precedence.ts). Nothing else demotes it. probe.ts is how it learns that.
+ * The fencing rule (docs/recover/fencing.md): a site stops only for a later promotion (core/replication/precedence.ts), heard from a site
+ * on its own list. Beside that, a site that was restored to be a standby becomes one. probe.ts is how a site hears of others.
  */
 import type { EpochMs } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
 import { ownServer } from "../../core/auth/caller.js";
 import {
-  compareTimelines,
+  areRelated,
   descendsFrom,
-  isOlderCopy,
+  hasAllWrites,
   lastPromotionMs,
-  mayHaveResumed,
   promotionId,
+  supersedes,
 } from "../../core/replication/precedence.js";
-import { isNamed, positionOf, type Timeline } from "../../core/replication/timelines.js";
+import { type History, isNamed, positionOf } from "../../core/replication/timelines.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
 import { randomId } from "../../member/timelines.js";
 import type { TimelineDeps } from "./new-timeline.js";
-import { writeStep } from "./steps.js";
+import { isOtherTimeline } from "./other-site.js";
+import type { RoleMachine } from "./role-machine.js";
+import { beginToFollow, writeStep } from "./steps.js";
 
 /** What a member says of its cluster, and the client URLs of that cluster. */
 export interface SiteState {
   readonly status: StandbyStatusResponse;
   readonly urls: readonly string[];
-  /** True if it was heard when this whole cluster returned from a stop, a freeze or a lost quorum. */
-  readonly isAfterOutage?: boolean;
 }
 
-/** True if `other` proves that `site` must not accept writes. Two primaries never prove it to each other. */
-export function replaces(
-  { status: other, isAfterOutage }: SiteState,
-  { status: own, urls }: SiteState,
-): boolean {
-  const order = compareTimelines(other.histories, own.histories);
-  // The cluster may have reached itself, at a member that does not know the name of its restored timeline yet.
-  const isItself = other.header?.clusterId === own.header?.clusterId && !isNamed(other.histories);
-  if (own.role === "standby" || order === 0 || (isItself && !own.yields)) return false;
-  const isSuccessor = descendsFrom(other.histories, own.histories);
-  // A copy is the recovery of this site only if this site was away. Beside one that serves, it is a split brain for an operator.
-  // It must also be alive: the standby of this site still has a copy that was restored here and then given up.
-  const isAlive = other.role === "active" || other.firstRevision > 0n;
-  const mayBeLost = own.yields || (isAfterOutage === true && isSuccessor && isAlive);
-  if (!mayBeLost && isOlderCopy(other.histories, own.histories)) return false;
-  if (!own.yields && mayHaveResumed(own.histories, other.histories)) return false;
-  if (other.role === "active") {
-    const yielding = Number(own.yields) - Number(other.yields);
-    return (compareTimelines(claimed(other), claimed(own)) || yielding || order) > 0;
-  }
+/** True if `other` has, or testifies to, a promotion for which `site` must stop. Two primaries never prove that to each other. */
+export function replaces({ status: other }: SiteState, { status: own, urls }: SiteState): boolean {
+  if (own.role === "standby" || !supersedes(other.histories, own.histories)) return false;
+  if (other.role === "active") return true;
   // A site that accepts no writes testifies for a third one. What it has of this site before a restore is no evidence.
-  if (compareTimelines(claimed(other), own.histories) <= 0) return false;
+  const isSuccessor = descendsFrom(other.histories, own.histories);
   // The list is empty for a caller without a login (status.ts). That of a standby also has the URLs of a flag that was left behind.
   const third = other.others.filter((url) => !urls.includes(url));
   if (third.length === 0) return false;
@@ -56,11 +40,28 @@ export function replaces(
   return third.length === other.others.length;
 }
 
-function claimed({ histories, yields }: StandbyStatusResponse): readonly Timeline[] {
-  return yields ? histories.slice(0, -1) : histories;
+/** True if `site` was restored to be a standby, and `other` is a primary that has all its data. */
+export function adopts({ status: other }: SiteState, { status: own }: SiteState): boolean {
+  if (!own.yields || own.role !== "active" || other.role !== "active") return false;
+  // The cluster may have reached itself, at a member that does not know the name of its restored timeline yet.
+  const mayBeItself = other.header?.clusterId === own.header?.clusterId && !isNamed(other.histories);
+  if (mayBeItself || !isOtherTimeline(other.histories, own.histories) || !covers(other, own)) return false;
+  if (!other.yields || !covers(own, other)) return true;
+  // Both have the same data, and each names the other. Their random ids decide, so that only one follows.
+  const areNamed = isNamed(other.histories) && isNamed(own.histories);
+  return areNamed && other.histories.at(-1)!.id > own.histories.at(-1)!.id;
+}
+
+function covers(one: StandbyStatusResponse, other: StandbyStatusResponse): boolean {
+  return hasAllWrites(historyOf(one), historyOf(other)) && !supersedes(other.histories, one.histories);
+}
+
+function historyOf({ histories, header }: StandbyStatusResponse): History {
+  return { timelines: histories, revision: Number(header?.revision ?? 0n) };
 }
 
 export interface FenceDeps extends TimelineDeps {
+  readonly roles: Pick<RoleMachine, "sites" | "flaggedSite">;
   readonly own: () => SiteState;
 }
 
@@ -81,25 +82,44 @@ export class Fence {
 
   /** Errors: as of `demoteIfReplaced`. */
   async learn(other: SiteState): Promise<void> {
-    const own = this.deps.own();
-    if (compareTimelines(other.status.histories, own.status.histories) > 0)
+    if (areRelated(other.status.histories, this.deps.member.access.standby.timelines))
       this.latestPromotionMs = Math.max(this.latestPromotionMs, lastPromotionMs(other.status.histories));
-    if (other.urls.length > 0 && replaces(other, own)) this.evidence = other;
+    if (this.verdictOn(other) !== "continue") this.evidence = other;
     await this.demoteIfReplaced();
   }
 
   /** Errors: as of `Requests.propose`; FailedPrecondition if the log had a newer timeline than this member. */
   async demoteIfReplaced(): Promise<void> {
-    const { member, own } = this.deps;
-    if (this.evidence === undefined) return;
-    if (member.access.standby.role.kind === "demoted" || !replaces(this.evidence, own())) {
+    const { evidence } = this;
+    if (evidence === undefined) return;
+    const verdict = this.verdictOn(evidence);
+    if (verdict === "continue") {
       this.evidence = undefined;
       return;
     }
-    this.demotion ??= this.demote(this.evidence).finally(() => {
+    this.demotion ??= (verdict === "stop" ? this.demote(evidence) : this.follow(evidence)).finally(() => {
       this.demotion = undefined;
     });
     await this.demotion;
+  }
+
+  private verdictOn(other: SiteState): "continue" | "stop" | "follow" {
+    const { member, roles, own } = this.deps;
+    const isAt = (urls: readonly string[]): boolean => urls.some((url) => other.urls.includes(url));
+    if (member.access.standby.role.kind === "demoted") return "continue";
+    if (roles.sites.some(isAt) && replaces(other, own())) return "stop";
+    return isAt(roles.flaggedSite) && adopts(other, own()) ? "follow" : "continue";
+  }
+
+  private async follow(other: SiteState): Promise<void> {
+    const { member, logger } = this.deps;
+    // This member may not have applied a client's write yet. One that comes later makes the standby wait (divergence.ts).
+    await member.requests.linearize(ownServer);
+    if (this.verdictOn(other) !== "follow") return;
+    await beginToFollow(this.deps, { endpoints: other.urls, theirs: other.status.histories }, ownServer);
+    logger.info("extras/standby", "follows the primary, which has all data of this restored cluster", {
+      of: other.urls,
+    });
   }
 
   private async demote({ status, urls }: SiteState): Promise<void> {
@@ -112,7 +132,7 @@ export class Fence {
     await writeStep(member, { $case: "handOver", value }, ownServer);
     logger.warn("extras/standby", "demoted this cluster, because another site has replaced it", {
       successor: successors,
-      advice: shell`unless --standby-of does it: quorate standby follow ${successors.join(",")}`,
+      advice: shell`to make it a standby, which moves the writes that only it has into a file: quorate standby follow ${successors.join(",")}`,
     });
   }
 }

@@ -32,6 +32,24 @@ export async function promoteWithGap(
   await writeRoleStep(member, { $case: "promotion", value }, caller);
 }
 
+/** The same at a cluster that may accept writes, and then continues to. Errors: also FailedPrecondition if it has become a standby. */
+export async function promoteByForce(
+  deps: TimelineDeps,
+  history: string,
+  known: LastKnown,
+  caller: Caller,
+): Promise<void> {
+  const { member, clock } = deps;
+  const isRecorded = (): boolean => member.access.standby.timelines.some(({ id }) => id === history);
+  const firstRevision = BigInt(firstUnusedRevision(known, clock.nowMs()));
+  const value = { history, firstRevision, divergedRevision: BigInt(Number.MAX_SAFE_INTEGER) };
+  if (!member.access.standby.isReadOnly) await startTimeline(member, value, caller);
+  // The fence may have demoted it just before that entry.
+  if (!isRecorded() && member.access.standby.isDemoted) await promoteWithGap(deps, history, known, caller);
+  if (!isRecorded())
+    throw refused("FailedPrecondition", "the role of this cluster has changed meanwhile; repeat the command");
+}
+
 /**
  * The other side of a split brain discards its diverged writes, up to `revision`. Its clients come here, and must not see revisions fall.
  * So this primary continues above them, unless it is there already. Errors: InvalidArgument, and those of `Requests.propose`.
@@ -45,16 +63,20 @@ export async function continueAbove(deps: TimelineDeps, revision: Revision, call
   const firstRevision = BigInt(firstUnusedRevision({ revision, ageMs: 0 }, clock.nowMs()));
   const history = unpromotedId(randomId(random));
   const value = { history, firstRevision, divergedRevision: BigInt(revision) };
+  await startTimeline(member, value, caller);
+  logger.warn("extras/standby", "started a new timeline above the diverged writes of the other cluster", {
+    "diverged-revision": revision,
+    revision: member.header().revision,
+  });
+}
+
+async function startTimeline(member: Member, value: TimelineStarted, caller: Caller): Promise<void> {
   try {
     await writeSite(member, { $case: "timelineStarted", value }, caller);
   } catch (error) {
     if (!(error instanceof StoreError) || error.shown[0] !== "FailedPrecondition") throw error;
     await startTimelineByPause(member, value, caller);
   }
-  logger.warn("extras/standby", "started a new timeline above the diverged writes of the other cluster", {
-    "diverged-revision": revision,
-    revision: member.header().revision,
-  });
 }
 
 /**

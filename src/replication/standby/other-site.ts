@@ -4,7 +4,7 @@ import type { QuorateClient } from "../../client/client.js";
 import { AuthError, TlsError } from "../../client/errors.js";
 import type { CallOptions } from "../../client/options.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { compareTimelines } from "../../core/replication/precedence.js";
+import { areRelated } from "../../core/replication/precedence.js";
 import type { Timeline } from "../../core/replication/timelines.js";
 import type { StandbyStatusResponse } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
@@ -32,7 +32,7 @@ export interface SurveyDeps extends Pick<StandbyPorts, "connect"> {
 }
 
 /** Asks all URLs once, and returns the answers that come in time. */
-export async function survey(urls: readonly string[], deps: SurveyDeps): Promise<readonly Answer[]> {
+async function survey(urls: readonly string[], deps: SurveyDeps): Promise<readonly Answer[]> {
   const outcomes = [...new Set(urls)].map(async (url) => {
     let client: QuorateClient | undefined;
     const open = (): QuorateClient => {
@@ -72,6 +72,11 @@ export async function askStatus(
   }
 }
 
+/** True if both are related, and their current timelines differ. */
+export function isOtherTimeline(theirs: readonly Timeline[], own: readonly Timeline[]): boolean {
+  return areRelated(theirs, own) && theirs.at(-1)!.id !== own.at(-1)!.id;
+}
+
 /** All URLs of the site that has `url`. */
 export function siteOf(url: string, sites: readonly (readonly string[])[]): readonly string[] {
   return sites.findLast((site) => site.includes(url)) ?? [url];
@@ -92,7 +97,7 @@ export function otherPrimaryAmong(
   answers: readonly Pick<Answer, "url" | "status">[],
   own: readonly Timeline[],
 ): readonly string[] {
-  const forks = answers.filter(({ status }) => compareTimelines(status.histories, own) !== 0);
+  const forks = answers.filter(({ status }) => isOtherTimeline(status.histories, own));
   const timelineOf = ({ status }: Pick<Answer, "status">): string | undefined => status.histories.at(-1)?.id;
   const demoted = forks.filter(({ status }) => status.role === "handed over").map(timelineOf);
   const active = forks.filter((one) => one.status.role === "active" && !demoted.includes(timelineOf(one)));

@@ -1,14 +1,10 @@
 /** The calls by which standbys replicate this cluster. The primary never waits for a standby; only a client that asks for it does. */
 import type { EpochMs, Revision } from "../../base/brand.js";
-import { RequestField } from "../../core/apply/raft-request.js";
-import { requestTable } from "../../core/apply/request-table.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
 import { writesElsewhere } from "../../core/replication/errors.js";
 import { unpromotedId } from "../../core/replication/precedence.js";
 import { hasAnyOf } from "../../core/replication/role-changes.js";
-import { commonPosition } from "../../core/replication/timelines.js";
 import {
-  type StandbyConfirmResponse,
   StandbyDefinition,
   type StandbyFollowRequest,
   type StandbyReader,
@@ -24,8 +20,6 @@ import type { Conditions } from "./conditions.js";
 import { Confirmations } from "./confirmations.js";
 import { encodeEntries, LogReader, type SentEntries } from "./log-reader.js";
 import { continueAbove, type TimelineDeps } from "./new-timeline.js";
-import { survey, surveyMembers } from "./other-site.js";
-import type { StandbyPorts } from "./ports.js";
 import { writeSite, writeStep } from "./steps.js";
 import { lackingIn } from "./store-sender.js";
 
@@ -43,13 +37,12 @@ interface Taker {
   readonly wholeBytes: number;
 }
 
-const siteFeatureVersion = requestTable[RequestField.Site].featureVersion;
 /** A standby that has only lost its connection comes back sooner. */
 const awayMsMin = 3_000;
 /** Entries that a standby replicates in a few seconds. */
 const behindMin = 20_000;
 
-export interface PrimaryDeps extends TimelineDeps, Pick<StandbyPorts, "connect"> {
+export interface PrimaryDeps extends TimelineDeps {
   readonly conditions: Conditions;
 }
 
@@ -160,8 +153,11 @@ export class Primary {
       handle: async (request, _caller, _call, sink) => {
         const { member, clock } = this.deps;
         await nameTimeline(this.deps);
-        const diverged = await this.divergedRevision(request);
-        if (diverged !== undefined) await continueAbove(this.deps, diverged, ownServer);
+        const { history, revision, lastRevision = revision, isPractice = false } = request;
+        // A standby is ahead if old data directories were put back here. A new timeline keeps later writes from hiding that.
+        const hasDiverged = lastRevision > revision || revision > member.header().revision;
+        if (history !== "" && hasDiverged && !isPractice)
+          await continueAbove(this.deps, Number(lastRevision), ownServer);
         const timeMs = clock.nowMs();
         await member.requests.linearize(ownServer);
         const storeBytes = member.upkeep.status().storeBytesInUse;
@@ -181,21 +177,6 @@ export class Primary {
     };
   }
 
-  /** The last revision of a standby that has diverged writes. One of an earlier release does not send it, and is asked. */
-  private async divergedRevision(request: StandbyTakeRequest): Promise<Revision | undefined> {
-    const { history, revision, lastRevision, endpoints, isPractice } = request;
-    if (history === "" || isPractice === true) return undefined;
-    if (lastRevision !== undefined) return lastRevision > revision ? Number(lastRevision) : undefined;
-    const answers = await survey(endpoints, this.deps);
-    const { timelines } = this.deps.member.timelines.history;
-    const diverged = answers.flatMap(({ status: { histories, header } }) => {
-      const last = Number(header?.revision ?? 0n);
-      const common = commonPosition({ timelines: histories, revision: last }, timelines);
-      return common !== undefined && common.revision < last ? last : [];
-    });
-    return diverged.length === 0 ? undefined : Math.max(...diverged);
-  }
-
   private confirm(): ServiceMethod {
     return unary(StandbyDefinition, "standbyConfirm", {
       json: [],
@@ -204,65 +185,28 @@ export class Primary {
       logged: "refusals",
       limited: false,
       handle: async ({ history, revision, left, standby, divergedRevision }, caller) => {
-        const response =
-          left.length > 0
-            ? await this.forget(left, { isDrill: history !== "" }, caller)
-            : { isUnknown: false, blockingMembers: [] };
+        const isUnknown = left.length > 0 && !(await this.forget(left, caller));
         if (divergedRevision !== undefined) await continueAbove(this.deps, Number(divergedRevision), caller);
         this.confirmations.confirm(
           { timeline: history, revision: Number(revision) },
           standby?.endpoints ?? [],
         );
-        return response;
+        return { isUnknown, blockingMembers: [] };
       },
     });
   }
 
-  /** The site at `endpoints` does not come back, and is not missed. Its stream may end after this call. */
-  private async forget(
-    endpoints: string[],
-    how: { readonly isDrill: boolean },
-    caller: Caller,
-  ): Promise<StandbyConfirmResponse> {
+  /** The site at `endpoints` does not come back, and is not missed. Its stream may end after this call. Returns false if it was unknown. */
+  private async forget(endpoints: string[], caller: Caller): Promise<boolean> {
     const { member } = this.deps;
     this.left.delete(endpoints.join());
     for (const reader of this.readers)
       if (reader.request.endpoints.join() === endpoints.join()) this.readers.delete(reader);
     await member.requests.linearize(caller);
     const isKnown = member.access.standby.relatedSites.some((site) => hasAnyOf(site, endpoints));
-    const blockingMembers = how.isDrill ? [] : await this.blockingMembers();
-    // An unknown site can stop this one too: after a restore (probe.ts), and at the URLs of the flag (verification.ts).
-    const isListed = !how.isDrill && blockingMembers.length === 0;
-    if (isKnown || isListed)
-      await writeSite(member, { $case: "forgotten", value: { endpoints, isListed } }, caller);
-    return { isUnknown: !isKnown, blockingMembers };
-  }
-
-  /**
-   * Names of the members that may run 0.2, which keeps no list of forgotten sites, so its store would differ. It has the feature version
-   * of this release, and a higher one in the log would prevent a rollback. Only its status tells it apart, so each member must answer.
-   */
-  private async blockingMembers(): Promise<string[]> {
-    const { member, logger } = this.deps;
-    const answers = await surveyMembers(member, this.deps);
-    const upgraded = answers.filter(({ status }) => status.memberRole !== "");
-    const ids = [member.memberId, ...upgraded.map(({ status }) => status.header?.memberId)];
-    const names = member.cluster
-      .members()
-      .filter(
-        ({ id }) => (member.cluster.about(id).featureVersion ?? 0) < siteFeatureVersion || !ids.includes(id),
-      )
-      .map(({ id, name }) => name || id.toString(16));
-    if (names.length > 0)
-      logger.warn(
-        "extras/standby",
-        "cannot record a forgotten site while members do not answer or run an earlier release",
-        {
-          members: names,
-          advice: "repeat 'quorate standby forget' when all members run this release",
-        },
-      );
-    return names;
+    if (isKnown)
+      await writeSite(member, { $case: "forgotten", value: { endpoints, isListed: false } }, caller);
+    return isKnown;
   }
 
   private wait(): ServiceMethod {

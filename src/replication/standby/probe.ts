@@ -1,6 +1,6 @@
 /**
  * The lasting connections of a member to the other sites, one for each known URL. Over each, it asks for the status there, and sends its
- * own when that site has to stop or waits for an answer. Both sites do so, and either direction is enough for the fence (fence.ts).
+ * own when that site has to stop, is a second primary, or waits for an answer. Both sites do so, and either direction is enough (fence.ts).
  *
  * Asking needs no user, so a wrong password hides no primary; the answer counts because this cluster has chosen the URL. Only a user learns
  * which third site another one names. Telling needs the role root, like every other way to demote a cluster.
@@ -8,7 +8,7 @@
 import { StoreError } from "../../base/etcd/errors.js";
 import type { QuorateClient } from "../../client/client.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { compareTimelines, isRepaired } from "../../core/replication/precedence.js";
+import { supersedes } from "../../core/replication/precedence.js";
 import { StandbyDefinition, type StandbyStatusResponse } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { administration } from "../../net/api/call-row.js";
@@ -16,7 +16,7 @@ import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Conditions } from "./conditions.js";
 import { type Fence, replaces, type SiteState } from "./fence.js";
 import { standbyLimits } from "./limits.js";
-import { type Answer, askStatus, currentSites, siteOf } from "./other-site.js";
+import { type Answer, askStatus, currentSites, isOtherTimeline, siteOf } from "./other-site.js";
 import type { Access, StandbyPorts } from "./ports.js";
 import type { Risks } from "./risks.js";
 import type { RoleMachine } from "./role-machine.js";
@@ -30,9 +30,9 @@ export interface ProbeDeps extends Pick<StandbyPorts, "connect"> {
   readonly member: Member;
   readonly clock: Clock;
   readonly conditions: Conditions;
-  readonly roles: Pick<RoleMachine, "sites">;
+  readonly roles: Pick<RoleMachine, "sites" | "probedSites" | "yields">;
   readonly fence: Pick<Fence, "learn">;
-  readonly risks: Pick<Risks, "note" | "reset" | "isFailing" | "mayLogIn">;
+  readonly risks: Pick<Risks, "note" | "noteCaller" | "reset" | "isFailing" | "mayLogIn">;
   readonly own: () => SiteState;
 }
 
@@ -50,11 +50,11 @@ export class Probe {
       ...administration,
       limited: false,
       handle: async ({ status, endpoints: urls, round }) => {
-        const known = this.deps.roles.sites.flat().filter((url) => urls.includes(url));
-        const { standby } = this.deps.member.access;
-        // A restore loses the list of sites. Only `standby forget` ends the fencing.
-        const counts = known.length > 0 || (isRepaired(standby.timelines) && !standby.hasForgotten(urls));
-        if (status !== undefined && counts) await this.hear({ status, urls }, known, round);
+        if (status === undefined) return {};
+        const { roles, risks } = this.deps;
+        const known = roles.probedSites.flat().filter((url) => urls.includes(url));
+        risks.noteCaller({ status, urls });
+        await this.hear({ status, urls }, known, round);
         return {};
       },
     });
@@ -72,16 +72,17 @@ export class Probe {
       urls.some((url) => this.answers.has(url)) &&
       urls.every((url) => this.answers.has(url) || risks.isFailing(url));
     const limits = { signal, limitMs: standbyLimits.fenceMsMax };
-    await conditions.until(() => currentSites(roles.sites).every(hasAnswered), limits);
+    const awaited = () => currentSites(roles.yields ? roles.probedSites : roles.sites);
+    await conditions.until(() => awaited().every(hasAnswered), limits);
     return [...this.answers].map(([url, status]) => ({ url, status }));
   }
 
   async run(signal: AbortSignal): Promise<void> {
     const { conditions, roles, risks } = this.deps;
     while (!signal.aborted) {
-      const { sites } = roles;
+      const sites = roles.probedSites;
       const outdated = new AbortController();
-      const changed = conditions.until(() => roles.sites !== sites, { signal });
+      const changed = conditions.until(() => roles.probedSites !== sites, { signal });
       await Promise.all([
         this.keepLinks(sites.flat(), outdated.signal),
         changed.then(() => outdated.abort()),
@@ -97,7 +98,7 @@ export class Probe {
 
   private async keepLink(url: string, signal: AbortSignal): Promise<void> {
     const { member, conditions, roles, risks } = this.deps;
-    const urls = siteOf(url, roles.sites);
+    const urls = siteOf(url, roles.probedSites);
     const link: Link = { url, urls, signal, clients: new Map(), answeredRound: 0n };
     while (!signal.aborted) {
       const { round } = this;
@@ -130,7 +131,7 @@ export class Probe {
     const { status } = answer;
     const { follows, timelines } = member.access.standby;
     const isHidden = status.role !== "active" && status.others.length === 0;
-    const matters = !follows && compareTimelines(status.histories, timelines) > 0;
+    const matters = !follows && supersedes(status.histories, timelines);
     if (!isHidden || !matters || !risks.mayLogIn(answer)) return status;
     const client = this.clientOf(link, "replication");
     return client.standby.status({ signal: link.signal, timeoutMs }).catch(() => status);
@@ -157,8 +158,10 @@ export class Probe {
     const { round } = theirs;
     // Without a leader, this member may have missed a promotion.
     const isAsked = round !== link.answeredRound && member.cluster.leader !== 0n;
-    const mustStop = theirs.role === "active" && replaces(own, { status: theirs, urls: link.urls });
-    if (!(isAsked || mustStop) || !risks.mayLogIn(answer)) return;
+    const isRival = own.status.role === "active" && isOtherTimeline(theirs.histories, own.status.histories);
+    const mustKnow =
+      theirs.role === "active" && (isRival || replaces(own, { status: theirs, urls: link.urls }));
+    if (!(isAsked || mustKnow) || !risks.mayLogIn(answer)) return;
     const client = this.clientOf(link, theirs.authRevision === 0n ? "anonymous" : "replication");
     const request = { status: own.status, endpoints: [...own.urls], round: isAsked ? round : 0n };
     await client.standby.fence(request, { signal: link.signal, timeoutMs }).catch(() => {});

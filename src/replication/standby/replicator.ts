@@ -2,6 +2,7 @@
  * Replicates the primary while this member leads the standby. What it receives goes into the standby's log, which decides what is new
  * (core/replication/state.ts). So after a crash or a leader change, the next leader continues from what is applied.
  */
+
 import type { Revision } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
@@ -11,9 +12,10 @@ import { AuthError, QuorateClientError, TlsError } from "../../client/errors.js"
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { EntryType } from "../../core/raft/types.js";
+import { divergedRevision, openEnded } from "../../core/replication/precedence.js";
 import type { ReplicationState } from "../../core/replication/state.js";
 import { storeEntryKind } from "../../core/replication/store-entries.js";
-import { commonPosition } from "../../core/replication/timelines.js";
+import { commonPosition, type History } from "../../core/replication/timelines.js";
 import {
   type FollowedEntry,
   StandbyEntry,
@@ -23,6 +25,7 @@ import {
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
 import type { Conditions } from "./conditions.js";
+import { objectionTo, WritesAtStake } from "./divergence.js";
 import { FullResync, type Progress } from "./full-resync.js";
 import { withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
@@ -48,6 +51,8 @@ export class Replicator {
   primaryRevision: Revision = 0;
   /** Why replication makes no progress; "" if it does. */
   problem = "";
+  /** True from a `WritesAtStake` until the primary's data may replace the store. */
+  waits = false;
   /** Of a full resync. */
   readonly progress: Progress = { takenBytes: 0, wholeBytes: 0 };
   /** Codes and texts of failures since the last success. */
@@ -77,6 +82,7 @@ export class Replicator {
     }
     this.primaryRevision = 0;
     this.problem = "";
+    this.waits = false;
   }
 
   /** Another object after the store was replaced. */
@@ -92,6 +98,8 @@ export class Replicator {
     const { member, source } = this.deps;
     await member.requests.linearize(ownServer);
     if (signal.aborted) return;
+    // The wait may last for days, and each request for the log costs the primary an entry.
+    if (this.waits) this.checkReplacement(openEnded(await source.timelines(signal)));
     if (this.standby.logPosition.index === 0) await this.take(signal);
     await this.rememberNames();
     const { logPosition, timelines } = this.standby;
@@ -125,28 +133,42 @@ export class Replicator {
       await this.write([{ $case: "followedCluster", value: { endpoints: [...names] } }]);
   }
 
-  /** Gets what the store lacks. Errors: those of the source, and if the two clusters are strangers. */
+  /** Gets what the store lacks. Errors: those of the source, and of `checkReplacement`. */
   private async take(signal: AbortSignal): Promise<void> {
     const { member, source, logger, random } = this.deps;
     const own = member.timelines.history;
-    const shared = commonPosition(own, await source.timelines(signal));
-    if (shared === undefined && own.revision > 1) throw strangers(own.timelines.length === 0);
+    const theirs = openEnded(await source.timelines(signal));
+    // Before the request, which makes the primary continue above the diverged writes.
+    this.checkReplacement(theirs);
+    const shared = commonPosition(own, theirs.timelines);
     logger.info(caller, "starting a resync of the store", { of: source.names, ...shared });
     const { timeline: history = "", revision = own.revision } = shared ?? {};
     const { endpoints } = this;
-    const lacking = await headOf(
-      source.take({ history, revision, lastRevision: own.revision, endpoints }, signal),
-    );
+    const lastRevision = divergedRevision(theirs.timelines, own) ?? revision;
+    const lacking = await headOf(source.take({ history, revision, lastRevision, endpoints }, signal));
     // Both have compacted since their timelines diverged. What this one has dropped, it needs as long as the primary has it.
     const isUsable = this.standby.compactedRevision <= Number(lacking.head.compactRevision);
     if (!isUsable) await lacking.rest[Symbol.asyncIterator]().return?.();
     const { head, rest } = isUsable
       ? lacking
       : await headOf(source.take({ history: "", revision: 0, endpoints }, signal));
-    if (shared === undefined && own.timelines.length > 0) throw strangers(false);
+    try {
+      this.checkReplacement(historyIn(head));
+    } catch (error) {
+      await rest[Symbol.asyncIterator]().return?.();
+      throw error;
+    }
     if (Number(head.fromRevision) !== own.revision) return this.switchTo(head, rest, signal);
     await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
     this.noteStore();
+  }
+
+  /** Errors: those of `objectionTo`. */
+  private checkReplacement(theirs: History): void {
+    const { member, source } = this.deps;
+    const objection = objectionTo(theirs, source.reached ?? [], member);
+    this.waits = objection instanceof WritesAtStake;
+    if (objection !== undefined) throw objection;
   }
 
   /** Errors: if the log has not accepted the store. */
@@ -179,6 +201,8 @@ export class Replicator {
     });
     try {
       await stores.make(id, (store) => resync.fill(store, head, answers, signal));
+      // After a failure of the link, the rest may have come from a restored primary.
+      this.checkReplacement(historyIn(resync.newest));
       await stores.offer(id);
       if (signal.aborted) return;
       this.nextId = randomId(random);
@@ -306,13 +330,6 @@ async function headOf(
   return { head, rest: { [Symbol.asyncIterator]: () => iterator } };
 }
 
-/**
- * A primary that was bootstrapped again, for example after it lost its disks, must not empty its standby. One that was restored from a
- * backup still knows its timelines.
- */
-function strangers(isOwn: boolean): Error {
-  const text = isOwn
-    ? "this cluster has data of its own"
-    : "the cluster there has other data than the one that this standby has followed, and the standby keeps its own";
-  return new Error(`${text}; to follow it, start the standby with empty data directories`);
+function historyIn({ histories, revision }: StandbyTakeHead): History {
+  return { timelines: histories, revision: Number(revision) };
 }

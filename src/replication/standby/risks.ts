@@ -2,17 +2,23 @@
  * What the answers of the other sites (probe.ts) mean for an operator: split brain, and what would make a failover or a failback fail. A
  * site cannot be reached or logged in to, it follows nobody, the clocks differ, or a quota is too small.
  */
+
 import type { EpochMs } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
 import { AuthError, TlsError } from "../../client/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { commonPosition, type Timeline } from "../../core/replication/timelines.js";
+import { areRelated, openEnded } from "../../core/replication/precedence.js";
+import { acceptsWrites } from "../../core/replication/role.js";
+import type { Timeline } from "../../core/replication/timelines.js";
 import type { Member } from "../../member/contract.js";
 import type { TroubleKind } from "../../net/api/troubles.js";
+import { objectionTo } from "./divergence.js";
+import type { SiteState } from "./fence.js";
 import {
   type Answer,
   currentSites,
   type Failure,
+  isOtherTimeline,
   otherPrimaryAmong,
   tryLogin,
   withRemedy,
@@ -24,6 +30,8 @@ import { clientUrlsOf } from "./steps.js";
 /** A login hashes a password and appears in the audit log. So it is repeated only when the users change, or this long after a failure. */
 const loginRetryMs = 30_000;
 const loginMsMax = 5_000;
+/** Another primary calls every second, and each of its rounds may take two timeouts (probe.ts). */
+const callerSilentMsMax = 11_000;
 /** The limit at which etcd warns about the clocks of its members. */
 const clocksDifferMsMax = 1_000;
 /** The share of a quota from which `why` warns about this cluster's own. */
@@ -32,7 +40,7 @@ const fullShare = 0.8;
 export interface RisksDeps extends Pick<StandbyPorts, "connect"> {
   readonly member: Member;
   readonly clock: Clock;
-  readonly roles: Pick<RoleMachine, "role" | "sites">;
+  readonly roles: Pick<RoleMachine, "role" | "sites" | "probedSites">;
 }
 
 type RiskKind = "unreachable" | "login" | "clock" | "quota" | "standby";
@@ -50,6 +58,8 @@ export class Risks {
   /** The timelines of this cluster when it asked. An answer from before a promotion would look like split brain. */
   private timelines: readonly Timeline[] = [];
   private otherPrimaryUrls: readonly string[] = [];
+  /** The last other primary that has called this member, and when, on the monotonic clock. */
+  private caller: { readonly urls: readonly string[]; readonly atMs: number } | undefined;
   /** The primary's wall clock minus this member's monotonic one, rounded up. Undefined unless the wall clocks are known to differ. */
   private primaryClockOffsetMs: number | undefined;
   /** When the writes stopped at the demoted site that this cluster follows, on the clock there. It outlasts that site. */
@@ -59,9 +69,23 @@ export class Risks {
 
   /** Client URLs of a related cluster that accepts writes too; empty if none is known. */
   get otherPrimary(): readonly string[] {
-    const { member, roles } = this.deps;
-    const isCurrent = roles.role.kind === "primary" && this.timelines === member.access.standby.timelines;
-    return isCurrent ? this.otherPrimaryUrls : [];
+    const { member, clock, roles } = this.deps;
+    if (!acceptsWrites(roles.role) || this.timelines !== member.access.standby.timelines) return [];
+    const { caller, otherPrimaryUrls } = this;
+    if (otherPrimaryUrls.length > 0 || caller === undefined) return otherPrimaryUrls;
+    return clock.monotonicMs() - caller.atMs < callerSilentMsMax ? caller.urls : [];
+  }
+
+  /** Why this standby waits for an operator; "" if it does not. So the members that do not replicate can say it too. */
+  get objection(): string {
+    const { member } = this.deps;
+    const { follows, others, timelines } = member.access.standby;
+    if (!follows || timelines !== this.timelines) return "";
+    const objections = this.relatedAt(others).map(({ status }) =>
+      status.role === "active" ? objectionTo(openEnded(status.histories), others, member) : undefined,
+    );
+    // One member of the primary may lag.
+    return objections.includes(undefined) ? "" : (objections[0]?.message ?? "");
   }
 
   /** The time on the primary's wall clock. The ages of a standby's data are measured on it. */
@@ -88,6 +112,7 @@ export class Risks {
         ...loginFailed.slice(0, 1).map((url) => risk("login", loginFailed, this.logins.get(url)!.error)),
         ...(roles.role.kind === "primary" ? demotedRisk(related, member) : []),
         ...(followsDemoted(member) ? [followsDemotedRisk(related, member)] : []),
+        ...waitingRisk(related),
         ...clockRisk(related),
         ...quotaRisk(related, member),
       ];
@@ -107,12 +132,12 @@ export class Risks {
   note(outcome: Answer | Failure, timelines: readonly Timeline[]): void {
     const { member, roles } = this.deps;
     if (timelines !== member.access.standby.timelines) return;
-    if (timelines !== this.timelines) this.reset();
-    this.timelines = timelines;
+    this.noteTimelines();
     this.outcomes.set(outcome.url, outcome);
     // A site that is silent may still accept writes.
     if ("error" in outcome) return;
-    this.otherPrimaryUrls = otherPrimaryAmong(this.relatedAt(roles.sites.flat()), timelines);
+    if (this.caller?.urls.includes(outcome.url)) this.caller = undefined;
+    this.otherPrimaryUrls = otherPrimaryAmong(this.relatedAt(roles.probedSites.flat()), timelines);
     const primary = this.relatedAt(member.access.standby.others);
     this.noteClocks(primary);
     const demoted = primary.find(({ status }) => status.role === "handed over" && status.timeMs > 0n);
@@ -120,7 +145,22 @@ export class Risks {
     if (this.isRelated(outcome)) void this.checkLogin(outcome);
   }
 
+  /** A site has told its state. So a cluster notices a split brain with one that it does not know, or cannot reach. */
+  noteCaller({ status, urls }: SiteState): void {
+    this.noteTimelines();
+    const isServing = status.memberRole === "primary";
+    if (isServing && isOtherTimeline(status.histories, this.timelines))
+      this.caller = { urls, atMs: this.deps.clock.monotonicMs() };
+  }
+
+  private noteTimelines(): void {
+    const { timelines } = this.deps.member.access.standby;
+    if (timelines !== this.timelines) this.reset();
+    this.timelines = timelines;
+  }
+
   reset(): void {
+    this.caller = undefined;
     this.outcomes.clear();
     this.logins.clear();
     this.otherPrimaryUrls = [];
@@ -137,7 +177,7 @@ export class Risks {
     return (
       (status.role === "standby" && status.histories.length === 0) ||
       own.timelines.length === 0 ||
-      commonPosition(own, status.histories) !== undefined
+      areRelated(status.histories, own.timelines)
     );
   }
 
@@ -159,15 +199,15 @@ export class Risks {
 
   private noteClocks(related: readonly Answer[]): void {
     if (related.length === 0) return;
-    const primary = related.filter(({ status }) => status.role !== "standby" && status.nowMs > 0n);
+    const primary = related.filter(({ status }) => status.role !== "standby");
     const offsets = primary.map(({ status, askedMonotonicMs }) => Number(status.nowMs) - askedMonotonicMs);
     const differs = primary.some((answer) => clockAheadMs(answer) !== 0);
     this.primaryClockOffsetMs = differs ? Math.max(...offsets) : undefined;
   }
 
   private async checkLogin(answer: Answer): Promise<void> {
-    const { member, clock, connect } = this.deps;
-    const [authRevision, atMs] = [authRevisionOf(answer, member), clock.monotonicMs()];
+    const { clock, connect } = this.deps;
+    const [authRevision, atMs] = [Number(answer.status.authRevision), clock.monotonicMs()];
     const { url } = answer;
     const last = this.logins.get(url);
     if (authRevision === 0) return void this.logins.delete(url);
@@ -210,17 +250,15 @@ function demotedRisk(related: readonly Answer[], member: Member): readonly Troub
   return [risk("standby", urls, `demoted, and replicates nothing until you run: ${command}`)];
 }
 
-/** 0: no login is needed there. An earlier release does not say it, and has the users of this store once it has any data. */
-function authRevisionOf({ status }: Answer, { access: { auth } }: Member): number {
-  if (status.nowMs > 0n) return Number(status.authRevision);
-  const hasData = status.role !== "standby" || status.timeMs > 0n;
-  return auth.enabled && hasData ? auth.revision : 0;
+function waitingRisk(related: readonly Answer[]): readonly TroubleKind[] {
+  const urls = related.filter(({ status }) => status.waits === true).map(({ url }) => url);
+  const state = "waiting for an operator, because it has writes that its primary lacks";
+  return urls.length === 0 ? [] : [risk("standby", urls, state)];
 }
 
-/** How far the other member's clock is at least ahead, or behind if negative. 0 if they agree, and for a release that does not say. */
+/** How far the other member's clock is at least ahead, or behind if negative. 0 if they agree. */
 function clockAheadMs({ status, askedMs, answeredMs }: Answer): number {
   const theirsMs = Number(status.nowMs);
-  if (theirsMs === 0) return 0;
   const aheadMs = theirsMs - Math.min(Math.max(theirsMs, askedMs), answeredMs);
   return Math.abs(aheadMs) > clocksDifferMsMax ? aheadMs : 0;
 }
@@ -239,8 +277,7 @@ function quotaRisk(related: readonly Answer[], { upkeep }: Member): readonly Tro
   const { quotaBytes, storeBytesInUse } = upkeep.status();
   const limitOf = (bytes: number): number => (bytes > 0 ? bytes : Number.POSITIVE_INFINITY);
   const own = limitOf(quotaBytes);
-  // An earlier release reports neither its time nor its quota.
-  for (const { url, status } of related.filter((answer) => answer.status.nowMs > 0n)) {
+  for (const { url, status } of related) {
     const theirs = limitOf(Number(status.quotaBytes));
     const smaller = Math.min(own, theirs);
     if (theirs === own || storeBytesInUse <= fullShare * smaller) continue;

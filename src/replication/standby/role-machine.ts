@@ -1,7 +1,9 @@
 /** Runs the state machine of transition.ts in a member: turns its changes into events, and starts and stops tasks and timers. */
+
 import { assert } from "../../base/assert.js";
 import type { EpochMs } from "../../base/brand.js";
 import type { Clock } from "../../core/ports/clock.js";
+import { isFreshlyRepaired, isRepaired } from "../../core/replication/precedence.js";
 import type { ReplicationRecord } from "../../core/replication/record.js";
 import { acceptsWrites, type Role } from "../../core/replication/role.js";
 import type { ReplicationState } from "../../core/replication/state.js";
@@ -41,8 +43,10 @@ const timerMs: Readonly<Record<Timer, number>> = {
 };
 
 export class RoleMachine {
-  /** The client URLs of each other site, the newest last. Replaced when it changes. */
+  /** The client URLs of each site on this cluster's list, the newest last. Only those can stop it. */
   sites: readonly (readonly string[])[] = [];
+  /** `sites` and `flaggedSite`: where this member looks for another primary. Replaced when it changes. */
+  probedSites: readonly (readonly string[])[] = [];
   /** True if `standby follow` has named none of the flag's URLs, after this member's start. The operator's latest choice counts. */
   isFlagOutdated = false;
   /** False while the member may apply entries from before its start. */
@@ -84,10 +88,16 @@ export class RoleMachine {
     return this.standby.isReadOnly ? this.standby.others : [];
   }
 
+  /** The URLs of --standby-of at a restored cluster, whose list is empty. Otherwise none. */
+  get flaggedSite(): readonly string[] {
+    const { flag, urls } = this.options;
+    const { timelines, relatedSites, isReadOnly } = this.standby;
+    return flag === "urls" && !isReadOnly && isRepaired(timelines) && relatedSites.length === 0 ? urls : [];
+  }
+
   /** True if this cluster was restored to be a standby of the one that its flag names, for all that it knows. */
   get yields(): boolean {
-    const { flag, urls } = this.options;
-    return flag === "urls" && this.standby.isUnwritten && !this.standby.hasForgotten(urls);
+    return this.flaggedSite.length > 0 && isFreshlyRepaired(this.deps.member.timelines.history);
   }
 
   /** Whom this member asks while it does not know who the primary is; otherwise undefined. */
@@ -96,7 +106,7 @@ export class RoleMachine {
     if (kind === "joining") return this.options.urls;
     // After a freeze, the requests that have waited in the sockets come before the timers.
     return kind === "fenced" || (kind === "primary" && this.wasFrozen)
-      ? [...new Set(this.sites.flat())]
+      ? [...new Set(this.probedSites.flat())]
       : undefined;
   }
 
@@ -165,18 +175,15 @@ export class RoleMachine {
     return leader === 0n ? "none" : leader === memberId ? "self" : "other";
   }
 
-  /** Also updates `sites`. */
+  /** Also updates `sites` and `probedSites`. */
   private stored(): Stored {
     const { role, relatedSites, timelines, others, isReadOnly } = this.standby;
-    const listed = [
-      this.yields && relatedSites.length === 0 ? this.options.urls : [],
-      ...relatedSites.map(({ endpoints }) => endpoints),
-      isReadOnly ? others : [],
-    ];
-    const sites = listed.map((urls) => urls.filter(isUrl)).filter((urls) => urls.length > 0);
-    if (sites.join(" ") !== this.sites.join(" ")) this.sites = sites;
+    const listed = [...relatedSites.map(({ endpoints }) => endpoints), isReadOnly ? others : []];
+    this.sites = listed.map((urls) => urls.filter(isUrl)).filter((urls) => urls.length > 0);
+    const probed = [...this.sites, this.flaggedSite].filter((urls) => urls.length > 0);
+    if (probed.join(" ") !== this.probedSites.join(" ")) this.probedSites = probed;
     const isEmpty = timelines.length === 0 && this.deps.member.header().revision === 1;
-    return { role, hasOtherSite: sites.length > 0, isEmpty };
+    return { role, hasOtherSite: probed.length > 0, isEmpty };
   }
 
   private noteNamedPrimary(): void {

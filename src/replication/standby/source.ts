@@ -3,7 +3,7 @@ import type { Revision } from "../../base/brand.js";
 import type { QuorateClient } from "../../client/client.js";
 import { GrpcCode, QuorateClientError, unsent } from "../../client/errors.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { compareTimelines } from "../../core/replication/precedence.js";
+import { supersedes } from "../../core/replication/precedence.js";
 import type { LogPosition } from "../../core/replication/role.js";
 import type {
   FollowedEntry,
@@ -44,6 +44,8 @@ export interface Source {
   readonly hasUrls: boolean;
   /** False: only the log of the standby says where the primary is, and not the flags of this member. */
   readonly isConfigured: boolean;
+  /** The client URLs of the cluster that has answered last. */
+  readonly reached?: readonly string[];
   timelines(signal: AbortSignal): Promise<readonly StoreHistory[]>;
   /** Errors: LogGone, and those of the connection or the file system. */
   follow(
@@ -119,6 +121,11 @@ export class ClusterSource implements Source {
     return isOfPrimary ? [...new Set([...flagged, ...usable])] : usable;
   }
 
+  get reached(): readonly string[] {
+    const { names, client } = this;
+    return client === undefined || names.includes(client.endpoint) ? names : this.flagged;
+  }
+
   private get flagged(): readonly string[] {
     return this.deps.remembered().isFlagOutdated === true ? [] : this.settings.urls;
   }
@@ -150,7 +157,7 @@ export class ClusterSource implements Source {
       }
       // At the primary's own address, a replaced timeline is a restore, or the choice of an operator.
       const isElsewhere = !this.names.includes(endpoint);
-      const isReplaced = compareTimelines(this.deps.remembered().timelines, histories) > 0;
+      const isReplaced = supersedes(this.deps.remembered().timelines, histories);
       if (role === "handed over" ? isElsewhere || isReplaced : isElsewhere && isReplaced) {
         const there = `the cluster at ${endpoint} is a former primary, and the standby keeps its own data`;
         throw new Error(`${there}; to choose another primary: quorate standby follow`);

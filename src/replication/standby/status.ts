@@ -118,6 +118,7 @@ export class StandbyStatus {
       member.access.standby;
     const isChecked = this.found?.name === divergedWrites?.file;
     const file = isChecked ? this.found?.path : divergedWrites?.file;
+    const { objection } = risks;
     return {
       header: generatedHeader(member),
       role: follows ? "standby" : isDemoted ? "handed over" : "active",
@@ -126,7 +127,7 @@ export class StandbyStatus {
       others: [...others],
       timeMs: BigInt(role.kind === "demoted" ? role.sinceMs : logPosition.timeMs),
       firstRevision: BigInt(replicator.primaryRevision),
-      problem: follows ? replicator.problem : verification.flagProblem,
+      problem: follows ? objection || replicator.problem : verification.flagProblem,
       readers: primary.standbys(),
       ageMs: BigInt(this.lag().ageMs),
       takenBytes: BigInt(replicator.progress.takenBytes),
@@ -138,6 +139,7 @@ export class StandbyStatus {
       quotaBytes: BigInt(Math.max(0, member.upkeep.status().quotaBytes)),
       round: probe.round,
       yields: roles.yields,
+      waits: replicator.waits || objection !== "" || undefined,
     };
   }
 }

@@ -31,13 +31,18 @@ export async function writeSite(
   await member.requests.propose(RequestField.Site, SiteEntry.encode({ step }).finish(), caller);
 }
 
-/**
- * Makes this cluster follow the one at `endpoints`. `theirs`: its timelines; undefined for a new standby without any data. Errors: as of
- * `writeRoleStep`.
- */
+interface Followed {
+  readonly endpoints: readonly string[];
+  /** Its timelines; undefined for a new standby without any data. */
+  readonly theirs?: readonly StoreHistory[];
+  /** Its current timeline, if an operator gives up writes for it. */
+  readonly chosenTimeline?: string | undefined;
+}
+
+/** Makes this cluster follow another one. Errors: as of `writeRoleStep`. */
 export async function beginToFollow(
   { member, clock }: { readonly member: Member; readonly clock: Clock },
-  { endpoints, theirs }: { readonly endpoints: readonly string[]; readonly theirs?: readonly StoreHistory[] },
+  { endpoints, theirs, chosenTimeline }: Followed,
   caller: Caller,
 ): Promise<void> {
   const own = member.timelines.history;
@@ -45,7 +50,12 @@ export async function beginToFollow(
   const ends = [...own.timelines, ...(theirs ?? [])].filter(({ id }) => id === common?.timeline);
   // It has nothing that was written there since the two parted. The age of its data begins with that.
   const partedMs = Math.min(clock.nowMs(), ...ends.flatMap(({ endedMs }) => Number(endedMs) || []));
-  const value = { endpoints: [...endpoints], atMs: BigInt(partedMs), isNew: theirs === undefined };
+  const value = {
+    endpoints: [...endpoints],
+    atMs: BigInt(partedMs),
+    isNew: theirs === undefined,
+    chosenTimeline,
+  };
   await writeRoleStep(member, { $case: "followBegun", value }, caller);
 }
 

@@ -6,13 +6,11 @@
  */
 import { AssertionError } from "../../base/assert.js";
 import { ownServer } from "../../core/auth/caller.js";
-import { descendsFrom } from "../../core/replication/precedence.js";
-import { commonPosition } from "../../core/replication/timelines.js";
+import { areRelated } from "../../core/replication/precedence.js";
 import type { Conditions } from "./conditions.js";
 import type { Fence } from "./fence.js";
 import type { TimelineDeps } from "./new-timeline.js";
-import { type SurveyDeps, siteOf, survey, withRemedy } from "./other-site.js";
-import { nameTimeline } from "./primary.js";
+import { withRemedy } from "./other-site.js";
 import type { Probe } from "./probe.js";
 import type { RoleMachine } from "./role-machine.js";
 import type { Source } from "./source.js";
@@ -21,21 +19,27 @@ import { beginToFollow } from "./steps.js";
 const caller = "extras/standby";
 const retryMs = { first: 50, max: 500, flag: 5_000 } as const;
 
-export interface VerificationDeps extends TimelineDeps, SurveyDeps {
+export interface VerificationDeps extends TimelineDeps {
   readonly conditions: Conditions;
-  readonly roles: Pick<RoleMachine, "dispatch" | "yields" | "sites">;
-  readonly source: Pick<Source, "timelines" | "leave" | "hasUrls">;
+  readonly roles: Pick<RoleMachine, "dispatch" | "yields" | "acceptsWrites">;
+  readonly source: Pick<Source, "timelines" | "leave">;
   readonly probe: Pick<Probe, "ask">;
-  readonly fence: Pick<Fence, "learn" | "demoteIfReplaced">;
+  readonly fence: Pick<Fence, "demoteIfReplaced">;
   /** Those of --standby-of. */
   readonly urls: readonly string[];
 }
 
 export class Verification {
-  /** Why --standby-of has no effect; "" if it has one, or needs none. */
-  flagProblem = "";
+  private foundProblem = "";
 
   constructor(private readonly deps: VerificationDeps) {}
+
+  /** Why --standby-of has no effect; "" if it has one, or needs none. */
+  get flagProblem(): string {
+    const { roles } = this.deps;
+    if (this.foundProblem !== "" || !roles.yields || !roles.acceptsWrites) return this.foundProblem;
+    return "this restored cluster accepts writes, because it finds no primary at --standby-of that has all its data";
+  }
 
   catchUp(signal: AbortSignal): Promise<void> {
     return this.verify(signal, async () => true);
@@ -50,26 +54,12 @@ export class Verification {
   }
 
   findSuccessor(signal: AbortSignal): Promise<void> {
-    const { member, roles, probe, fence } = this.deps;
+    const { member, probe, fence } = this.deps;
     return this.verify(signal, async () => {
-      if (!(await member.cluster.isSettled())) {
-        const [answers] = await Promise.all([probe.ask(signal), this.askAtFlag()]);
-        for (const { url, status } of answers)
-          await fence.learn({ status, urls: siteOf(url, roles.sites), isAfterOutage: true });
-      }
+      if (!(await member.cluster.isSettled())) await probe.ask(signal);
       await fence.demoteIfReplaced();
       return member.access.standby.role.kind !== "demoted";
     });
-  }
-
-  /** The flag may name a successor that has moved. It may also be a leftover, so a site that has not continued this timeline is ignored. */
-  private async askAtFlag(): Promise<void> {
-    const { member, roles, fence, source, urls } = this.deps;
-    if (!source.hasUrls || member.access.standby.hasForgotten(urls)) return;
-    const unknown = urls.filter((url) => !roles.sites.flat().includes(url));
-    for (const { status } of await survey(unknown, this.deps))
-      if (status.role === "active" && descendsFrom(status.histories, member.access.standby.timelines))
-        await fence.learn({ status, urls, isAfterOutage: true });
   }
 
   /** A demoted cluster accepts no writes anyway, so it waits for the cluster of the flag however long that takes. */
@@ -77,45 +67,33 @@ export class Verification {
     const { member, source, urls } = this.deps;
     await this.verify(signal, async () => {
       // The cluster has been running. One member that restarts with a flag changes no role.
-      if (member.access.standby.hasForgotten(urls) || (await member.cluster.isSettled())) return true;
+      if (await member.cluster.isSettled()) return true;
       if (!this.isLeader) return false;
       try {
         const theirs = await source.timelines(signal);
         if (!signal.aborted) await beginToFollow(this.deps, { endpoints: urls, theirs }, ownServer);
       } catch (error) {
         source.leave?.();
-        this.flagProblem = withRemedy(error as Error);
+        this.foundProblem = withRemedy(error as Error);
       }
       return false;
     });
-    this.flagProblem = "";
+    this.foundProblem = "";
   }
 
-  /**
-   * A flag that was left from an earlier switchover is harmless. One that names an unrelated cluster is a mistake. A restore forgets the
-   * other sites, so a cluster that yields remembers that of the flag.
-   */
+  /** A flag that was left from an earlier switchover is harmless. One that names an unrelated cluster is a mistake. */
   async checkFlag(signal: AbortSignal): Promise<void> {
     const { member, logger, conditions, roles, urls, source } = this.deps;
-    if (roles.yields) await this.rememberFlag();
     while (!signal.aborted) {
       const theirs = await source.timelines(signal).catch(() => undefined);
-      const own = member.timelines.history;
-      if (theirs !== undefined && commonPosition(own, theirs) === undefined) {
+      if (theirs !== undefined && !areRelated(theirs, member.access.standby.timelines)) {
         const text = `--standby-of ${urls.join(",")} has no effect, because this cluster has data of its own`;
-        this.flagProblem = `${text}; a standby begins with empty data directories`;
-        logger.warn(caller, this.flagProblem);
+        this.foundProblem = `${text}; a standby begins with empty data directories`;
+        logger.warn(caller, this.foundProblem);
       }
       if (theirs !== undefined) return roles.dispatch({ type: "flagChecked" });
       await conditions.sleep(retryMs.flag, signal);
     }
-  }
-
-  /** Where it fails, the next start tries again. */
-  private async rememberFlag(): Promise<void> {
-    const { member, urls } = this.deps;
-    const known = member.access.standby.relatedSites.flatMap(({ endpoints }) => endpoints);
-    if (!urls.some((url) => known.includes(url))) await nameTimeline(this.deps, [...urls]).catch(() => {});
   }
 
   /**

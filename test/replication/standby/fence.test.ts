@@ -7,7 +7,6 @@ import type { QuorateClient } from "../../../src/client/index.js";
 import { branch, newTimeline } from "../../../src/core/replication/timelines.js";
 import { quietClock } from "../../../src/embedded/quiet-clock.js";
 import type { ServerFlags } from "../../../src/embedded/testing.js";
-import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { embedMember } from "../../../src/server/embed.js";
 import { run } from "../../cli/fake-host.js";
 import {
@@ -22,17 +21,6 @@ import {
   splitBrain,
   typed,
 } from "./sites.js";
-
-/** The flags of `site`, with a new data directory that has a snapshot of `source`. */
-async function restoredFrom(
-  { endpoint }: { readonly endpoint: string },
-  site: ServerFlags,
-): Promise<ServerFlags> {
-  const [file, dataDir] = [join(site.dataDir!, "backup.db"), join(site.dataDir!, "restored")];
-  await run(["snapshot", "save", file, `--endpoints=${endpoint}`]);
-  await run(["snapshot", "restore", file, "--data-dir", dataDir], { program: "etcdutl" });
-  return { ...site, dataDir };
-}
 
 test.for(["a", "b"] as const)("the old primary stops when only the link to site %s returns", async (name) => {
   const sites = await splitBrain();
@@ -86,37 +74,6 @@ test("of two sites that are restored from one snapshot, the one with the flag fo
   expect(await outcomeOfPut(standby)).not.toBe("accepted");
   await primary.kv.put("probe", "");
   await caughtUp(primary, standby);
-});
-
-test("a backup that is restored at the standby's address stops the primary only when that one restarts", async () => {
-  const [a, b] = [await siteBehindLink(), await lastingSite()];
-  const standby = await server({ ...b, standbyOf: [a.url] });
-  await a.local.kv.put("a", "saved");
-  await replicated(a.local, b.listenClientUrls);
-  await standby.stop();
-  await server(await restoredFrom(a, b));
-  await expect.poll(async () => (await a.local.standby.status()).rivals).toEqual([b.listenClientUrls]);
-  await a.local.kv.put("a", "served");
-
-  await a.site.stop();
-  await server(a.flags);
-  await expect.poll(() => roleOf(a.local)).toBe("handed over");
-});
-
-test("a primary whose restore is undone keeps its role, and its standby returns to it", async () => {
-  const a = await lastingSite();
-  const original = await server(a);
-  const b = await server({ standbyOf: [original.endpoint] });
-  await replicated(original.client(), b.endpoint);
-  const flags = await restoredFrom(original, a);
-  await original.stop();
-  const restored = await server(flags);
-  await restored.client().kv.put("a", "on the wrong data");
-  await caughtUp(restored.client(), b.client());
-  await restored.stop();
-  const client = (await server(a)).client();
-  await expect.poll(() => outcomeOfPut(client)).toBe("accepted");
-  await caughtUp(client, b.client());
 });
 
 const withPasswords = { bcryptCost: 4, standbyUser: "root:pw" };
@@ -196,35 +153,11 @@ test("a site that was forgotten is not missed, although the flag still names it"
   expect(await typed(b, "standby", "forget", a.url)).toContain("Forgot");
   await b.site.stop();
   await server(b.flags);
-  await b.local.kv.put("probe", "", { timeoutMs: 0.8 * standbyLimits.fenceMsMax });
+  // A member that knows a site is "fenced", and later "primary".
+  expect((await b.local.standby.status()).memberRole).toBe("standalone");
+  await b.local.kv.put("probe", "");
   expect(await typed(b, "why")).toContain("Nothing is wrong");
 });
-
-test.for(["known", "unknown"])(
-  "a restored primary is not stopped by the %s site that it forgot",
-  async (kind) => {
-    const original = await server();
-    await original.client().kv.put("a", "saved");
-    const flags = await restoredFrom(original, await lastingSite());
-    const a = await server(flags);
-    const b = await server({ standbyOf: [a.endpoint] });
-    await replicated(a.client(), b.endpoint);
-    await b.stop();
-    const { listenClientUrls: nobody } = await lastingSite();
-    const [forgotten, other] = kind === "known" ? [b.endpoint, nobody] : [nobody, b.endpoint];
-    await a.client().standby.forget([forgotten]);
-    await a.stop();
-
-    const client = (await server(flags)).client();
-    const own = await client.standby.status();
-    const histories = branch({ timelines: own.histories, revision: 2 }, newTimeline("next"), 1);
-    const request = { status: { ...own, histories }, round: 0n };
-    await client.standby.fence({ ...request, endpoints: [forgotten] });
-    expect(await roleOf(client)).toBe("active");
-    await client.standby.fence({ ...request, endpoints: [other] });
-    expect(await roleOf(client)).toBe("handed over");
-  },
-);
 
 test("a flag that was left behind does not join two separated sites again", async () => {
   const { a, b } = await splitBrain();
@@ -244,25 +177,23 @@ test("a flag that was left behind does not join two separated sites again", asyn
 });
 
 test.for([
-  ["follows its moved successor", false, "standby"],
-  ["ignores a successor that it forgot", true, "active"],
+  ["follows its successor", false, "standby"],
+  ["ignores a successor that it forgot", true, "primary"],
 ] as const)("an old primary with the flag %s", async ([, isForgotten, role]) => {
   const a = await lastingSite();
   const old = await server(a);
-  const b = await siteBehindLink({ standbyOf: [old.endpoint] });
-  await replicated(old.client(), b.url);
+  const b = await server({ standbyOf: [old.endpoint] });
+  await replicated(old.client(), b.endpoint);
   if (isForgotten) {
     // Only a primary that knows a site asks after its start.
     await replicated(old.client(), (await server({ standbyOf: [old.endpoint] })).endpoint);
-    await old.client().standby.forget([b.url]);
+    await old.client().standby.forget([b.endpoint]);
   }
   await old.stop();
-  await b.local.standby.promote();
-  if (!isForgotten) b.link.pause();
-  const client = (await server({ ...a, standbyOf: [isForgotten ? b.url : b.endpoint] })).client();
-  await expect.poll(() => roleOf(client)).toBe(role);
-  if (isForgotten) await client.kv.put("probe", "");
-  else expect(await outcomeOfPut(client)).not.toBe("accepted");
+  await b.client().standby.promote();
+  const client = (await server({ ...a, standbyOf: [b.endpoint] })).client();
+  const rivals = isForgotten ? [b.endpoint] : [];
+  await expect.poll(() => client.standby.status()).toMatchObject({ memberRole: role, rivals });
 });
 
 test("a second standby that still follows the demoted site reports that, and ages from the demotion", async () => {

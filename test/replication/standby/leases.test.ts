@@ -1,11 +1,11 @@
-/** Leases at a site that may have been replaced. If this fails, a lost standby costs clients their locks, or an old backup replaces a primary. */
+/** Leases at a site that may have been replaced. If this fails, a lost standby costs clients their locks. */
 import { expect, test } from "vitest";
 import type { QuorateClient } from "../../../src/client/index.js";
 import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { lastingSite, replicated, server } from "./sites.js";
 
 /** Restarts a primary with a key of a 2 s lease, whose standby is down. Resolves after the fence. */
-async function restartedWithLease(isForced: boolean) {
+async function restartedWithLease() {
   const flags = { ...(await lastingSite()), electionTimeout: 100, heartbeatInterval: 10 };
   const primary = await server(flags);
   const standby = await server({ standbyOf: [primary.endpoint] });
@@ -14,9 +14,8 @@ async function restartedWithLease(isForced: boolean) {
   const { ID: lease } = await primary.client().leases.grant(2);
   await primary.client().kv.put("lock", "", { lease });
   await primary.stop();
-  const repair = isForced ? { forceNewCluster: true, standbyOf: [standby.endpoint] } : {};
   const startMs = performance.now();
-  const client = (await server({ ...flags, ...repair })).client();
+  const client = (await server(flags)).client();
   await expect.poll(async () => (await client.standby.status()).memberRole).toBe("primary");
   return { client, startMs };
 }
@@ -24,16 +23,7 @@ async function restartedWithLease(isForced: boolean) {
 const locks = async (client: QuorateClient): Promise<bigint> => (await client.kv.get("lock")).count;
 
 test("a lease outlasts a fence that is longer than its TTL, and expires afterwards", async () => {
-  const { client, startMs } = await restartedWithLease(false);
+  const { client, startMs } = await restartedWithLease();
   await expect.poll(() => locks(client)).toBe(0n);
   expect(performance.now() - startMs).toBeGreaterThan(standbyLimits.fenceMsMax + 2_000);
-});
-
-test("a repaired site with the flag expires a lease without any request, and yields until a client writes", async () => {
-  const { client } = await restartedWithLease(true);
-  await expect.poll(() => locks(client)).toBe(0n);
-  await client.leases.revoke((await client.leases.grant(60)).ID);
-  expect(await client.standby.status()).toMatchObject({ yields: true });
-  await client.kv.put("written", "");
-  expect(await client.standby.status()).toMatchObject({ yields: false });
 });

@@ -2,14 +2,15 @@
 import { expect, test } from "vitest";
 import { newMessage } from "../../../src/base/new-message.js";
 import {
-  compareTimelines,
-  isOlderCopy,
+  divergedRevision,
+  hasAllWrites,
   promotionId,
+  supersedes,
   unpromotedId,
 } from "../../../src/core/replication/precedence.js";
 import { branch, newTimeline, type Timeline } from "../../../src/core/replication/timelines.js";
 import { StandbyStatusResponse } from "../../../src/gen/quorate.js";
-import { replaces, type SiteState } from "../../../src/replication/standby/fence.js";
+import { adopts, replaces, type SiteState } from "../../../src/replication/standby/fence.js";
 
 type Timelines = readonly Timeline[];
 
@@ -23,34 +24,29 @@ const forced = repaired(first, "forced", 9);
 const restored = repaired(first, "restored");
 const failedOver = promoted(first, 200);
 
-/** Each replaces all before it. */
-const ascending: readonly Timelines[] = [
-  first,
-  forced,
-  repaired(forced, "forced again", 9),
-  restored,
-  repaired(first, "restored too"),
-  repaired(first, "bumped", 7, 1e15),
-  branch({ timelines: first, revision: 8 }, newTimeline("promoted by 0.2", 1_000), 100),
-  failedOver,
-  repaired(failedOver, "forced after the failover"),
-  promoted(forced, 300),
-  promoted(failedOver, 400),
+/** Each history replaces those of the earlier rows, and none of its own row. */
+const ranks: readonly (readonly Timelines[])[] = [
+  [first, forced, repaired(forced, "forced again", 9), restored, repaired(first, "bumped", 7, 1e15)],
+  [branch({ timelines: first, revision: 8 }, newTimeline("promoted by 0.2", 1_000), 100)],
+  [failedOver, repaired(failedOver, "forced after the failover")],
+  [promoted(forced, 300)],
+  [promoted(failedOver, 400)],
 ];
 
 function site(timelines: Timelines, fields: Partial<StandbyStatusResponse> = {}, url = "there"): SiteState {
-  const header = { clusterId: BigInt(url.length), memberId: 1n, revision: 0n, raftTerm: 1n };
+  const header = { clusterId: BigInt(url.length), memberId: 1n, revision: 7n, raftTerm: 1n };
   const status = { header, role: "active", histories: [...timelines], ...fields };
   return { status: newMessage(StandbyStatusResponse, status), urls: [url] };
 }
 
 const here = (timelines: Timelines, yields = false): SiteState => site(timelines, { yields }, "here");
 
-test("the latest promotion wins, and otherwise the timeline that left the common one first", () => {
-  for (const [at, one] of ascending.entries())
-    for (const [otherAt, other] of ascending.entries())
-      expect(Math.sign(compareTimelines(one, other)), `${at} ${otherAt}`).toBe(Math.sign(at - otherAt));
-  expect(compareTimelines(failedOver, [newTimeline("unrelated")])).toBe(0);
+test("a primary stops for a later promotion, and for no restore or forced cluster", () => {
+  const all = ranks.flatMap((row, rank) => row.map((timelines) => ({ timelines, rank })));
+  for (const one of all)
+    for (const other of all)
+      expect(replaces(site(one.timelines), here(other.timelines))).toBe(one.rank > other.rank);
+  expect(replaces(site(failedOver), here([newTimeline("unrelated")]))).toBe(false);
 });
 
 test("a promotion counts as later than those that the site knows, although its clock is late", () => {
@@ -59,39 +55,7 @@ test("a promotion counts as later than those that the site knows, although its c
     newTimeline(promotionId("f".repeat(16), 1, 200)),
     0,
   );
-  expect(compareTimelines(resumed, failedOver)).toBeGreaterThan(0);
-});
-
-test("of two primaries exactly one stops, whichever of them yields, unless one may be a copy for a test", () => {
-  const states = ascending.flatMap((timelines) => {
-    const canYield = /^(forced|restored|bumped)/.test(timelines.at(-1)!.id);
-    return (canYield ? [false, true] : [false]).map((yields) => ({ timelines, yields }));
-  });
-  for (const one of states)
-    for (const other of states) {
-      const [own, theirs] = [
-        here(one.timelines, one.yields),
-        site(other.timelines, { yields: other.yields }),
-      ];
-      const stopping = Number(replaces(theirs, own)) + Number(replaces(own, theirs));
-      if (isOlderCopy(one.timelines, other.timelines) || isOlderCopy(other.timelines, one.timelines))
-        expect(stopping).toBeLessThan(2);
-      else expect(stopping).toBe(one.timelines === other.timelines ? 0 : 1);
-    }
-});
-
-test("a restored copy stops only the primary that it comes from, and only if that one was away", () => {
-  const afterOutage = (other: SiteState): SiteState => ({ ...other, isAfterOutage: true });
-  expect(replaces(site(restored), here(first))).toBe(false);
-  expect(replaces(site(repaired(failedOver, "copy")), here(failedOver))).toBe(false);
-  expect(replaces(site(repaired(first, "same backup", 7, 1_000)), here(restored))).toBe(false);
-  expect(replaces(afterOutage(site(restored)), here(forced))).toBe(false);
-  expect(replaces(afterOutage(site(restored)), here(first))).toBe(true);
-  // "third" may be another name of this site.
-  expect(replaces(afterOutage(site(restored, cutOff)), here(first))).toBe(false);
-  expect(replaces(afterOutage(site(restored, demotedFor("third"))), here(first))).toBe(false);
-  expect(replaces(afterOutage(site(restored, following)), here(first))).toBe(true);
-  expect(replaces(site(promoted(restored, 1)), here(first))).toBe(true);
+  expect(supersedes(resumed, failedOver)).toBe(true);
 });
 
 test("a primary that release 0.2 has resumed or repaired stops only for a promotion by a later release", () => {
@@ -103,10 +67,31 @@ test("a primary that release 0.2 has resumed or repaired stops only for a promot
   expect(replaces(site(lost), here(repaired(first, unpromotedId(id))))).toBe(true);
 });
 
-test("a restored site with the flag yields to its primary, but not to one that it had replaced", () => {
-  expect(replaces(site(first), here(restored, true))).toBe(true);
-  expect(replaces(site(forced), here(restored, true))).toBe(true);
-  expect(replaces(site(first), here(repaired(failedOver, "restored"), true))).toBe(false);
+test.for([
+  ["its primary", site(first), here(restored, true), true],
+  ["its primary after a failover", site(failedOver), here(restored, true), true],
+  ["a restore of an older backup", site(repaired(first, "older", 5)), here(restored, true), false],
+  ["a primary that it had replaced", site(first), here(repaired(failedOver, "restored"), true), false],
+  ["a standby", site(first, { role: "standby" }), here(restored, true), false],
+  ["an unrelated cluster", site([newTimeline("unrelated")]), here(restored, true), false],
+  ["itself", site(restored), here(restored, true), false],
+  ["its primary, after a write", site(first), here(restored), false],
+] as const)("whether a restored site with the flag follows %s", ([, other, own, follows]) => {
+  expect(adopts(other, own)).toBe(follows);
+});
+
+test("of two equal restored sites that name each other, one follows", () => {
+  const [one, other] = [here(restored, true), site(repaired(first, "restored too"), { yields: true })];
+  expect(adopts(one, other)).not.toBe(adopts(other, one));
+});
+
+test("the bump of a restore is no write, and counts as diverged only after one", () => {
+  const timelines = repaired(first, "bumped", 7, 1_000);
+  const primary = { timelines: first, revision: 9 };
+  expect(hasAllWrites(primary, { timelines, revision: 1_000 })).toBe(true);
+  expect(divergedRevision(first, { timelines, revision: 1_000 })).toBeUndefined();
+  expect(hasAllWrites(primary, { timelines, revision: 1_001 })).toBe(false);
+  expect(divergedRevision(first, { timelines, revision: 1_001 })).toBe(1_001);
 });
 
 const following = { role: "standby", timeMs: 1n, firstRevision: 9n, others: ["third"] };

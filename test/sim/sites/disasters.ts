@@ -115,30 +115,65 @@ export class Disasters {
 
   /** The primary is restored from a snapshot: alone, after a failover, or together with its standby. */
   private async restore(old: SiteName, next: SiteName): Promise<void> {
-    const { world, chronicle, findings } = this.deps;
-    const file = await saveSnapshot(world.client(old, world.clusters[old].urls)).catch(unanswered);
-    if (file === undefined) return;
-    await world.pause(this.dice.exponential(2_000_000));
+    const { world, operator } = this.deps;
+    const restore = await this.backUp(old);
+    if (restore === undefined) return;
     const variant = this.dice.pick(["alone", "after a failover", "both"] as const);
     world.clusters[old].lose();
     if (variant === "after a failover" && !(await this.promote(next))) return;
-    const restore = { file, bump: this.dice.pick([0, 1_000_000_000]) };
-    // Clients may have seen the next revisions, and a bump compacts everything.
-    findings.waive("one value", "compare", "watch", "rising", "lost wait", "retention");
-    chronicle.isDiscarding = true;
     world.trace.event(`operator: ${old} is restored with a bump of ${restore.bump}: ${variant}`);
     if (variant === "both") {
       // A snapshot has no addresses, so only the site with the flag can connect.
       this.drawLink(old);
       await this.startRestored(next, restore, world.clusters[old].urls);
       await this.startRestored(old, restore, []);
-      return this.checks.expectNoticed(old, next);
+      return this.checks.expectSeeded(next, old, { canAskAtOnce: false });
     }
     const hasFlag = this.dice.chance(0.5);
-    const isSound = hasFlag ? this.drawLink(old, next) : this.drawLink(old);
+    const had = await operator.status(next);
+    const follows = hasFlag && variant === "after a failover";
+    this.drawLink(follows ? next : old);
     await this.startRestored(old, restore, hasFlag ? world.clusters[next].urls : []);
-    if (variant === "alone") await this.checks.expectService(old);
-    else await this.checks.expectStopped(old, next, { canAskAtOnce: hasFlag && isSound });
+    if (variant === "alone") {
+      await this.checks.expectService(old);
+      await this.checks.expectKept(next, old, had);
+    } else if (follows) {
+      // The failover may have lost a part of the snapshot.
+      await this.checks.expectNoticed(old, next);
+    } else await this.choose(old, next);
+  }
+
+  /** A backup is restored at the standby's address: to seed the standby, or without the flag while the primary restarts. */
+  private async copy(primary: SiteName, copy: SiteName): Promise<void> {
+    const { clusters } = this.deps.world;
+    const restore = await this.backUp(primary);
+    if (restore === undefined) return;
+    const hasFlag = this.dice.chance(0.5);
+    const canAskAtOnce = this.drawLink(hasFlag ? primary : copy);
+    await this.startRestored(copy, restore, hasFlag ? clusters[primary].urls : []);
+    if (hasFlag) return this.checks.expectSeeded(copy, primary, { canAskAtOnce });
+    clusters[primary].restart(this.dice.pick([[], clusters[copy].urls]));
+    await this.choose(copy, primary);
+  }
+
+  /** Both sites continue. The operator lets the restored one win, or leaves it to `settle`. */
+  private async choose(restored: SiteName, other: SiteName): Promise<void> {
+    const { world, operator } = this.deps;
+    await this.checks.expectUndecided(restored, other);
+    if (this.dice.chance(0.5)) return;
+    world.trace.event(`operator: ${restored} is promoted by force`);
+    const { standby } = world.client(restored, world.clusters[restored].urls);
+    await standby.promote({ force: true }).catch(unanswered);
+    operator.active = restored;
+    await this.checks.expectStopped(other, restored, { canAskAtOnce: false });
+  }
+
+  /** Saves a snapshot, and lets it age. */
+  private async backUp(site: SiteName): Promise<Restore | undefined> {
+    const { world } = this.deps;
+    const file = await saveSnapshot(world.client(site, world.clusters[site].urls)).catch(unanswered);
+    await world.pause(this.dice.exponential(2_000_000));
+    return file && { file, bump: this.dice.pick([0, 1_000_000_000]) };
   }
 
   /** A third site replaces the primary: as its second standby, or as the successor of its successor. */
@@ -212,7 +247,10 @@ export class Disasters {
   }
 
   private async startRestored(site: SiteName, restore: Restore, standbyOf: readonly string[]): Promise<void> {
-    const { world, chronicle } = this.deps;
+    const { world, chronicle, findings } = this.deps;
+    // Clients may have seen the next revisions, and a bump compacts everything.
+    findings.waive("one value", "compare", "watch", "rising", "lost wait", "retention");
+    chronicle.isDiscarding = true;
     const cluster = world.renew(site);
     chronicle.wipedMs = world.nowMs;
     await restoreCluster(world, cluster, restore);

@@ -34,6 +34,8 @@ export class SitesEnding {
       const first = await operator.status(active);
       const standby = await operator.status(otherSite(active));
       state = `${active} is ${describe(first)}, ${otherSite(active)} is ${describe(standby)}`;
+      // A restart during the resync ends the effect of `standby follow`.
+      if (standby?.waits) await operator.askToFollow(otherSite(active), active);
       const isEqual = first?.header?.revision === standby?.header?.revision;
       if (first?.role === "active" && standby?.role === "standby" && isEqual && standby.problem === "") {
         const difference = await this.lastDifference();

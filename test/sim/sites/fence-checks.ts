@@ -2,6 +2,8 @@
  * Judges the fence (docs/recover/fencing.md) from beside each site, as its clients and its monitoring see it. During a check the members
  * suffer no faults, and the link does not change.
  */
+import { startOf } from "../../../src/core/replication/timelines.js";
+import type { StandbyStatusResponse } from "../../../src/gen/quorate.js";
 import type { ProgramDeps } from "./clients.js";
 import type { Commands } from "./commands.js";
 import { unanswered } from "./connection.js";
@@ -54,6 +56,53 @@ export class FenceChecks {
     });
     if (!isNoticed && (await this.acceptsWrites(one)) && (await this.acceptsWrites(other)))
       findings.add("noticed", `${one} and ${other} both accept writes, and they do not both report it`);
+  }
+
+  /** Both sites are primaries, and only an operator may choose. */
+  async expectUndecided(one: AnySite, other: AnySite): Promise<void> {
+    await this.expectNoticed(one, other);
+    await this.deps.world.pause(1_000 * steadyMs);
+    for (const site of [one, other])
+      if (!(await this.acceptsWrites(site)))
+        this.deps.findings.add(
+          "undecided",
+          `${site} has stopped, although no site on its list has a later promotion`,
+        );
+  }
+
+  /** `site` was just restored with the flag, and can ask a primary that has all its data. A write may come first only if that takes long. */
+  async expectSeeded(
+    site: AnySite,
+    primary: AnySite,
+    how: { readonly canAskAtOnce: boolean },
+  ): Promise<void> {
+    const { findings, operator } = this.deps;
+    const isDecided = await this.within(noticeMs, async () => {
+      const status = await operator.status(site);
+      if (status?.role !== "active") return status?.role === "standby";
+      const isWritten = status.header!.revision > startOf(status.histories, status.histories.length - 1);
+      return isWritten && !how.canAskAtOnce;
+    });
+    if (!isDecided) findings.add("seeded", `${site} does not follow ${primary}, which has all its data`);
+    await this.expectNoticed(site, primary);
+  }
+
+  /** The primary was just restored, and its standby can reach it. `had`: the status of the standby before. */
+  async expectKept(
+    standby: AnySite,
+    primary: AnySite,
+    had: StandbyStatusResponse | undefined,
+  ): Promise<void> {
+    const { findings, operator } = this.deps;
+    const restored = (await operator.status(primary))?.histories.find(
+      ({ id }) => id === had?.histories.at(-1)?.id,
+    );
+    if (restored === undefined || restored.lastRevision >= had!.header!.revision) return;
+    if (!(await this.within(noticeMs, async () => (await operator.status(standby))?.waits === true)))
+      findings.add(
+        "newer data",
+        `${standby} does not wait, although ${primary} lacks its writes after ${restored.lastRevision}`,
+      );
   }
 
   /** The primary has just returned, and nobody has replaced it. */

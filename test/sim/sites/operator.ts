@@ -84,7 +84,7 @@ export class Operator implements Commands {
       const own = await this.status(this.active);
       const other = await this.status(otherSite(this.active));
       if (own?.role !== "active" && other?.role === "active") this.active = otherSite(this.active);
-      else if (own?.role === "active" && other?.role === "standby") return;
+      else if (own?.role === "active" && other?.role === "standby" && !other.waits) return;
       else if (own?.role === "active") await this.askToFollow(otherSite(this.active), this.active);
       else if (own?.role === "handed over") await this.resume(this.active);
       else if (own?.role === "standby") await this.promote(this.active, { afterLastWrite: false });

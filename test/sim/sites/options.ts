@@ -11,7 +11,16 @@ export const linkFaults = ["cut", "slow", "reset", "oneWay"] as const;
 /** What operators do, and what happens to a whole site (operator.ts). */
 export const chapters = ["planned", "loss", "mistake", "restart", "leaders", "majority"] as const;
 /** Rarer events, after which the fence must act or must not (disasters.ts). */
-export const disasters = ["isolation", "freeze", "force", "restore", "third", "silence", "quorum"] as const;
+export const disasters = [
+  "isolation",
+  "freeze",
+  "force",
+  "restore",
+  "third",
+  "silence",
+  "quorum",
+  "copy",
+] as const;
 /** How they do it. */
 const habits = ["repeat", "forget", "compact"] as const;
 /** What a change of role meets. Like all faults they are drawn independently, so each pair meets in every fourth seed. */

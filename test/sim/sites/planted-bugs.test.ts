@@ -28,9 +28,14 @@ const searches: Readonly<Record<PlantedSiteBug, Search>> = {
   "no-wait": { promises: ["fenced"], faults: ["force", "freeze"] },
   "endless-wait": { promises: ["service"], faults: ["silence"] },
   "unnoticed-freeze": { promises: ["fenced"], faults: ["freeze"] },
-  "never-told": { promises: ["stopped"], faults: ["isolation", "restore"] },
+  "never-told": { promises: ["stopped"], faults: ["isolation"] },
   "only-parent-stops": { promises: ["stopped"], faults: ["force"] },
   "only-primary-tells": { promises: ["stopped"], faults: ["third"] },
+  "restore-demotes": { promises: ["undecided"], faults: ["copy"] },
+  "unlisted-demotes": { promises: ["undecided"], faults: ["restore"] },
+  "seed-stays": { promises: ["seeded"], faults: ["copy"] },
+  "force-promotes-nothing": { promises: ["stopped"], faults: ["copy"] },
+  "standby-never-waits": { promises: ["newer data"], faults: ["restore"] },
   "silent-risk": { promises: ["at risk"], faults: ["silence"] },
 };
 const seeds = 20;

@@ -1,7 +1,9 @@
 /** Known mistakes of the fence. They change code that all members share, for one run. */
-import { Fence, type SiteState } from "../../../src/replication/standby/fence.js";
+
+import { Fence, replaces, type SiteState } from "../../../src/replication/standby/fence.js";
 import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { Probe } from "../../../src/replication/standby/probe.js";
+import { Replicator } from "../../../src/replication/standby/replicator.js";
 import { Risks } from "../../../src/replication/standby/risks.js";
 import { type Methods, replaceMethod, replaceValue } from "../replace-method.js";
 
@@ -26,14 +28,54 @@ export const fenceBugs = {
   "only-primary-tells": () => learnOnly((other) => other.status.role === "active"),
   /** A primary that cannot ask its standby says nothing. */
   "silent-risk": () => replaceMethod(Risks.prototype, "list", () => () => []),
+  /** A restored copy stops the primary that it comes from. */
+  "restore-demotes": () =>
+    stopAlso(
+      (other, own) =>
+        other.status.role === "active" &&
+        own.status.role === "active" &&
+        other.status.histories.at(-2)?.id === own.status.histories.at(-1)?.id,
+    ),
+  /** A promotion counts although its site is not on the list. */
+  "unlisted-demotes": () => stopAlso((other, own) => own.status.role === "active" && replaces(other, own)),
+  /** A site that was restored to be a standby stays a primary. */
+  "seed-stays": () => learnOnly((_other, own) => !own.status.yields),
+  /** `promote --force` starts a timeline like a repair. */
+  "force-promotes-nothing": () =>
+    replaceMethod(
+      Fence.prototype,
+      "nextTimelineId",
+      (usual) =>
+        function (this: FenceParts) {
+          const id = usual.call(this) as string;
+          return this.deps.own().status.role === "active" ? id.replace(/\d+$/, "0") : id;
+        },
+    ),
+  /** A standby takes whatever its primary has. */
+  "standby-never-waits": () => replaceMethod(Replicator.prototype, "checkReplacement", () => () => {}),
 } as const satisfies Record<string, () => () => void>;
+
+interface FenceParts {
+  readonly deps: { own(): SiteState };
+}
+
+function stopAlso(stops: (other: SiteState, own: SiteState) => boolean): () => void {
+  return replaceMethod(
+    Fence.prototype,
+    "verdictOn",
+    (usual) =>
+      function (this: FenceParts, other: SiteState) {
+        return stops(other, this.deps.own()) ? "stop" : usual.call(this, other as never);
+      } as Methods[string],
+  );
+}
 
 function learnOnly(isHeard: (other: SiteState, own: SiteState) => boolean): () => void {
   return replaceMethod(
     Fence.prototype,
     "learn",
     (usual) =>
-      async function (this: { readonly deps: { own(): SiteState } }, other: SiteState) {
+      async function (this: FenceParts, other: SiteState) {
         if (isHeard(other, this.deps.own())) await usual.call(this, other as never);
       } as Methods[string],
   );

@@ -1,0 +1,51 @@
+/**
+ * Whether other data may replace a standby's store. They may if they have all its writes, if a later promotion has superseded the rest,
+ * or if `standby follow` has given those up. Otherwise the standby may have the last copy of them, and waits.
+ */
+import { shell } from "../../base/printed-text.js";
+import { areRelated, hasAllWrites, supersedes } from "../../core/replication/precedence.js";
+import { commonPosition, type History, writesAfter } from "../../core/replication/timelines.js";
+import type { Member } from "../../member/contract.js";
+import { clientUrlsOf } from "./steps.js";
+
+/** The message names the writes, and the commands to choose from. */
+export class WritesAtStake extends Error {
+  override readonly name = "WritesAtStake";
+}
+
+/** Why `theirs` must not replace the store; undefined if it may. `urls`: where that cluster answers; none for a directory. */
+export function objectionTo(theirs: History, urls: readonly string[], member: Member): Error | undefined {
+  const own = member.timelines.history;
+  if (own.timelines.length === 0)
+    return own.revision > 1 ? unrelated("this cluster has data of its own") : undefined;
+  // A primary that was bootstrapped again, for example after it lost its disks. One that was restored still knows its timelines.
+  if (!areRelated(theirs.timelines, own.timelines))
+    return unrelated(
+      "the cluster there has other data than the one that this standby has followed, and the standby keeps its own",
+    );
+  const isChosen = theirs.timelines.some(({ id }) => id === member.access.standby.chosenTimeline);
+  if (hasAllWrites(theirs, own) || supersedes(theirs.timelines, own.timelines) || isChosen) return undefined;
+
+  const common = Math.min(commonPosition(own, theirs.timelines)!.revision, theirs.revision);
+  const { first, count } = writesAfter(common, own);
+  const here = clientUrlsOf(member).join(",");
+  // A primary does not know the standbys of its directory, so it cannot hear of their promotion.
+  const keep = `to keep them, and lose what only the primary has${urls.length > 0 ? "" : ", stop that and run"}`;
+  const giveUp =
+    urls.length > 0
+      ? shell`quorate standby follow ${urls.join(",")} --endpoints=${here}`
+      : "run 'quorate standby promote --force' at the primary";
+  return new WritesAtStake(
+    [
+      `waits for an operator, because the primary lacks ${count} of this standby's writes, from revision ${first} on`,
+      keep + shell`: quorate standby promote --endpoints=${here}`,
+      `to lose them, except for a copy in a file: ${giveUp}`,
+    ].join("; "),
+  );
+}
+
+function unrelated(text: string): Error {
+  return new Error(
+    `${text}; to follow it and lose these data, start the standby with empty data directories`,
+  );
+}

@@ -1,0 +1,124 @@
+/** A restore beside a second site. If this fails, old data stop or replace newer ones, or the printed way out does not work. */
+import { cp } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
+import { run } from "../../cli/fake-host.js";
+import { caughtUp, lastingSite, replicated, roleOf, server, typed } from "./sites.js";
+
+/** A primary and its standby with the key "new", and a snapshot without it. */
+async function sitesWithSnapshot() {
+  const [atA, atB] = [await lastingSite(), await lastingSite()];
+  const a = await server(atA);
+  const b = await server({ ...atB, standbyOf: [a.endpoint] });
+  await a.client().kv.put("old", "");
+  await replicated(a.client(), b.endpoint);
+  const file = join(atA.dataDir!, "backup.db");
+  await typed(a, "snapshot", "save", file);
+  await a.client().kv.put("new", "");
+  await replicated(a.client(), b.endpoint);
+  const restore = async (flags: ServerFlags): Promise<TestServer> => {
+    const dataDir = join(flags.dataDir!, "restored");
+    const bump = ["--bump-revision=1000", "--mark-compacted"];
+    await run(["snapshot", "restore", file, "--data-dir", dataDir, ...bump], { program: "etcdutl" });
+    return server({ ...flags, dataDir });
+  };
+  return { a, b, atA, atB, restore };
+}
+
+const statusOf = (site: TestServer) => site.client().standby.status();
+
+async function has(site: TestServer, key: string): Promise<boolean> {
+  return (await site.client().kv.get(key, { serializable: true })).count === 1n;
+}
+
+async function expectSplitBrain(one: TestServer, other: TestServer): Promise<void> {
+  await expect.poll(() => statusOf(one)).toMatchObject({ role: "active", rivals: [other.endpoint] });
+  await expect.poll(() => statusOf(other)).toMatchObject({ role: "active", rivals: [one.endpoint] });
+}
+
+/** Types the command that `why` prints at a standby that waits. */
+async function typeAdvice(standby: TestServer, verb: "follow" | "promote"): Promise<void> {
+  await expect.poll(() => typed(standby, "standby", "status")).toContain("lacks 1 of this standby's writes");
+  const advice = new RegExp(`quorate (standby ${verb} .*?endpoints=\\S*\\d)`).exec(
+    await typed(standby, "why"),
+  );
+  expect(await run(advice![1]!.split(" "), { program: "quorate" })).toMatchObject({ exitCode: 0 });
+}
+
+test("a primary that returns beside its restored copy continues, until that is promoted by force", async () => {
+  const { a, b, atA, atB, restore } = await sitesWithSnapshot();
+  await Promise.all([a.stop(), b.stop()]);
+  const copy = await restore(atB);
+  const returned = await server(atA);
+  await expectSplitBrain(returned, copy);
+  expect(await typed(copy, "standby", "promote", "--force", "--practice")).toContain("cannot be combined");
+  expect(await typed(copy, "standby", "promote", "--force")).toMatch(/^promoted/m);
+  await expect.poll(() => roleOf(returned.client())).toBe("handed over");
+
+  await returned.client().standby.promote({ force: true });
+  await returned.client().kv.put("probe", "");
+});
+
+test("an abandoned failover does not stop a restored primary, and a forced promotion revokes it", async () => {
+  const { a, b, atA, atB, restore } = await sitesWithSnapshot();
+  await a.stop();
+  await b.client().standby.promote();
+  await b.stop();
+  const restored = await restore({ ...atA, standbyOf: [b.endpoint] });
+  await restored.client().kv.put("since", "");
+  const abandoned = await server(atB);
+  await expectSplitBrain(restored, abandoned);
+  await restored.client().standby.promote({ force: true });
+  await expect.poll(() => roleOf(abandoned.client())).toBe("handed over");
+});
+
+test("a restored standby follows a primary that starts later, and leaves its revision alone", async () => {
+  const { a, b, atA, atB, restore } = await sitesWithSnapshot();
+  await Promise.all([a.stop(), b.stop()]);
+  const seeded = await restore({ ...atB, standbyOf: [a.endpoint] });
+  await expect.poll(() => typed(seeded, "why")).toContain("finds no primary at --standby-of");
+  const primary = await server(atA);
+  await replicated(primary.client(), seeded.endpoint);
+  expect((await statusOf(primary)).header?.revision).toBe(3n);
+});
+
+test.for(["follow", "promote", "force", "undo"] as const)(
+  "the standby of a restored primary keeps its newer data until: %s",
+  async (choice) => {
+    const { a, b, atA, restore } = await sitesWithSnapshot();
+    await a.stop();
+    const restored = await restore(atA);
+    await expect.poll(() => typed(restored, "why")).toContain("waiting for an operator");
+    expect(await has(b, "new")).toBe(true);
+    if (choice === "promote") {
+      await typeAdvice(b, choice);
+      await expect.poll(() => roleOf(restored.client())).toBe("handed over");
+    } else if (choice === "undo") {
+      await restored.stop();
+      await replicated((await server(atA)).client(), b.endpoint);
+    } else {
+      await (choice === "force" ? restored.client().standby.promote({ force: true }) : typeAdvice(b, choice));
+      await caughtUp(restored.client(), b.client());
+      expect((await statusOf(b)).givenUp?.count).toBe(1n);
+    }
+    expect(await has(b, "new")).toBe(choice === "promote" || choice === "undo");
+  },
+);
+
+test("a standby waits when an old data directory of its primary is put back, however much that writes", async () => {
+  const { a, b, atA } = await sitesWithSnapshot();
+  await a.stop();
+  const { dataDir } = await lastingSite();
+  await cp(atA.dataDir!, dataDir!, { recursive: true });
+  const later = await server(atA);
+  await later.client().kv.put("latest", "");
+  await replicated(later.client(), b.endpoint);
+  await later.stop();
+  const old = await server({ ...atA, dataDir: dataDir! });
+  await expect.poll(() => statusOf(b)).toMatchObject({ waits: true });
+  for (const key of ["x", "y"]) await old.client().kv.put(key, "");
+  await typeAdvice(b, "follow");
+  await caughtUp(old.client(), b.client());
+  expect([await has(b, "latest"), await has(b, "x")]).toEqual([false, true]);
+});
