@@ -76,6 +76,7 @@ export async function assembleMember<Peers extends MemberPeers>(
     mayApply: applyPause.mayApply,
     awaited: (id): boolean => requests.awaits(id),
     carriesEntries: (peer): boolean => peers.carriesEntries(peer),
+    givenUp: (ids): typeof ids => requests.givenUp(ids),
   });
   const driver = new Driver(own, { core, clock, fail });
   applyPause.onEnd(() => driver.schedule());

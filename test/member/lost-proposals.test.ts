@@ -18,18 +18,23 @@ import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 const putBody = PutRequest.encode(newMessage(PutRequest, { key: latin1ToBytes("k") })).finish();
 
-function requestsOf(member: TestMember, push = (event: CoreEvent) => member.core.step(event)) {
+function requestsOf(
+  member: TestMember,
+  push = (event: CoreEvent) => member.core.step(event),
+  monotonicMs = () => 0,
+) {
   const deps = {
     core: member.core,
     driver: fakeDriver(push),
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
-    clock: { monotonicMs: () => 0 },
+    clock: { monotonicMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
     random: seededRandom(1),
   } as unknown as Parts;
   const options = { ...defaultTimers, memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
   const requests = new MemberRequests(options, deps);
   member.observe = (effects) => requests.observe(effects);
+  member.givenUp = (ids) => requests.givenUp(ids);
   return requests;
 }
 
@@ -191,3 +196,26 @@ describe("a member that stops", () => {
     expect(cluster.members.map(({ mvcc }) => mvcc.revision)).toEqual([1, 1, 1]);
   });
 });
+
+test.each(["Canceled", "Timeout"])(
+  "a write that has waited for the connection is dropped alone: %s",
+  (code) => {
+    const { cluster, follower } = ledByFirst();
+    let nowMs = 0;
+    const requests = requestsOf(follower, undefined, () => nowMs);
+    const call = { cancelled: false };
+    const outcomes: unknown[] = [];
+    follower.carriesEntries = false;
+    for (const caller of [{ ...patientClient, call, untilMs: 100 }, patientClient])
+      requests
+        .propose(RequestField.Put, putBody, caller)
+        .settle({ resolve: ({ kind }) => outcomes.push(kind), reject: (error) => outcomes.push(error) });
+    cluster.settle();
+    if (code === "Canceled") call.cancelled = true;
+    else nowMs = 100;
+    follower.carriesEntries = true;
+    cluster.settle();
+    expect(outcomes).toMatchObject([{ detail: { code: expect.stringContaining(code) } }, "put"]);
+    expect([follower.mvcc.revision, requests.proposalsPending]).toEqual([2, 0]);
+  },
+);

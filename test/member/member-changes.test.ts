@@ -14,6 +14,7 @@ const noEtcd = { runsEtcd: () => false, members: () => [] };
 /** Two leaders, one after the other. The first one is lost when it has made half of the change, after 3 s. */
 class TwoLeaders {
   nowMs = 0;
+  readonly call = { cancelled: false };
   readonly requests: ChangeRequest[] = [];
   private readonly leaders = new LeaderWatch({ electionMs: 1_000, startedMs: 0 });
 
@@ -35,6 +36,7 @@ class TwoLeaders {
       this.requests.push(request);
       if (this.requests.length > 1) return { kind: "done", changed: { id: 4n, members: [] }, index: 5 };
       this.nowMs += 3_000;
+      this.call.cancelled = true;
       throw storeError("TimeoutDueToLeaderFail");
     };
     const changes = new MemberChanges({ ...defaultTimers, memberId: 1n, requestTimeoutMs: 7_000 }, {
@@ -44,7 +46,7 @@ class TwoLeaders {
       peers: { ask: () => expect.unreachable() },
       clock,
     } as unknown as Parts);
-    return changes.change(change, { ...patientClient, untilMs });
+    return changes.change(change, { ...patientClient, untilMs, call: this.call });
   }
 }
 
@@ -60,5 +62,11 @@ test("other changes end with their caller", async () => {
   await expect(cluster.change({ kind: "remove", id: 3n }, 2_000)).rejects.toSatisfy((error) =>
     isStoreError(error, "Timeout"),
   );
+  expect(cluster.requests).toHaveLength(1);
+});
+
+test("a cancelled change does not go to the next leader", async () => {
+  const cluster = new TwoLeaders();
+  await expect(cluster.change({ kind: "remove", id: 3n }, 9_000)).rejects.toThrow("request canceled");
   expect(cluster.requests).toHaveLength(1);
 });

@@ -42,7 +42,7 @@ function writerAt(member: TestMember) {
     requests
       .propose(RequestField.Put, body, {
         ...patientClient,
-        oneStepCall: { way: "grpc", cancelled, metadata: () => undefined },
+        call: { cancelled },
       })
       .settle({ resolve: ({ kind }) => outcomes.push(kind), reject: (error) => outcomes.push(error) });
   return { driver, requests, outcomes, write };

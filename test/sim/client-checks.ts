@@ -7,15 +7,18 @@
  * - The index of a write is above that of all requests answered before it started. A linearizable read returns at least
  *   their revision.
  * - Each read returns exactly the pairs that the history has at its revision.
+ * - No write is proposed after its client has cancelled it.
  */
 
 import type { Index, Revision } from "../../src/base/brand.js";
 import { bytesToLatin1, equalBytes } from "../../src/base/bytes.js";
 import { isStoreError, StoreError } from "../../src/base/etcd/errors.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";
+import type { Caller } from "../../src/core/auth/caller.js";
 import type { RangeResult } from "../../src/core/mvcc/range-result.js";
 import type { RangeRequest } from "../../src/core/mvcc/requests.js";
 import type { RaftNode } from "../../src/core/raft/node.js";
+import type { Driver } from "../../src/member/driver.js";
 import type { Coverage } from "./coverage.js";
 import type { History } from "./history.js";
 import { outcomeText } from "./state-checks.js";
@@ -34,6 +37,7 @@ export interface OpenWrite {
 export class ClientChecks {
   private readonly floors: Floor[] = [{ index: 0, revision: 1 }];
   private readonly writes: OpenWrite[] = [];
+  private readonly calls = new WeakMap<Driver, Map<bigint, Caller["call"]>>();
   answeredCount = 0;
   readCount = 0;
 
@@ -48,6 +52,19 @@ export class ClientChecks {
     const write: OpenWrite = { id, floor: this.floors[startedAt]!, text, answer: undefined };
     this.writes.push(write);
     return write;
+  }
+
+  /** A turn of `driver` that proposes the write `id` after `call` was cancelled throws Violation. */
+  mayCancel(id: bigint, call: Caller["call"], driver: Driver): void {
+    const calls = this.calls.get(driver) ?? new Map<bigint, Caller["call"]>();
+    calls.set(id, call);
+    if (this.calls.has(driver)) return;
+    this.calls.set(driver, calls);
+    driver.on("note", ({ proposed }) => {
+      const late = proposed?.ids.find((each) => calls.get(each)?.cancelled);
+      if (late !== undefined)
+        throw new Violation("cancelled writes", `request ${late} was proposed too late`);
+    });
   }
 
   /** A write was answered. Throws Violation if it was never applied, or if its result was different. */

@@ -130,13 +130,21 @@ export class SimulatedClient {
     if (running.core.raft.state.leader === 0n) coverage.hit("write/waited for a leader");
     else if (running.core.raft.state.role !== "leader") coverage.hit("write/forwarded");
     let open: OpenWrite | undefined;
+    const call = {
+      get cancelled() {
+        return !asked.isStill();
+      },
+    };
     const proposed = (id: bigint): void => {
+      checks.mayCancel(id, call, running.driver);
       open = checks.proposed(id, asked.startedAt, request.text);
     };
     const { field, body } = request;
     const result = attempt(() => {
       const caller = this.admitted(() => running.services.admitWrite(field, body, this.user));
-      return withProposal(running, proposed, () => running.requests.propose(field, body, caller));
+      return withProposal(running, proposed, () =>
+        running.requests.propose(field, body, { ...caller, call }),
+      );
     });
     if (trace.verbose) trace.detail(`${this.name} -> ${process.name} ${request.text}`);
     result.then(

@@ -19,6 +19,7 @@ export const plantedAvailabilityBugs = [
   "proposed-write-redirected",
   "forwarded-write-repeated",
   "forwarding-loop",
+  "cancelled-write-proposed",
 ] as const;
 
 export const availabilitySabotages: Readonly<
@@ -27,6 +28,11 @@ export const availabilitySabotages: Readonly<
   /** A member applies only what its own log has durably, as etcd does. */
   "apply-waits-for-own-disk": {
     core: ({ raft }) => void Object.assign(raft.state.log, { unsyncedBytesMax: 0 }),
+  },
+
+  /** A write that has waited for a leader is proposed although its client has gone. */
+  "cancelled-write-proposed": {
+    parts: ({ requests }) => void Object.assign(requests, { givenUp: () => [] }),
   },
 
   /** A member that cannot serve keeps its calls. */

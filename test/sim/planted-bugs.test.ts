@@ -221,6 +221,7 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "store-ahead-of-log": { seeds: 3, foundBy: ["store behind log"], overrides: degraded(3, "stalledLog") },
   "proposed-write-redirected": { seeds: 5, foundBy: ["at most once"], overrides: degraded(3, "deaf") },
   "forwarded-write-repeated": { seeds: 20, foundBy: ["at most once"], overrides: degraded(3, "stalledLog") },
+  "cancelled-write-proposed": { seeds: 5, foundBy: ["cancelled writes"], overrides: manyReads },
   "forwarding-loop": {
     seeds: 10,
     foundBy: ["one hop"],

@@ -21,6 +21,8 @@ export interface Caller {
   readonly untilMs: number;
   /** "json": through the JSON gateway. "peer": from another member. "inside": from this process. */
   readonly way: "grpc" | "json" | "peer" | "inside";
+  /** Once it is cancelled, a write that has not left this member is dropped. Undefined where no client can cancel. */
+  readonly call?: { readonly cancelled: boolean } | undefined;
   /** The client's call, if it makes at most one request that has an effect. It can start again elsewhere while that request waits. */
   readonly oneStepCall?: OneStepCall | undefined;
   /** Undefined for a call that is not traced. */
@@ -29,7 +31,6 @@ export interface Caller {
 
 export interface OneStepCall {
   readonly way: "grpc" | "json";
-  readonly cancelled: boolean;
   metadata(key: string): string | undefined;
 }
 
@@ -37,6 +38,15 @@ export interface OneStepCall {
 export interface CallTrace {
   /** A request of the call goes into the log under this id. */
   proposed(id: RequestId): void;
+}
+
+export function isCancelled({ call }: Caller): boolean {
+  return call?.cancelled === true;
+}
+
+/** For a write that completes what the call has begun. It is proposed also if the client has gone. */
+export function withoutCancel(caller: Caller): Caller {
+  return { ...caller, untilMs: Number.POSITIVE_INFINITY, call: undefined };
 }
 
 export const anonymous: LoggedIdentity = { kind: "anonymous" };

@@ -10,7 +10,7 @@
  */
 
 import { assert } from "../../base/assert.js";
-import type { Index, LeaseId, MemberId, Term } from "../../base/brand.js";
+import type { Index, LeaseId, MemberId, RequestId, Term } from "../../base/brand.js";
 import type { ApplyObserver, Awaited } from "../apply/applier.js";
 import { takesLong } from "../apply/long-requests.js";
 import { ownRequest } from "../apply/own-requests.js";
@@ -54,6 +54,8 @@ export interface CoreDeps {
   readonly awaited: Awaited;
   /** As `PeerTransport.carriesEntries`. Raft repeats no proposal, so none may leave while it would be dropped. */
   readonly carriesEntries: (peer: MemberId) => boolean;
+  /** Those of these requests that are cancelled or past their deadline. Their clients may have written newer values since. */
+  readonly givenUp: (ids: readonly RequestId[]) => readonly RequestId[];
 }
 
 /** After so many ticks without a heartbeat, something may be wrong with the leader. */
@@ -336,10 +338,14 @@ export class MemberCore {
 
   private propose(): void {
     if (this.forwarded.holds) this.forwarded.retry();
-    if (this.proposals.empty) return;
-    const { raft, carriesEntries } = this.deps;
-    if (carriesEntries(raft.state.leader) && raft.propose(this.proposals.data()).kind === "accepted")
-      this.effects.proposed = { ids: this.proposals.clear(), term: raft.state.term };
+    const { proposals, effects } = this;
+    const { raft, carriesEntries, givenUp } = this.deps;
+    if (proposals.empty || !carriesEntries(raft.state.leader)) return;
+    const dropped = givenUp(proposals.ids);
+    proposals.abandon(dropped);
+    for (const id of dropped) effects.refused.push({ id, reason: "givenUp" });
+    if (!proposals.empty && raft.propose(proposals.data()).kind === "accepted")
+      effects.proposed = { ids: proposals.clear(), term: raft.state.term };
   }
 
   private askForReads(): void {

@@ -71,7 +71,7 @@ export interface ProposedRequests {
 /** A request that the member did not take. */
 export interface RefusedRequest {
   readonly id: RequestId;
-  readonly reason: "tooManyRequests";
+  readonly reason: "tooManyRequests" | "givenUp";
 }
 
 export interface Effects {

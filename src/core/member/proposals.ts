@@ -5,7 +5,7 @@
 import type { RequestId } from "../../base/brand.js";
 
 export class ProposalQueue {
-  private ids: RequestId[] = [];
+  ids: RequestId[] = [];
   /** In the same order. */
   private waiting: Uint8Array[] = [];
 
@@ -20,7 +20,7 @@ export class ProposalQueue {
 
   /** Withdraws requests. Those that were proposed already stay in the log. */
   abandon(ids: readonly RequestId[]): void {
-    if (this.empty) return;
+    if (this.empty || ids.length === 0) return;
     const gone = new Set(ids);
     const { ids: before, waiting } = this;
     this.clear();

@@ -30,14 +30,11 @@ const source = "api/fleetlock";
 
 export class FleetLock {
   private readonly ages = new HeldAges();
-  private readonly store: RebootStore;
 
   constructor(
     private readonly options: FleetLockOptions,
     private readonly deps: Pick<MemberExtensionContext, "member" | "clock" | "logger">,
-  ) {
-    this.store = memberRebootStore(deps.member, () => fleetLockCaller(options.user, deps.member));
-  }
+  ) {}
 
   /**
    * Takes a slot, or finds that the machine has one. Returns the reason if it gets none. Errors: UnknownGroupError,
@@ -46,12 +43,16 @@ export class FleetLock {
   async take({ id, group: name }: ClientIdentity, isAsked: StillAsked): Promise<Refusal | undefined> {
     const { clock, logger } = this.deps;
     await this.fetchSurroundings(id);
-    const { refusal, expired, change } = await changeStore(this.store, airlockFolder(name), (pairs) => {
-      checkAsked(isAsked);
-      const group = this.group(name, pairs);
-      this.ages.observe(group, clock.monotonicMs());
-      return takeSlot(group, id, this.surroundings(name, id));
-    });
+    const { refusal, expired, change } = await changeStore(
+      this.store(isAsked),
+      airlockFolder(name),
+      (pairs) => {
+        checkAsked(isAsked);
+        const group = this.group(name, pairs);
+        this.ages.observe(group, clock.monotonicMs());
+        return takeSlot(group, id, this.surroundings(name, id));
+      },
+    );
     for (const old of expired)
       logger.warn(source, "took the slot of a machine that did not come back", { group: name, machine: old });
     if (refusal !== undefined)
@@ -63,11 +64,21 @@ export class FleetLock {
   /** Gives the slot back. It is no error if the machine has none. Errors: those of `take`. */
   async return({ id, group: name }: ClientIdentity, isAsked: StillAsked): Promise<void> {
     const { clock, logger } = this.deps;
-    const { change } = await changeStore(this.store, airlockFolder(name), (pairs) => {
+    const { change } = await changeStore(this.store(isAsked), airlockFolder(name), (pairs) => {
       checkAsked(isAsked);
       return returnSlot(this.group(name, pairs), id, "returned", clock.nowMs());
     });
     if (change !== undefined) logger.info(source, "a machine is back", { group: name, machine: id });
+  }
+
+  private store(isAsked: StillAsked): RebootStore {
+    const { member } = this.deps;
+    const call = {
+      get cancelled() {
+        return !isAsked();
+      },
+    };
+    return memberRebootStore(member, () => ({ ...fleetLockCaller(this.options.user, member), call }));
   }
 
   private group(name: string, pairs: readonly Pair[]): Group {

@@ -14,7 +14,7 @@ export interface Deadline {
 /** Pause before a leader that did not answer is asked again; etcd waits as long. */
 const retryPauseMs = 50;
 
-/** Errors: Timeout, TimeoutDueToLeaderFail, Stopped, RequestTooManyRequests, NotCapable. */
+/** Errors: Timeout, TimeoutDueToLeaderFail, Stopped, RequestTooManyRequests, NotCapable, Canceled. */
 export async function askLeader<Answer>(
   { startedMs, untilMs }: Deadline,
   ask: (leader: MemberId, timeoutMs: number) => PromiseLike<Answer | "notLeader">,
@@ -50,5 +50,7 @@ async function attempt<Answer>(ask: () => PromiseLike<Answer | "notLeader">): Pr
 /** True for errors that do not depend on who leads. */
 function isFinal(error: unknown): boolean {
   const { code } = error instanceof StoreError ? error.detail : { code: undefined };
-  return code === "Stopped" || code === "RequestTooManyRequests" || code === "NotCapable";
+  return (
+    code === "Stopped" || code === "RequestTooManyRequests" || code === "NotCapable" || code === "Canceled"
+  );
 }

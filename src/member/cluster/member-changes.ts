@@ -2,7 +2,7 @@
 
 import type { Index, MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
-import type { Caller } from "../../core/auth/caller.js";
+import { type Caller, isCancelled } from "../../core/auth/caller.js";
 import type { ChangedMembers, MemberChange } from "../../core/membership/change.js";
 import { requireOwnProgram } from "../../core/membership/own-program.js";
 import type { ChangeDecision } from "../../core/ports/peer-rpcs.js";
@@ -49,7 +49,7 @@ export class MemberChanges implements Changes {
     const deps = { leaders, clock, isStopped };
     const isOwnEnd =
       (change.kind === "remove" || change.kind === "repair") && change.id === this.options.memberId;
-    const asked = askLeader({ startedMs, untilMs }, this.asker(change), deps);
+    const asked = askLeader({ startedMs, untilMs }, this.asker(change, caller), deps);
     const decision = await asked.catch((error: unknown): ChangeDecision => {
       // This member ends, and the leader's answer did not come in time. But the log has the removal.
       if (change.kind !== "remove" || !isOwnEnd || !membership.isRemoved(change.id)) throw error;
@@ -65,10 +65,14 @@ export class MemberChanges implements Changes {
   }
 
   /** Asks a leader. After an attempt without an answer, the next leader learns that this is a repetition. */
-  private asker(change: MemberChange) {
+  private asker(change: MemberChange, caller: Caller) {
     const { core, decisions, peers } = this.deps;
     let isRepeated = false;
+    let wasSent = false;
     return async (leader: MemberId, timeoutMs: number): Promise<ChangeDecision | "notLeader"> => {
+      // An earlier attempt at a repair may have removed the member.
+      if (isCancelled(caller) && !(wasSent && change.kind === "repair")) throw storeError("Canceled");
+      wasSent = true;
       const request = { change, isRepeated, steadyMembers: decisions.steadyMembers() };
       try {
         if (leader === this.options.memberId) return await decisions.decide(request, timeoutMs);

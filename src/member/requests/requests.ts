@@ -18,8 +18,8 @@ import { type Measured, type RequestSubject, requestName } from "../../core/appl
 import type { ApplyResult, ResultOf } from "../../core/apply/result.js";
 import { needsNesting, nestRanges, unnested } from "../../core/apply/txn-ranges.js";
 import { loggedIdentity } from "../../core/auth/access.js";
-import { type Caller, ownServer } from "../../core/auth/caller.js";
-import type { Effects, ProposedRequests } from "../../core/member/events.js";
+import { type Caller, isCancelled, ownServer } from "../../core/auth/caller.js";
+import type { Effects, ProposedRequests, RefusedRequest } from "../../core/member/events.js";
 import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/own-program.js";
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
 import { withoutGapOperands } from "../../core/mvcc/gap-compares.js";
@@ -108,6 +108,15 @@ export class MemberRequests implements Requests {
   awaits(id: RequestId): boolean {
     const ticket = this.ids.numberOf(id);
     return ticket !== undefined && this.proposals.get(ticket) !== undefined;
+  }
+
+  /** As `CoreDeps.givenUp`. */
+  givenUp(ids: readonly RequestId[]): readonly RequestId[] {
+    const nowMs = this.deps.clock.monotonicMs();
+    return ids.filter((id) => {
+      const proposal = this.proposals.get(this.ids.numberOf(id)!);
+      return proposal === undefined || proposal.untilMs <= nowMs || isCancelled(proposal.caller);
+    });
   }
 
   propose<Field extends RequestField>(
@@ -223,7 +232,7 @@ export class MemberRequests implements Requests {
     for (const ticket of effects.reads) this.reads.resolve(ticket, undefined);
     if (this.window.isSweepDue) {
       this.window.noteSweep();
-      this.withdraw(({ oneStepCall }) => oneStepCall?.cancelled === true);
+      this.withdraw(isCancelled);
     }
     this.window.refill();
   }
@@ -342,14 +351,20 @@ export class MemberRequests implements Requests {
       if (field !== 0) requestTimes.observe(requestName(field), true, nowMs - proposal.startedMs, proposal);
       if (proposal.data !== undefined && proposal.ownsData) reusedMemory.giveBack(proposal.data);
     }
-    for (const { id } of refused) {
+    for (const { id, reason } of refused) {
       const ticket = this.ids.numberOf(id);
       if (ticket === undefined) continue;
-      const proposal = this.proposals.reject(ticket, storeError("RequestTooManyRequests"));
+      const proposal = this.proposals.get(ticket);
       if (proposal === undefined) continue;
+      this.proposals.reject(ticket, this.refusalError(reason, proposal));
       this.release(proposal);
       this.failed(proposal, nowMs);
     }
+  }
+
+  private refusalError(reason: RefusedRequest["reason"], { caller, startedMs }: Proposal): Error {
+    if (reason === "tooManyRequests") return storeError("RequestTooManyRequests");
+    return isCancelled(caller) ? storeError("Canceled") : this.deps.leaders.timeoutError(startedMs);
   }
 
   private release({ data }: Proposal): void {

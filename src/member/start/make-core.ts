@@ -13,7 +13,7 @@ export function makeCore(
   options: AssembleOptions & MemberIdentity,
   { store, random, logger, observer }: MemberPorts,
   { memoryLog, state }: Loaded,
-  asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries">,
+  asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries" | "givenUp">,
 ): MemberCore {
   const { electionTicks } = options;
   const raft = new RaftNode({

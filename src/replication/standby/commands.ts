@@ -3,7 +3,7 @@ import type { Revision } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
 import type { QuorateClient } from "../../client/client.js";
 import { QuorateClientError } from "../../client/errors.js";
-import type { Caller } from "../../core/auth/caller.js";
+import { type Caller, withoutCancel } from "../../core/auth/caller.js";
 import { writesElsewhere } from "../../core/replication/errors.js";
 import { areRelated, divergedRevision, hasAllWrites, openEnded } from "../../core/replication/precedence.js";
 import type { Timeline } from "../../core/replication/timelines.js";
@@ -101,7 +101,7 @@ export class StandbyCommands {
     if (afterLastWrite) {
       if (!(await switchover.demotePrimary(caller))) return this.promotedBefore();
       const value = { history: fence.nextTimelineId(), firstRevision: 0n, isPractice: false };
-      await writeStep(member, { $case: "promotion", value }, caller);
+      await writeStep(member, { $case: "promotion", value }, withoutCancel(caller));
     } else {
       const revision = Math.max(member.header().revision, replicator.primaryRevision);
       await promoteWithGap(

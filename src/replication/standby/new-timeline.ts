@@ -3,7 +3,7 @@ import type { Revision } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import type { Random } from "../../base/prng.js";
-import type { Caller } from "../../core/auth/caller.js";
+import { type Caller, withoutCancel } from "../../core/auth/caller.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { firstUnusedRevision, type LastKnown } from "../../core/replication/first-revision.js";
 import { unpromotedId } from "../../core/replication/precedence.js";
@@ -95,6 +95,6 @@ async function startTimelineByPause(
   await writeRoleStep(
     member,
     { $case: "promotion", value: { history, firstRevision, isPractice: false } },
-    caller,
+    withoutCancel(caller),
   );
 }

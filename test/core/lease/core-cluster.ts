@@ -78,6 +78,7 @@ export class TestMember {
   cutOff = false;
   /** False: its messages with entries are lost, and it knows that. */
   carriesEntries = true;
+  givenUp = (_ids: readonly bigint[]): readonly bigint[] => [];
 
   constructor(
     readonly id: bigint,
@@ -138,6 +139,7 @@ export class TestMember {
         mayApply: this.applyPause.mayApply,
         awaited: () => true,
         carriesEntries: (peer) => peer === id || this.carriesEntries,
+        givenUp: (ids) => this.givenUp(ids),
       },
     );
   }

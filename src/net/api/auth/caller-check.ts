@@ -140,7 +140,7 @@ export class CallerCheck {
   }
 
   private callerAs(identity: Identity, call: CallContext, untilMs: number): Caller {
-    return { identity, untilMs, way: call.way, oneStepCall: this.isOneStep ? call : undefined };
+    return { identity, untilMs, way: call.way, call, oneStepCall: this.isOneStep ? call : undefined };
   }
 
   private identify(request: unknown, call: CallContext, refused?: Refused): Identity {
