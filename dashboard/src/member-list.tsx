@@ -1,5 +1,6 @@
 /** The members: who leads, who is connected to whom, and how far each one is. */
 import { type ClusterView, type MemberView, shownName } from "../../src/cli/top/cluster-view.js";
+import { toleranceOf } from "../../src/cli/top/link-problems.js";
 import { happeningsOf } from "./events.js";
 import type { History } from "./load-sample.js";
 import { MemberGraph } from "./member-graph.js";
@@ -90,10 +91,8 @@ function linksText({ status }: MemberView, lost: readonly MemberView[] | undefin
 
 /** How many members may still fail before writes stop. */
 function Tolerance({ members }: { readonly members: readonly MemberView[] }) {
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  if (voters.length === 1) return <Badge kind="quiet">single member</Badge>;
-  const answering = voters.filter(({ status }) => status !== undefined).length;
-  const spare = answering - (Math.floor(voters.length / 2) + 1);
+  const { voters, spare } = toleranceOf(members);
+  if (voters === 1) return <Badge kind="quiet">single member</Badge>;
   if (spare < 0) return <Badge kind="bad">no quorum: writes wait</Badge>;
   return <Badge kind={spare === 0 ? "warn" : "good"}>{`Fault tolerance: ${spare}`}</Badge>;
 }

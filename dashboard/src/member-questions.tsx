@@ -17,6 +17,7 @@ interface ChangeProps {
 export function Remove({ member, view, changed }: ChangeProps & { readonly changed: () => void }) {
   const voters = votersOf(view).length;
   const left = member.isLearner ? voters : voters - 1;
+  const [before, after] = [tolerated(view), tolerated(view, member)];
   return (
     <AskFirst
       label="Remove…"
@@ -32,9 +33,9 @@ export function Remove({ member, view, changed }: ChangeProps & { readonly chang
           keep theirs.
         </li>
         <li>
-          {tolerated(left) === tolerated(voters)
-            ? `The fault tolerance stays at ${tolerated(left)}, of ${left} voting members.`
-            : `The fault tolerance falls from ${tolerated(voters)} to ${tolerated(left)}, of ${left} voting members.`}
+          {after === before
+            ? `The fault tolerance stays at ${after}, of ${left} voting members.`
+            : `The fault tolerance ${after < before ? "falls" : "rises"} from ${before} to ${after}, of ${left} voting members.`}
         </li>
         <li>
           Its process ends. Programs that know only {member.urls.join(" ") || "its address"} lose the cluster.
@@ -62,7 +63,7 @@ export function Repair({ member, view, changed }: ChangeProps & { readonly chang
           damaged.
         </li>
         <li>
-          Until it has them, it is a learner, and the fault tolerance is {tolerated(voters - 1)} of{" "}
+          Until it has them, it is a learner, and the fault tolerance is {tolerated(view, member)} of{" "}
           {voters - 1}.
         </li>
         <li>Its process comes back by itself. If it has exited, start it with the same flags.</li>

@@ -1,5 +1,6 @@
 /** Members in words. */
 import type { ClusterView, MemberView } from "../../src/cli/top/cluster-view.js";
+import { toleranceOf } from "../../src/cli/top/link-problems.js";
 
 /** Before its first start, a member has no name. Commands know it by its id in hexadecimal. */
 export function nameOf({ name, id }: MemberView): string {
@@ -11,9 +12,9 @@ export function roleOf({ isLearner, status, isAwaited }: MemberView): string {
   return status === undefined ? `${isLearner ? "learner, " : ""}no answer${isAwaited ? " yet" : ""}` : role;
 }
 
-/** How many of the voting members may fail at the same time. */
-export function tolerated(voters: number): number {
-  return Math.max(0, Math.ceil(voters / 2) - 1);
+/** How many of the voting members may fail at the same time, once `leaver` has left. */
+export function tolerated({ members }: ClusterView, leaver?: MemberView): number {
+  return Math.max(0, toleranceOf(members.filter(({ id }) => id !== leaver?.id)).spare);
 }
 
 export function votersOf({ members }: ClusterView): readonly MemberView[] {

@@ -77,6 +77,7 @@ async function surroundings(
       id: BigInt(member.id).toString(16),
       name: nameOf(member),
       isUp: member.status !== undefined,
+      brokenLinks: [...(member.brokenLinks?.keys() ?? [])].map((id) => BigInt(id).toString(16)),
     })),
     // The page sees the machines only for a moment, so it takes no slot away.
     heldForMs: () => 0,

@@ -94,21 +94,22 @@ export async function surroundings(client: QuorateClient): Promise<Omit<Surround
   return { nowMs: Date.now(), voters: await votersOf(client), heldForMs: () => 0 };
 }
 
-/** Asks each member whether it is up, if members have written down their machines. */
+/** Asks each member whether it is up and whom it does not reach, if members have written down their machines. */
 async function votersOf(client: QuorateClient): Promise<readonly Voter[]> {
   if ((await readIfAllowed(client, machinesPrefix)).length === 0) return [];
   const { members } = await client.cluster.memberList();
   const voters = members.filter(({ isLearner }) => !isLearner);
   return Promise.all(
     voters.map(async ({ ID, name, clientURLs }) => {
-      const asked = clientURLs.map((endpoint) =>
-        client.maintenance.status({ endpoint, timeoutMs: upTimeoutMs }),
-      );
-      const isUp = await Promise.any(asked).then(
-        () => true,
-        () => false,
-      );
-      return { id: ID.toString(16), name, isUp };
+      const asked = clientURLs.map(async (endpoint) => {
+        const options = { endpoint, timeoutMs: upTimeoutMs };
+        await client.maintenance.status(options);
+        // etcd reports no links.
+        const load = await client.load.member(options).catch(() => undefined);
+        return load?.brokenLinks.map(({ member }) => member.toString(16)) ?? [];
+      });
+      const brokenLinks = await Promise.any(asked).catch(() => undefined);
+      return { id: ID.toString(16), name, isUp: brokenLinks !== undefined, brokenLinks: brokenLinks ?? [] };
     }),
   );
 }

@@ -110,6 +110,8 @@ export interface VitalsResponse {
   /** A name of src/core/health/degradation.ts; empty for a healthy member. */
   degradation: string;
   wasDegraded: boolean;
+  /** The members that it does not reach directly. Empty before release 0.3.1. */
+  brokenLinks: bigint[];
 }
 
 export interface ClockRequest {
@@ -936,7 +938,15 @@ export const VitalsRequest: MessageFns<VitalsRequest> = {
 };
 
 function createBaseVitalsResponse(): VitalsResponse {
-  return { syncMs: 0, cpuWaitMs: undefined, applied: 0n, hasLeader: false, degradation: "", wasDegraded: false };
+  return {
+    syncMs: 0,
+    cpuWaitMs: undefined,
+    applied: 0n,
+    hasLeader: false,
+    degradation: "",
+    wasDegraded: false,
+    brokenLinks: [],
+  };
 }
 
 export const VitalsResponse: MessageFns<VitalsResponse> = {
@@ -961,6 +971,16 @@ export const VitalsResponse: MessageFns<VitalsResponse> = {
     }
     if (message.wasDegraded !== false) {
       writer.uint32(48).bool(message.wasDegraded);
+    }
+    if (message.brokenLinks.length !== 0) {
+      writer.uint32(58).fork();
+      for (const v of message.brokenLinks) {
+        if (BigInt.asUintN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field brokenLinks of type uint64 is too large");
+        }
+        writer.uint64(v);
+      }
+      writer.join();
     }
     return writer;
   },
@@ -1025,6 +1045,24 @@ export const VitalsResponse: MessageFns<VitalsResponse> = {
 
             message.wasDegraded = reader.bool();
             continue;
+          }
+          case 7: {
+            if (tag === 56) {
+              message.brokenLinks.push(reader.uint64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 58) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.brokenLinks.push(reader.uint64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {

@@ -128,7 +128,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const backups = openBackups(loaded, ports, { ...context, keeper, requests, cluster, health, timelines });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, keeper, cluster, compactor, hashes, requests, backups });
-  const asked = { leases, decisions, hashes, backups, stores, monitor, identity };
+  const asked = { cluster, leases, decisions, hashes, backups, stores, monitor, identity };
 
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines },

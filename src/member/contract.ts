@@ -21,6 +21,7 @@ import type { KeptSeconds } from "../core/lease/renewal.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
+import type { LinkedMember } from "../core/membership/quorum.js";
 import type { KeyIndex } from "../core/mvcc/key-index.js";
 import type { RangeCursor } from "../core/mvcc/range-cursor.js";
 import type { RangeResult } from "../core/mvcc/range-result.js";
@@ -175,6 +176,10 @@ export interface Cluster {
   isSettled(): Promise<boolean>;
   /** What this member knows about a member and the link to it. */
   about(id: MemberId): PeerState;
+  /** The members that this one does not reach directly. */
+  brokenLinks(): readonly MemberId[];
+  /** Asks the members that this one reaches for their broken links. Returns them, and this one. Never rejects. */
+  surveyLinks(): Promise<readonly LinkedMember<MemberId>[]>;
   /** Errors: BadLeaderTransferee, NotLeader, Timeout. */
   moveLeader(target: MemberId, caller: Caller): Promise<void>;
 }

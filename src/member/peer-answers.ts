@@ -4,6 +4,7 @@ import { offeredVersion } from "../core/membership/cluster-version.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
+import type { ClusterControl } from "./cluster/cluster-control.js";
 import type { ClusterIdentity } from "./cluster/cluster-identity.js";
 import type { PartContext } from "./context.js";
 import type { Hashes } from "./corruption/hash.js";
@@ -16,6 +17,7 @@ export function peerAnswers(
   { clusterId, clusterVersion }: Settings<"clusterId" | "clusterVersion">,
   {
     core,
+    cluster,
     leases,
     decisions,
     hashes,
@@ -25,6 +27,7 @@ export function peerAnswers(
     identity,
     clock,
   }: PartContext<"core" | "clock"> & {
+    readonly cluster: ClusterControl;
     readonly leases: LeaseRouter;
     readonly decisions: ChangeDecisions;
     readonly hashes: Hashes;
@@ -54,7 +57,7 @@ export function peerAnswers(
     },
     knows: (id) => core.state.membership.member(id) !== undefined,
     nextStore: ({ id, member }) => stores.sendSoon(id, member),
-    vitals: () => monitor.vitals(),
+    vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.brokenLinks() }),
     clock: () => clock.nowMs(),
   };
 }

@@ -11,11 +11,13 @@ import {
 } from "../../src/core/membership/member-record.js";
 import { Membership } from "../../src/core/membership/membership.js";
 import type { ChangeDecision } from "../../src/core/ports/peer-rpcs.js";
-import { withoutLink } from "../../src/core/ports/peer-transport.js";
+import { type PeerState, withoutLink } from "../../src/core/ports/peer-transport.js";
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
 import { AlarmRequest } from "../../src/gen/etcdserver.js";
 import { ChangeDecisions } from "../../src/member/cluster/change-decisions.js";
+import { ClusterControl } from "../../src/member/cluster/cluster-control.js";
 import { MemoryState } from "../support/memory-state.js";
+import { defaultTimers } from "./fakes.js";
 
 const url = (id: number): string => `http://127.0.0.1:${id}`;
 const add = (id: number, isLearner = false): MemberChange => ({
@@ -30,6 +32,9 @@ class Leader {
   readonly membership = new Membership({ records: new MemoryState() });
   readonly matched = new Map<bigint, number>();
   readonly unreachable = new Set<bigint>();
+  /** What the leader knows of its links, and what the others report of theirs. */
+  states: Readonly<Record<string, Partial<PeerState>>> = {};
+  reports: Readonly<Record<string, readonly bigint[]>> = {};
   role: "leader" | "follower" = "leader";
   /** To whom it has handed over, or would have. */
   heirs: readonly bigint[] = [];
@@ -82,6 +87,8 @@ class Leader {
         get isCutOff() {
           return self.isCutOff;
         },
+        surveyLinks: (): unknown =>
+          new ClusterControl({ ...own, ...defaultTimers, requestTimeoutMs: 1 }, deps as never).surveyLinks(),
         handOver: async (isFit: (id: bigint) => boolean) => {
           this.heirs = this.membership.members().flatMap(({ id }) => (id !== 1n && isFit(id) ? [id] : []));
           this.role = "follower";
@@ -91,7 +98,8 @@ class Leader {
         about: (id: bigint) =>
           this.unreachable.has(id)
             ? withoutLink
-            : { isActive: true, activeMs: this.newcomers.has(id) ? 1_000 : 60_000 },
+            : { isActive: true, activeMs: this.newcomers.has(id) ? 1_000 : 60_000, ...this.states[`${id}`] },
+        ask: async (id: bigint) => ({ brokenLinks: this.reports[`${id}`] ?? [] }),
       },
       leaveStalledDisk: async () => {
         if (this.hasStalledDisk) this.role = "follower";
@@ -347,4 +355,25 @@ test("too many changes that wait are refused, so that memory is bounded", async 
     (one) => one.status === "rejected" && isStoreError(one.reason, "RequestTooManyRequests"),
   );
   expect(refused).toHaveLength(16);
+});
+
+describe("with a broken link", () => {
+  test.each([
+    ["an end of it", 2n, { states: { 3: { relay: 2n } } }],
+    ["told of it", 1n, { reports: { 2: [3n] } }],
+    ["the relay of members that report nothing", 1n, { states: { 2: { relayedTo: [3n] } } }],
+  ])("a leader that is %s keeps the member in the middle, and lets an end go", async (_text, id, known) => {
+    const leader: Leader = Object.assign(new Leader([{}, {}, {}]), known);
+    expect(await leader.decide({ kind: "remove", id })).toBe("Unhealthy");
+    expect(await leader.decide({ kind: "repair", id, peerUrls: [url(Number(id))] })).toBe("Unhealthy");
+    expect(await leader.decide({ kind: "remove", id: 3n })).toMatchObject({ kind: "done" });
+  });
+
+  test("a learner that holds the voters together stays, and is the only one that may get a vote", async () => {
+    const leader = new Leader([{}, {}, learner]);
+    leader.states = { 2: { relay: 3n } };
+    expect(await leader.decide({ kind: "remove", id: 3n })).toBe("Unhealthy");
+    expect(await leader.decide(add(4))).toBe("Unhealthy");
+    expect(await leader.decide({ kind: "promote", id: 3n })).toMatchObject({ kind: "done" });
+  });
 });

@@ -1,4 +1,5 @@
 /** Who does not reach whom: this program a member, or members each other. Each member says why, as far as it knows. */
+import { faultTolerance, quorumOf } from "../../core/membership/quorum.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart } from "./trouble-problems.js";
 
@@ -6,15 +7,20 @@ export interface Tolerance {
   readonly voters: number;
   /** Of these, how many the cluster cannot count on. */
   readonly lost: number;
-  /** How many more may fail; below 0, writes wait. */
+  /** How many more may fail, whichever they are; below 0, writes wait. */
   readonly spare: number;
 }
 
 export function toleranceOf(members: readonly MemberView[]): Tolerance {
   const cutOff = cutOffMembers(members);
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const lost = voters.filter((member) => isLost(member, members) || cutOff.includes(member)).length;
-  return { voters: voters.length, lost, spare: Math.ceil(voters.length / 2) - 1 - lost };
+  const running = voters
+    .filter((member) => !isLost(member, members) && !cutOff.includes(member))
+    .map(({ id, brokenLinks }) => ({ id, brokenLinks: [...(brokenLinks?.keys() ?? [])] }));
+  // A learner may relay between voters that are no quorum by themselves.
+  const isWorking = running.length >= quorumOf(voters.length) && isLed(members);
+  const spare = Math.max(faultTolerance(running, voters.length), isWorking ? 0 : -1);
+  return { voters: voters.length, lost: voters.length - running.length, spare };
 }
 
 export function isSilent({ status, isAwaited }: MemberView): boolean {

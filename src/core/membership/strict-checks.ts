@@ -9,6 +9,7 @@ import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { MemberChange } from "./change.js";
 import type { MemberRecord } from "./member-record.js";
+import { formQuorum, type LinkedMember, quorumOf } from "./quorum.js";
 
 export interface ClusterView {
   readonly members: readonly MemberRecord[];
@@ -55,6 +56,34 @@ export function checkReplace(replaced: MemberId, view: ClusterView): void {
   if (connectedOf(others, view) + 1 < quorumOf(voters.length)) throw storeError("Unhealthy");
 }
 
+/** A change of the members, or a learner that gets the vote of `replaced`. */
+export type VoterChange =
+  | MemberChange
+  | { readonly kind: "replace"; readonly id: MemberId; readonly replaced: MemberId };
+
+/** False for a change that can neither take a relay away nor change the voters. */
+export function dependsOnLinks(change: VoterChange): boolean {
+  return change.kind === "add" ? !change.isLearner : change.kind !== "update";
+}
+
+/**
+ * True if enough voters would run after the change, but would not reach each other. etcd's counts above see only the links of one
+ * member, and take a relayed one for sound.
+ */
+export function splitsQuorum(
+  change: VoterChange,
+  members: readonly MemberRecord[],
+  running: readonly LinkedMember<MemberId>[],
+): boolean {
+  const voters = new Set(votersOf({ members }).map(({ id }) => id));
+  if (change.kind === "remove" || change.kind === "repair") voters.delete(change.id);
+  if (change.kind === "promote" || change.kind === "replace") voters.add(change.id);
+  if (change.kind === "replace") voters.delete(change.replaced);
+  const voterCount = voters.size + (change.kind === "add" ? 1 : 0);
+  const left = running.filter(({ id }) => voters.has(id));
+  return left.length >= quorumOf(voterCount) && !formQuorum(left, voterCount);
+}
+
 function checkAdd({ isLearner }: { readonly isLearner: boolean }, view: ClusterView): void {
   const voters = votersOf(view);
   const started = startedOf(voters);
@@ -83,7 +112,7 @@ function requireStarted(started: number, voters: number): void {
   if (started < quorumOf(voters)) throw storeError("MemberNotEnoughStarted");
 }
 
-function votersOf({ members }: ClusterView): readonly MemberRecord[] {
+function votersOf({ members }: Pick<ClusterView, "members">): readonly MemberRecord[] {
   return members.filter(({ isLearner }) => !isLearner);
 }
 
@@ -94,8 +123,4 @@ function startedOf(members: readonly MemberRecord[]): number {
 
 function connectedOf(members: readonly MemberRecord[], { isConnected }: ClusterView): number {
   return members.filter(({ id }) => isConnected(id)).length;
-}
-
-function quorumOf(voters: number): number {
-  return Math.floor(voters / 2) + 1;
 }

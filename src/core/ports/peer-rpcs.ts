@@ -25,8 +25,8 @@ export interface PeerRpcs {
   readonly knows: Rpc<MemberId, boolean>;
   /** Does the member send the asker this next store (`NextStores`)? */
   readonly nextStore: Rpc<{ readonly id: string; readonly member: MemberId }, boolean>;
-  /** How healthy the member is. */
-  readonly vitals: Rpc<undefined, Vitals>;
+  /** How healthy the member is, and whom it does not reach directly. */
+  readonly vitals: Rpc<undefined, Vitals & { readonly brokenLinks: readonly MemberId[] }>;
   /** The time at the member. Its round trip is measured too. */
   readonly clock: Rpc<undefined, EpochMs>;
 }

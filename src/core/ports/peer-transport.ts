@@ -39,6 +39,8 @@ export interface PeerState {
   readonly isActive: boolean;
   /** The member that relays the messages, because the direct link is broken. Absent otherwise. */
   readonly relay?: MemberId | undefined;
+  /** The members to which this one relays the peer's messages. Absent if there are none. */
+  readonly relayedTo?: readonly MemberId[] | undefined;
   /** True if messages are overdue, and no route answers a probe (core/health/peer-route.ts). Absent otherwise. */
   readonly isStalled?: true | undefined;
   /** True if the link is up only by the peer's own calls, because this member cannot call it. Absent otherwise. */

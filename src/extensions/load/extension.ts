@@ -78,10 +78,10 @@ function memberLoad(
         peerExposure: (await peerExposure()) ?? "",
         safeguards: safeguards(),
         fallbacks: fallbacks(),
-        brokenLinks: member.cluster.members().flatMap(({ id }) => {
-          const { isActive, relay = 0n, problem } = member.cluster.about(id);
+        brokenLinks: member.cluster.brokenLinks().map((id) => {
+          const { relay = 0n, problem } = member.cluster.about(id);
           const { reason = "", isRefusal = false } = problem ?? {};
-          return isActive && relay === 0n ? [] : [{ member: id, reason, isRefusal, relay }];
+          return { member: id, reason, isRefusal, relay };
         }),
         clocks: member.cluster.members().flatMap(({ id }) => {
           const aheadMs = member.cluster.about(id).clockAheadMs;

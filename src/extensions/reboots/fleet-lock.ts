@@ -3,8 +3,10 @@
  * user, so they act as the one of --fleetlock-user. While authentication is on, they are refused without it.
  */
 
+import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { anonymous, type Caller } from "../../core/auth/caller.js";
+import type { LinkedMember } from "../../core/membership/quorum.js";
 import type { Member } from "../../member/contract.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
@@ -26,6 +28,8 @@ export class UnknownGroupError extends Error {
 /** True while the machine waits for its answer. */
 export type StillAsked = () => boolean;
 
+type Links = readonly LinkedMember<MemberId>[];
+
 const source = "api/fleetlock";
 
 export class FleetLock {
@@ -42,7 +46,7 @@ export class FleetLock {
    */
   async take({ id, group: name }: ClientIdentity, isAsked: StillAsked): Promise<Refusal | undefined> {
     const { clock, logger } = this.deps;
-    await this.fetchSurroundings(id);
+    const links = await this.fetchSurroundings(id);
     const { refusal, expired, change } = await changeStore(
       this.store(isAsked),
       airlockFolder(name),
@@ -50,7 +54,7 @@ export class FleetLock {
         checkAsked(isAsked);
         const group = this.group(name, pairs);
         this.ages.observe(group, clock.monotonicMs());
-        return takeSlot(group, id, this.surroundings(name, id));
+        return takeSlot(group, id, this.surroundings(name, id, links));
       },
     );
     for (const old of expired)
@@ -87,20 +91,23 @@ export class FleetLock {
     return group;
   }
 
-  private async fetchSurroundings(machine: string): Promise<void> {
+  /** Only the machine of a member costs a survey of the links. */
+  private async fetchSurroundings(machine: string): Promise<Links> {
     const { member } = this.deps;
     await fetchPairs(member, quorumPrefix);
     const machines = readOwn((caller) => readPairs(member, quorumPrefix, caller));
-    if (isMemberMachine(machine, votersOf(member), machines))
-      await fetchPairs(member, airlockPrefix, keysOf.semaphores);
+    if (!isMemberMachine(machine, votersOf(member, []), machines)) return [];
+    const links = await member.cluster.surveyLinks();
+    await fetchPairs(member, airlockPrefix, keysOf.semaphores);
+    return links;
   }
 
   /** Other groups matter only to the machine of a member. */
-  private surroundings(group: string, machine: string): Surroundings {
+  private surroundings(group: string, machine: string, links: Links): Surroundings {
     const { clock, member } = this.deps;
     const nowMs = clock.monotonicMs();
     const caller = fleetLockCaller(this.options.user, member);
-    const voters = votersOf(member);
+    const voters = votersOf(member, links);
     const machines = readPairs(member, quorumPrefix, caller);
     return {
       nowMs: clock.nowMs(),
@@ -129,11 +136,16 @@ export function fleetLockCaller(user: string, { access }: Member): Caller {
   return { identity, untilMs: Number.POSITIVE_INFINITY, way: "inside" };
 }
 
-function votersOf({ cluster }: Member): readonly Voter[] {
+function votersOf({ cluster }: Member, links: Links): readonly Voter[] {
   return cluster
     .members()
     .filter(({ isLearner }) => !isLearner)
-    .map(({ id, name }) => ({ id: formatId(id), name, isUp: cluster.about(id).isActive }));
+    .map(({ id, name }) => ({
+      id: formatId(id),
+      name,
+      isUp: cluster.about(id).isActive,
+      brokenLinks: links.find((each) => each.id === id)?.brokenLinks.map(formatId) ?? [],
+    }));
 }
 
 /**

@@ -18,7 +18,13 @@ import {
 } from "../../core/membership/change.js";
 import { encodeChangeContext } from "../../core/membership/member-record.js";
 import type { Membership } from "../../core/membership/membership.js";
-import { type ClusterView, checkStrictly } from "../../core/membership/strict-checks.js";
+import {
+  type ClusterView,
+  checkStrictly,
+  dependsOnLinks,
+  splitsQuorum,
+  type VoterChange,
+} from "../../core/membership/strict-checks.js";
 import type { ChangeDecision, ChangeRequest } from "../../core/ports/peer-rpcs.js";
 import { type ConfChange, ConfChangeType } from "../../core/raft/changes/conf-change.js";
 import type { PartContext } from "../context.js";
@@ -135,10 +141,21 @@ export class ChangeDecisions {
     this.checkStrictly(change);
   }
 
-  /** A repair is checked also without --strict-reconfig-check: the member may be wrong, but its vote counts. */
   private checkStrictly(change: MemberChange, steadyElsewhere?: readonly MemberId[]): void {
-    if (this.options.strictChanges || change.kind === "repair")
-      checkStrictly(change, this.view(steadyElsewhere));
+    if (this.isStrict(change)) checkStrictly(change, this.view(steadyElsewhere));
+  }
+
+  /** Errors: Unhealthy if the voters would not reach each other after the change. */
+  async checkLinks(change: VoterChange): Promise<void> {
+    const { core, cluster } = this.deps;
+    if (!this.isStrict(change) || !dependsOnLinks(change)) return;
+    const running = await cluster.surveyLinks();
+    if (splitsQuorum(change, core.state.membership.members(), running)) throw storeError("Unhealthy");
+  }
+
+  /** A repair or replacement is checked also without --strict-reconfig-check: the member may be wrong, but its vote counts. */
+  private isStrict({ kind }: VoterChange): boolean {
+    return this.options.strictChanges || kind === "repair" || kind === "replace";
   }
 
   /** Only within `inTurn`. Errors: those that `changeRefusals` names, and those of `decide`. */
@@ -162,6 +179,7 @@ export class ChangeDecisions {
       const id = alreadyChanged(change, core.state.membership);
       if (id !== undefined) return this.done(id);
     }
+    await this.checkLinks(change.repair ?? change);
     if (change.kind === "remove" && change.id === this.options.memberId) {
       // The next leader removes this member. Otherwise the cluster would wait an election timeout for a new leader.
       this.check(change);

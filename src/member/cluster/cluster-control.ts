@@ -4,6 +4,7 @@ import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
+import type { LinkedMember } from "../../core/membership/quorum.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
 import { askOthers } from "../ask-others.js";
 import type { PartContext } from "../context.js";
@@ -13,8 +14,8 @@ import type { LeaderWatch } from "./leader-watch.js";
 
 /** A successor needs two syncs and two round trips. One that takes longer than this and the round trips is probably dead or cut off. */
 const successorSyncsMs = 300;
-/** A cluster that starts waits for the answer. */
-const settledMsMax = 500;
+/** A cluster that starts, or an operator, waits for the answers of the others. */
+const answerMsMax = 500;
 
 export class ClusterControl implements Cluster {
   constructor(
@@ -52,12 +53,32 @@ export class ClusterControl implements Cluster {
     const { core, peers } = this.deps;
     if (core.state.replication.isSettled) return true;
     const own = { memberId: this.options.memberId, members: this.members(), peers };
-    const answers = await askOthers("describe", undefined, stretched(settledMsMax, this.options), own);
+    const answers = await askOthers("describe", undefined, stretched(answerMsMax, this.options), own);
     return answers.some(({ answer }) => answer !== "silent" && answer.isSettled);
   }
 
   about(id: MemberId): PeerState {
     return this.deps.peers.about(id);
+  }
+
+  brokenLinks(): readonly MemberId[] {
+    return this.members().flatMap(({ id }) => {
+      const { isActive, relay } = this.about(id);
+      return isActive && relay === undefined ? [] : [id];
+    });
+  }
+
+  async surveyLinks(): Promise<readonly LinkedMember<MemberId>[]> {
+    const { memberId } = this.options;
+    const members = this.members().filter(({ id }) => this.about(id).isActive);
+    const own = { memberId, members, peers: this.deps.peers };
+    const answers = await askOthers("vitals", undefined, stretched(answerMsMax, this.options), own);
+    const others = answers.map(({ id, answer }) => {
+      const reported = answer === "silent" ? [] : answer.brokenLinks;
+      // A member that is slow, or of release 0.3.0, reports nothing. Its relay still knows.
+      return { id, brokenLinks: [...reported, ...(this.about(id).relayedTo ?? [])] };
+    });
+    return [{ id: memberId, brokenLinks: this.brokenLinks() }, ...others];
   }
 
   async moveLeader(target: MemberId, caller: Caller): Promise<void> {

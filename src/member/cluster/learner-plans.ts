@@ -67,6 +67,7 @@ export class LearnerPlans {
       return;
     }
     decisions.checkSynced(learner);
+    await decisions.checkLinks({ kind: "replace", id: learner, replaced: replaces });
     checkReplace(replaces, decisions.view());
     const isAlone = membership.members().every(({ id, isLearner }) => isLearner || id === replaces);
     // The next leader replaces this member. A lone one replaces itself, and the new member then takes an election timeout to lead.

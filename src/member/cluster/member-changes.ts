@@ -40,6 +40,8 @@ export class MemberChanges implements Changes {
     if (change.kind === "add" && change.plan !== undefined)
       requireOwnProgram(membership, "learners that get their vote by themselves");
     decisions.checkCutOff(change);
+    // A leader of etcd or of an earlier release does not check this.
+    if (leaders.current !== this.options.memberId) await decisions.checkLinks(change);
     const startedMs = clock.monotonicMs();
     const untilMs =
       change.kind === "repair"

@@ -135,6 +135,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     return this.relays ? this.links.get(peer)?.relayChannel(lane) : undefined;
   }
 
+  noteRelaying(from: MemberId, to: MemberId): () => void {
+    return this.links.get(from)?.routed.noteRelaying(to) ?? (() => {});
+  }
+
   relaysTo(peer: MemberId): readonly MemberId[] {
     if (this.links.get(peer)?.mayRelay !== true) return [];
     const isConnected = (id: MemberId) => this.relayChannel(id, "short") && this.relayChannel(id, "long");

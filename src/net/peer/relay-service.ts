@@ -40,7 +40,12 @@ export interface RelayChannels {
   relayChannel(peer: MemberId, lane: LaneName): PeerChannel | undefined;
 }
 
-type RelayDeps = AdmissionDeps & { readonly links: RelayChannels };
+export interface RelayLinks extends RelayChannels {
+  /** This member begins to relay messages. Call the result when that has ended. */
+  noteRelaying(from: MemberId, to: MemberId): () => void;
+}
+
+type RelayDeps = AdmissionDeps & { readonly links: RelayLinks };
 
 export function relayMethod(deps: RelayDeps): BidiMethod<Uint8Array, readonly Uint8Array[]> {
   const callCounts = new Map<MemberId, number>();
@@ -56,9 +61,12 @@ export function relayMethod(deps: RelayDeps): BidiMethod<Uint8Array, readonly Ui
       const count = callCounts.get(from) ?? 0;
       if (count >= callsMax) throw unavailable("too many relayed calls");
       callCounts.set(from, count + 1);
+      const { to = 0n } = caller;
+      const ended = readRelayedPath(call) === raftPath ? deps.links.noteRelaying(from, to) : undefined;
       try {
-        await pass({ from, to: caller.to ?? 0n, requests, call, sink }, deps);
+        await pass({ from, to, requests, call, sink }, deps);
       } finally {
+        ended?.();
         callCounts.set(from, callCounts.get(from)! - 1);
       }
     },

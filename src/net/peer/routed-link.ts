@@ -46,6 +46,8 @@ export class RoutedLink implements Carrier {
   private readonly rpcs = new Set<(error: Error) => void>();
   /** The peer's calls through relays. */
   private readonly calls = new Set<PeerCall>();
+  /** As `PeerState.relayedTo`, once for each call. */
+  private readonly relayedTo: MemberId[] = [];
   private isClosed = false;
 
   constructor(private readonly deps: RoutedLinkDeps & { readonly activeMs: () => number }) {
@@ -73,12 +75,14 @@ export class RoutedLink implements Carrier {
   state(own: PeerState): PeerState {
     const { relayed, route } = this;
     const isStalled = route.isStalled || undefined;
-    if (relayed === undefined) return { ...own, isStalled };
+    const relayedTo = this.relayedTo.length > 0 ? [...new Set(this.relayedTo)] : undefined;
+    if (relayed === undefined) return { ...own, isStalled, relayedTo };
     return {
       ...own,
       isUncallable: undefined,
       isActive: true,
       isStalled,
+      relayedTo,
       relay: relayed.relay,
       activeMs: this.deps.clock.monotonicMs() - this.reachedMs,
       problem: own.problem ?? { reason: "messages on the direct link got no answer", isRefusal: false },
@@ -91,6 +95,12 @@ export class RoutedLink implements Carrier {
     this.calls.add(call);
     this.route.follow(relay);
     return () => this.calls.delete(call);
+  }
+
+  /** As `RelayLinks.noteRelaying`, for the messages of this peer. */
+  noteRelaying(to: MemberId): () => void {
+    this.relayedTo.push(to);
+    return () => this.relayedTo.splice(this.relayedTo.indexOf(to), 1);
   }
 
   send(messages: readonly Message[]): void {

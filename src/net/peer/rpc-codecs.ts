@@ -195,8 +195,9 @@ const forms: {
     asker: "member",
     toRequest: () => ({}),
     fromRequest: () => undefined,
-    toAnswer: ({ syncMs, cpuWaitMs, applied, degradation = "", ...rest }) => ({
+    toAnswer: ({ syncMs, cpuWaitMs, applied, degradation = "", brokenLinks, ...rest }) => ({
       ...rest,
+      brokenLinks: [...brokenLinks],
       syncMs: wholeMs(syncMs),
       cpuWaitMs: cpuWaitMs === undefined ? undefined : wholeMs(cpuWaitMs),
       applied: BigInt(applied),

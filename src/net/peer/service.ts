@@ -36,7 +36,7 @@ import { Outlet } from "./outlet.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 import { messageMemory, takeMessage } from "./received-message.js";
 import type { RefusalLog } from "./refusal-log.js";
-import { type RelayChannels, relayMethod } from "./relay-service.js";
+import { type RelayLinks, relayMethod } from "./relay-service.js";
 import { replyParts } from "./reply.js";
 import { type RpcCodec, rpcCodecs } from "./rpc-codecs.js";
 import { snapshotPath, takeSnapshot } from "./snapshots.js";
@@ -44,7 +44,7 @@ import { snapshotPath, takeSnapshot } from "./snapshots.js";
 const caller = "transport/peer";
 
 /** Where the calls of the others arrive. */
-export interface CalledLinks extends RelayChannels {
+export interface CalledLinks extends RelayLinks {
   /** True if this member takes part in relaying. */
   readonly relays: boolean;
   readonly origin: MemberOrigin;

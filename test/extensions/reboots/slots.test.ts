@@ -170,7 +170,12 @@ describe("a machine that does not come back", () => {
 });
 
 describe("the store's own machines", () => {
-  const voters: readonly Voter[] = ["1", "2", "3"].map((id) => ({ id, name: `m${id}`, isUp: true }));
+  const voters: readonly Voter[] = ["1", "2", "3"].map((id) => ({
+    id,
+    name: `m${id}`,
+    isUp: true,
+    brokenLinks: [],
+  }));
   const fleetWithMembers = (): RebootingFleet => {
     const fleet = new RebootingFleet();
     fleet.configure({ slots: 3 });
@@ -199,6 +204,13 @@ describe("the store's own machines", () => {
     const elsewhere = { ...second.change!, unchanged: second.change!.unchanged.slice(-1) };
     expect(fleet.commit(first.change)).toBe(true);
     expect(fleet.commit(elsewhere)).toBe(false);
+  });
+
+  test("wait if the other members do not reach each other", () => {
+    const fleet = fleetWithMembers();
+    fleet.voters = voters.map((voter) => ({ ...voter, brokenLinks: voter.id === "1" ? ["3"] : [] }));
+    expect(fleet.take("host2").refusal?.text).toContain("others do not reach each other: m1, m3");
+    expect(fleet.take("host3").refusal).toBeUndefined();
   });
 
   test("wait while another member is down, but a single member may always reboot", () => {

@@ -331,6 +331,7 @@ export class Member {
       knows: (id) => this.members.has(id),
       nextStore: async () => false,
       vitals: () => ({
+        brokenLinks: [3n],
         syncMs: 2,
         cpuWaitMs: undefined,
         applied: 7,

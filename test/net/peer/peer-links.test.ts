@@ -642,6 +642,7 @@ describe("members of quorate", () => {
   test("tell each other their vitals", async () => {
     const [one] = await pair();
     expect(await one.links.ask(2n, "vitals", undefined, 5_000)).toEqual({
+      brokenLinks: [3n],
       ...{ syncMs: 2, cpuWaitMs: undefined, applied: 7 },
       ...{ hasLeader: true, degradation: "slowDisk", wasDegraded: true },
     });

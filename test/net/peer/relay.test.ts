@@ -75,6 +75,7 @@ test("messages, RPCs and snapshots go through the relay, and the broken link is 
   expect(await one.links.sendSnapshot(offer, snapshot as unknown as StoreSnapshot)).toBe(true);
   expect((await three.snapshots.take()).bytes.length).toBe(8 << 20);
 
+  expect(two.links.about(1n).relayedTo).toEqual([3n]);
   expect(two.messages.size).toBe(0);
   expect(one.links.about(3n)).toMatchObject({ isActive: true, problem: { reason: "cut" } });
   expect(one.registry.gauge("quorate_peer_relayed", "3").value).toBe(1);
@@ -97,6 +98,7 @@ test("a member answers a relayed peer that its log does not name yet, until that
   expect(await one.messages.take()).toEqual(message);
   await one.links.close();
   await expect.poll(() => three.links.about(1n), often).toBe(withoutLink);
+  await expect.poll(() => two.links.about(3n).relayedTo, often).toBeUndefined();
 });
 
 test("a relay gives no rights", async () => {

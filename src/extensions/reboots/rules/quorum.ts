@@ -7,6 +7,7 @@
  * Each grant to a member's machine writes the second key, on the condition that it has not changed. So two such grants never
  * count on each other's machine, even in different groups.
  */
+import { areLinked, formQuorum, type LinkedMember, quorumOf } from "../../../core/membership/quorum.js";
 import type { Pair } from "./group.js";
 import { airlockPrefix, groupOfKey, parseAirlock } from "./semaphore.js";
 
@@ -14,10 +15,8 @@ export const quorumPrefix = `${airlockPrefix}quorate/`;
 export const machinesPrefix = `${quorumPrefix}machines/`;
 export const memberRebootKey = `${quorumPrefix}member-reboot`;
 
-/** A member with a vote. */
-export interface Voter {
-  /** In hex. */
-  readonly id: string;
+/** A member with a vote. Ids are in hex. */
+export interface Voter extends LinkedMember<string> {
   readonly name: string;
   /** True if it can be reached now. */
   readonly isUp: boolean;
@@ -33,7 +32,7 @@ export function isMemberMachine(id: string, voters: readonly Voter[], pairs: rea
 }
 
 /**
- * Returns the reason why the machine `id` must not reboot now: too few voters would be left. Members on machines that hold a
+ * Returns the reason why the machine `id` must not reboot now: too few voters would be left that reach each other. Members on machines that hold a
  * slot count as gone, in whatever group. A cluster that needs this machine in any case, for example a single member, is
  * no reason: then the machine could never reboot.
  */
@@ -42,14 +41,23 @@ export function quorumProblem(
   voters: readonly Voter[],
   pairs: readonly Pair[],
 ): string | undefined {
-  const needed = Math.floor(voters.length / 2) + 1;
+  const needed = quorumOf(voters.length);
   const others = voters.filter((voter) => machineId(voter, pairs) !== id);
   if (others.length === voters.length || others.length < needed) return undefined;
   const holders = new Set(pairs.flatMap(holdersOf));
   const gone = others.filter((voter) => !voter.isUp || holders.has(machineId(voter, pairs) ?? ""));
-  if (others.length - gone.length >= needed) return undefined;
-  const names = gone.map(({ name, id: member }) => name || member).join(", ");
-  return `the store would lose its quorum: this machine runs a member, and others are down or about to reboot: ${names}`;
+  const left = others.filter((voter) => !gone.includes(voter));
+  if (formQuorum(left, voters.length)) return undefined;
+  const apart = left.filter((one) => left.some((other) => !areLinked(one, other)));
+  const cause =
+    left.length < needed
+      ? `are down or about to reboot: ${namesOf(gone)}`
+      : `do not reach each other: ${namesOf(apart)}`;
+  return `the store would lose its quorum: this machine runs a member, and others ${cause}`;
+}
+
+function namesOf(voters: readonly Voter[]): string {
+  return voters.map(({ name, id }) => name || id).join(", ");
 }
 
 /** A damaged semaphore must not stop the other groups. */
