@@ -67,6 +67,6 @@ test("other changes end with their caller", async () => {
 
 test("a cancelled change does not go to the next leader", async () => {
   const cluster = new TwoLeaders();
-  await expect(cluster.change({ kind: "remove", id: 3n }, 9_000)).rejects.toThrow("request canceled");
+  await expect(cluster.change({ kind: "remove", id: 3n }, 9_000)).rejects.toThrow("Canceled");
   expect(cluster.requests).toHaveLength(1);
 });

@@ -141,6 +141,7 @@ export class PeerLinks implements Links {
       {
         relays: () => [...this.peers].filter((id) => this.relays && id !== peer && network.runs(id)),
         isConnected: () => network.runs(peer),
+        distanceMs: () => (2 * network.conditions.distanceUs) / 1_000,
         probe: (route, _size, done) => {
           const isRefused = !network.runs(peer) && network.reaches(process.machine.id, route);
           const options = { timeoutMs: isRefused ? refusalMs : electionTimeoutMs, answer, route };

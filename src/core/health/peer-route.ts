@@ -11,6 +11,8 @@
  *
  * A probe of the current route is small. It queues behind a large message that is stuck, and cannot get stuck by itself. It also queues
  * on a link that is only busy, where a relay would double the traffic. So entries first get the time that a narrow link needs for them.
+ * A full link also delays and drops heartbeats. So large entries that arrive count as their answer, and if the probe of a relay has
+ * queued too, the current route gets several times that delay.
  *
  * Caveat: proposals that the old route has lost are not sent again, because they would count twice if they were only late.
  */
@@ -27,6 +29,8 @@ export const direct: Route = noMember;
 const trialElectionsMax = 32;
 /** A link that carries less than this is taken for broken: 0.8 Mbit/s. */
 const linkBytesPerMsMin = 100;
+/** A full queue can drop both a message and its answer. TCP repeats each after about two round trips. */
+const roundTripsWithLoss = 1 + 2 * 2;
 const never = Number.POSITIVE_INFINITY;
 
 export interface RouteTimers {
@@ -39,6 +43,8 @@ export interface PeerRouteDeps {
   readonly relays: () => readonly MemberId[];
   /** True if this member's own connections to the peer stand. */
   readonly isConnected: () => boolean;
+  /** The shortest round trip that was measured to a relay, or with `direct` to the peer, ms. 0 without one. */
+  readonly distanceMs: (route: Route) => number;
   /** Must call `done` once, later, and within an election timeout. */
   readonly probe: (route: Route, size: "small" | "large", done: (isAnswered: boolean) => void) => void;
   readonly changed: (route: Route) => void;
@@ -109,12 +115,11 @@ export class PeerRoute {
 
   received(message: Message): void {
     this.heardAt = this.now;
-    if (message.type === "MsgApp") this.appended(message.entries);
-    else if (message.type !== "MsgAppResp") this.since.short = never;
+    if (message.type === "MsgAppResp") this.acknowledged(message.index);
+    else if (message.type !== "MsgApp") this.since.short = never;
     else {
-      this.since.long = never;
-      this.hasBroken = false;
-      if (message.index >= (this.largeAppends?.index ?? never)) this.largeAppends = undefined;
+      if (this.transferTicks(bytesOf(message.entries)) > 0) this.progressed();
+      this.appended(message.entries);
     }
   }
 
@@ -135,6 +140,8 @@ export class PeerRoute {
     if (this.current !== direct) this.take(direct);
     this.hasBroken = true;
     this.largeAppends = undefined;
+    for (const lost of ["long", "proposal"] as const)
+      if (this.isInTransfer(lost)) this.since[lost] = this.now;
     if (!isSpinning) this.search(() => this.current === direct);
   }
 
@@ -167,17 +174,32 @@ export class PeerRoute {
     this.probe(current, "small", (ticks) => {
       if (ticks === undefined || this.current !== current) return;
       this.roundTripTicks = [this.roundTripTicks[1], ticks];
-      this.forgetWaits();
+      this.forgetWaits((awaited) => !this.isInTransfer(awaited));
     });
     if (!this.isStalled || this.now < this.nextSearchAt) return;
     // A peer that is down is looked for less and less often.
     this.nextSearchAt = this.now + Math.min(overdueTicks, this.timers.electionTicks) / 2;
-    this.search(() => this.current === current && this.isStalled);
+    this.search((queuedTicks) => this.current === current && this.outlasts(queuedTicks));
   }
 
   private get overdueTicks(): number {
     const { short, long, proposal, rpc, connection } = this.since;
-    return this.now - Math.min(short, long, proposal, rpc, connection);
+    // An RPC may just be slow. Only a probe can tell, and that would queue behind the entries.
+    const isBusy = this.isInTransfer("long") || this.isInTransfer("proposal");
+    return this.now - Math.min(short, long, proposal, isBusy ? never : rpc, connection);
+  }
+
+  /** True while a narrow link would still be carrying the message. */
+  private isInTransfer(awaited: Awaited): boolean {
+    return this.since[awaited] !== never && this.since[awaited] > this.now;
+  }
+
+  /** True if a queue of this length does not explain the stall. Otherwise the next search waits until then. */
+  private outlasts(queuedTicks: number): boolean {
+    if (!this.isStalled) return false;
+    const leftTicks = roundTripsWithLoss * queuedTicks - this.overdueTicks;
+    this.nextSearchAt = this.now + leftTicks;
+    return leftTicks <= 0;
   }
 
   /** Two such waits and the change of route must fit into an election timeout. */
@@ -205,6 +227,22 @@ export class PeerRoute {
     this.expect("long", Math.max(ticks, before));
   }
 
+  private acknowledged(index: Index): void {
+    const { largeAppends } = this;
+    this.since.long = never;
+    this.hasBroken = false;
+    if (largeAppends === undefined) return;
+    this.progressed();
+    if (index >= largeAppends.index) this.largeAppends = undefined;
+    else this.expect("long", largeAppends.ticks);
+  }
+
+  /** Large entries have crossed. That says nothing of entries in the other direction. */
+  private progressed(): void {
+    this.since.short = never;
+    this.since.rpc = never;
+  }
+
   private proposed(data: Uint8Array | undefined): void {
     if (data === undefined) return;
     if (this.proposals === undefined) {
@@ -226,20 +264,26 @@ export class PeerRoute {
     this.appended(entries);
   }
 
-  private forgetWaits(): void {
-    this.proposals = undefined;
-    Object.assign(this.since, noWaits);
+  private forgetWaits(select: (awaited: Awaited) => boolean = () => true): void {
+    if (select("proposal")) this.proposals = undefined;
+    for (const awaited of (Object.keys(noWaits) as Awaited[]).filter(select)) this.since[awaited] = never;
     this.nextSearchAt = 0;
   }
 
-  private search(isNeeded: () => boolean): void {
+  private search(isNeeded: (queuedTicks: number) => boolean): void {
     for (const relay of this.deps.relays()) {
       if (relay === this.current) continue;
       this.probe(relay, "large", (ticks) => {
-        if (ticks !== undefined && isNeeded()) this.take(relay);
+        if (ticks !== undefined && isNeeded(ticks - this.distanceTicks(relay))) this.take(relay);
         this.reportGone();
       });
     }
+  }
+
+  /** A round trip through `relay` on an idle network, at most: its way to the peer is no longer than that through this member. */
+  private distanceTicks(relay: MemberId): number {
+    const { distanceMs } = this.deps;
+    return Math.round((2 * distanceMs(relay) + distanceMs(direct)) / this.timers.heartbeatMs);
   }
 
   private tryDirect(): void {

@@ -59,6 +59,8 @@ export class PeerLink<Other extends Link> {
   /** The same since it was last active. */
   private readonly reasons = new LoggedReasons();
   private roundTripMs: number | undefined;
+  /** The shortest round trip so far: that without any queue. */
+  distanceMs: number | undefined;
   private readonly roundTrips: Histogram;
   private readonly peerClock: PeerClock;
   private readonly linkDeps: LinkDeps;
@@ -217,6 +219,7 @@ export class PeerLink<Other extends Link> {
     answer.then(
       () => {
         this.roundTripMs = clock.monotonicMs() - startedMs;
+        this.distanceMs = Math.min(this.distanceMs ?? this.roundTripMs, this.roundTripMs);
       },
       () => {}, // The link notices a peer that is gone.
     );

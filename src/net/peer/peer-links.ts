@@ -145,6 +145,10 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     return [...this.listed].filter((id) => id !== peer && isConnected(id));
   }
 
+  distanceMs(peer: MemberId): number {
+    return this.links.get(peer)?.distanceMs ?? 0;
+  }
+
   tick(nowMs: number): void {
     this.input.noteAwake(nowMs);
     if (this.relays) for (const link of this.links.values()) link.routed.route.tick(nowMs);

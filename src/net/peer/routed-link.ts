@@ -25,6 +25,8 @@ export interface Relaying extends RelayChannels {
   readonly timers: RouteTimers;
   /** The members that can relay to `peer` now. */
   relaysTo(peer: MemberId): readonly MemberId[];
+  /** As `PeerLink.distanceMs`; 0 until that is known. */
+  distanceMs(peer: MemberId): number;
 }
 
 export interface RoutedLinkDeps
@@ -55,6 +57,7 @@ export class RoutedLink implements Carrier {
     this.route = new PeerRoute(relaying.timers, {
       relays: () => (this.isClosed ? [] : relaying.relaysTo(peer)),
       isConnected: () => this.channels(direct) !== undefined,
+      distanceMs: (route) => relaying.distanceMs(route === direct ? peer : route),
       probe: (route, size, done) =>
         void this.probe(route, paddings[size]).then((isAnswered) => this.isClosed || done(isAnswered)),
       changed: (route) => this.change(route),

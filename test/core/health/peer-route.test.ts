@@ -9,18 +9,25 @@ const addressed = { from: 1n, to: 3n, term: 1, context: new Uint8Array(0) };
 class Leader {
   carries: (route: Route, size: "small" | "large") => boolean = () => true;
   isQueued = false;
+  /** Probes take so many ticks longer. */
+  delayTicks = 0;
+  distanceMs = 0;
   probeCount = 0;
   goneCount = 0;
   private nowMs = 0;
-  private readonly answers: (() => void)[] = [];
+  private readonly answers = new Map<() => void, number>();
   readonly route = new PeerRoute(
     { heartbeatMs: 100, electionTicks: 10 },
     {
       relays: () => [relay],
       isConnected: () => true,
+      distanceMs: () => this.distanceMs,
       probe: (route, size, done) => {
         this.probeCount++;
-        this.answers.push(() => done(this.carries(route, size) && !(this.isQueued && route === direct)));
+        this.answers.set(
+          () => done(this.carries(route, size) && !(this.isQueued && route === direct)),
+          this.nowMs + 100 * this.delayTicks,
+        );
       },
       changed: () => {},
       gone: () => this.goneCount++,
@@ -36,7 +43,8 @@ class Leader {
       route.tick(this.nowMs);
       route.sent({ type: "MsgHeartbeat", ...addressed, commit: 0 });
       if (this.carries(route.current, "small")) route.received({ type: "MsgHeartbeatResp", ...addressed });
-      for (const answer of this.answers.splice(0)) answer();
+      for (const [answer, dueMs] of [...this.answers])
+        if (dueMs <= this.nowMs && this.answers.delete(answer)) answer();
       if (route.current !== before) return ticks;
     }
     return ticksMax;
@@ -193,4 +201,49 @@ test("a closed port counts as an exit only when no relay reaches the peer", () =
   leader.route.broke(relay);
   leader.run(5);
   expect([leader.route.current, leader.goneCount, leader.route.isStalled]).toEqual([direct, 1, true]);
+});
+
+test.each([
+  ["acknowledged", (index: number) => acknowledgementOf(index)],
+  ["received", (index: number) => appendOf(index, 20_000)],
+])("a link that loses heartbeats is kept while large entries are %s, and no longer", (_text, messageOf) => {
+  const leader = new Leader();
+  leader.carries = (route) => route === relay;
+  leader.route.sent(appendOf(99, 900_000));
+  for (let index = 1; index < 20; index++) {
+    leader.run(2);
+    leader.route.received(messageOf(index));
+  }
+  expect([leader.route.current, leader.run(100)]).toEqual([direct, 3]);
+});
+
+test.each([
+  ["a queue gives TCP the time to repeat", 0, 13],
+  ["distance takes over with its first answer", 70, 5],
+])("a relay that is slow because of %s", (_text, distanceMs, ticks) => {
+  const leader = Object.assign(new Leader(), { delayTicks: 2, distanceMs });
+  leader.carries = (route) => route === relay;
+  expect(leader.run(100)).toBe(ticks);
+});
+
+test("a slow RPC does not shorten the time of large entries", () => {
+  const leader = behindEntries();
+  leader.route.asked();
+  for (const index of [1, 2]) leader.route.sent(appendOf(index, 300_000));
+  leader.route.received(acknowledgementOf(1));
+  leader.route.asked();
+  expect(leader.run(25)).toBe(25);
+});
+
+test("the answer to an earlier probe does not shorten the time of a large proposal", () => {
+  const follower = Object.assign(new Leader(), { delayTicks: 1 });
+  const propose = (id: number, bytes: number) =>
+    follower.route.sent({ type: "MsgProp", ...addressed, entries: [entry(id, bytes)] });
+  follower.route.asked();
+  follower.run(2);
+  propose(1, 300_000);
+  follower.run(2);
+  follower.isQueued = true;
+  propose(2, 10);
+  expect(follower.run(25)).toBe(25);
 });

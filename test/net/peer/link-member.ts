@@ -209,6 +209,7 @@ export class Member {
             attachRelayed: (peer, relay, call) => this.links.attachRelayed(peer, relay, call),
             received: (peer, message) => this.links.received(peer, message),
             relayChannel: (peer, lane) => this.links.relayChannel(peer, lane),
+            noteRelaying: (from, to) => this.links.noteRelaying(from, to),
             relays,
           },
         }),
