@@ -10,6 +10,14 @@ export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
+/** Turns of the event loop that read a socket to its end, and tell its owner. */
+const readTurns = 4;
+
+/** Resolves when the owners of sockets know which ones the other end has closed by now. */
+export async function socketsRead(): Promise<void> {
+  for (let turn = 0; turn < readTurns; turn++) await nextTurn();
+}
+
 export function waitOver(wait: Wait): Promise<void> {
   return new Promise((resolve) => wait.whenOver(resolve));
 }

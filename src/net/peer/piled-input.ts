@@ -3,10 +3,7 @@
  * written before then is lost.
  */
 import { limits } from "../../base/limits.js";
-import { nextTurn } from "../../base/next-turn.js";
-
-/** Turns of the event loop that read a socket to its end, and tell its owner. */
-const readTurns = 4;
+import { socketsRead } from "../../base/next-turn.js";
 
 export class PiledInput {
   isUnread = false;
@@ -22,7 +19,7 @@ export class PiledInput {
 
   private async read(): Promise<void> {
     this.isUnread = true;
-    for (let turn = 0; turn < readTurns; turn++) await nextTurn();
+    await socketsRead();
     this.isUnread = false;
     this.wasRead();
   }

@@ -8,6 +8,8 @@
 
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { followed } from "../../../base/later.js";
+import { socketsRead } from "../../../base/next-turn.js";
+import { wasFrozen } from "../../../base/shared-interval.js";
 import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/long-message.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../../base/memory-budget.js";
@@ -152,6 +154,8 @@ async function run(
   // An empty body is a request with default values.
   const request = decode(first.done === true ? emptyBytes : first.value);
   if (method.kind === "unary") {
+    // The client may have left long ago. The end of its connection is read only after its request.
+    if (wasFrozen()) await socketsRead();
     const handle = () => method.handle(request, call);
     call.answer(await followed(handle, (_error, answer) => call.hold(answer)));
   } else {
