@@ -19,6 +19,8 @@ export const plantedAvailabilityBugs = [
   "proposed-write-redirected",
   "forwarded-write-repeated",
   "forwarding-loop",
+  "relayed-link-counted",
+  "queue-taken-for-cut",
   "cancelled-write-proposed",
 ] as const;
 
@@ -33,6 +35,20 @@ export const availabilitySabotages: Readonly<
   /** A write that has waited for a leader is proposed although its client has gone. */
   "cancelled-write-proposed": {
     parts: ({ requests }) => void Object.assign(requests, { givenUp: () => [] }),
+  },
+
+  /** The checks of a change take a relayed link for a sound one. */
+  "relayed-link-counted": {
+    decisions: (decisions) => void Object.assign(decisions, { async checkLinks() {} }),
+  },
+
+  /** The first answer through a relay changes the route, however long it has queued itself. */
+  "queue-taken-for-cut": {
+    parts: ({ peers }) => {
+      const links = peers as typeof peers & { route(peer: bigint): PeerRoute };
+      const route = links.route.bind(links);
+      links.route = (peer) => Object.assign(route(peer), { distanceTicks: () => Number.POSITIVE_INFINITY });
+    },
   },
 
   /** A member that cannot serve keeps its calls. */

@@ -43,6 +43,7 @@ function degraded(members: number, ...degradedKinds: DegradedKind[]): Overrides 
 
 const catchUp: Overrides = { faults: new Set(["catchUp"]) };
 const distance: Overrides = { faults: new Set(["distance"]), watchers: 0, durationMs: 14_000 };
+const badLink: Overrides = { faults: new Set(["badLink"]), watchers: 0 };
 const firewall: Overrides = { faults: new Set(["firewall"]) };
 
 interface Expectation {
@@ -222,6 +223,8 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "proposed-write-redirected": { seeds: 5, foundBy: ["at most once"], overrides: degraded(3, "deaf") },
   "forwarded-write-repeated": { seeds: 20, foundBy: ["at most once"], overrides: degraded(3, "stalledLog") },
   "cancelled-write-proposed": { seeds: 5, foundBy: ["cancelled writes"], overrides: manyReads },
+  "relayed-link-counted": { seeds: 3, foundBy: ["quorum kept"], overrides: badLink },
+  "queue-taken-for-cut": { seeds: 5, foundBy: ["busy link"], overrides: badLink },
   "forwarding-loop": {
     seeds: 10,
     foundBy: ["one hop"],

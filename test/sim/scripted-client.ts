@@ -1,4 +1,4 @@
-/** A client for faults that follow a script (slow-catch-up.ts, firewall.ts, distance.ts). The script chooses the member and the moment of each call. */
+/** A client for faults that follow a script. The script chooses the member and the moment of each call. */
 import type { LeaseId } from "../../src/base/brand.js";
 import { StoreError } from "../../src/base/etcd/errors.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../src/core/apply/lease-requests.js";
@@ -82,6 +82,13 @@ export class ScriptedClient {
 
   list(at: MemberProcess): Promise<readonly LeaseId[] | undefined> {
     return this.call(at, ({ leases }) => leases.list());
+  }
+
+  async remove(at: MemberProcess, { machine: { id } }: MemberProcess): Promise<boolean> {
+    const changed = await this.call(at, ({ member }, caller) =>
+      member.changes.change({ kind: "remove", id }, caller),
+    );
+    return changed !== undefined;
   }
 
   private async write(at: MemberProcess, field: RequestField, body: Uint8Array): Promise<boolean> {

@@ -5,6 +5,7 @@
 import type { MemberId } from "../../src/base/brand.js";
 import { Admin } from "./admin.js";
 import { AvailabilityChecks } from "./availability-checks.js";
+import { BadLink } from "./bad-link.js";
 import { BalancedClient } from "./balanced-client.js";
 import { ChangeFaults } from "./change-faults.js";
 import { ClientChecks } from "./client-checks.js";
@@ -194,6 +195,7 @@ class Simulation {
     new ChangeFaults(world).start();
     void new SlowCatchUp({ ...world, leases: this.leaseChecks }).run();
     void new Firewall({ ...world, leases: this.leaseChecks }).run();
+    void new BadLink({ ...world, leases: this.leaseChecks }).run();
     void new Distance({ ...world, leases: this.leaseChecks }).run();
     admin.start();
     this.userAdmin.start();
