@@ -11,6 +11,7 @@ import { airlockPrefix, RebootDataError } from "../extensions/reboots/rules/sema
 import type { Change, Surroundings } from "../extensions/reboots/rules/slots.js";
 import type { CommandContext } from "./command.js";
 import { badArguments, CliFailure, ExitCode } from "./failure.js";
+import type { Session } from "./session.js";
 
 export const groupFlag: FlagSpec = {
   name: "group",
@@ -89,23 +90,25 @@ export function machineOf({ positional, flags }: CommandContext): string {
   return id;
 }
 
-export async function surroundings(client: QuorateClient): Promise<Omit<Surroundings, "pairs">> {
+export async function surroundings(session: Session): Promise<Omit<Surroundings, "pairs">> {
   // A command sees the machines only for a moment, so it takes no slot away.
-  return { nowMs: Date.now(), voters: await votersOf(client), heldForMs: () => 0 };
+  return { nowMs: Date.now(), voters: await votersOf(session), heldForMs: () => 0 };
 }
 
 /** Asks each member whether it is up and whom it does not reach, if members have written down their machines. */
-async function votersOf(client: QuorateClient): Promise<readonly Voter[]> {
+async function votersOf(session: Session): Promise<readonly Voter[]> {
+  const client = session.client();
   if ((await readIfAllowed(client, machinesPrefix)).length === 0) return [];
   const { members } = await client.cluster.memberList();
   const voters = members.filter(({ isLearner }) => !isLearner);
   return Promise.all(
     voters.map(async ({ ID, name, clientURLs }) => {
       const asked = clientURLs.map(async (endpoint) => {
-        const options = { endpoint, timeoutMs: upTimeoutMs };
-        await client.maintenance.status(options);
+        const own = session.client([endpoint]);
+        const options = { timeoutMs: upTimeoutMs };
+        await own.maintenance.status(options);
         // etcd reports no links.
-        const load = await client.load.member(options).catch(() => undefined);
+        const load = await own.load.member(options).catch(() => undefined);
         return load?.brokenLinks.map(({ member }) => member.toString(16)) ?? [];
       });
       const brokenLinks = await Promise.any(asked).catch(() => undefined);

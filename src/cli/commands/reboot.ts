@@ -39,6 +39,7 @@ import {
   readIfAllowed,
   surroundings,
 } from "../reboot-client.js";
+import type { Session } from "../session.js";
 
 /** Between two attempts with --wait. */
 const askMs = 5_000;
@@ -58,12 +59,12 @@ is 1 and the reason is printed. A machine that has a slot may ask again.`,
   async run(context) {
     const id = machineOf(context);
     const { flags, host } = context;
-    const client = (await context.session()).client();
+    const session = await context.session();
     const group = flags.string("group");
     const take = (): Promise<Pick<Plan, "refusal">> =>
       flags.bool("locksmith")
-        ? takeFromLocksmith(client, group, id)
-        : takeFromGroup(client, group, id, flags.bool("any-time"));
+        ? takeFromLocksmith(session.client(), group, id)
+        : takeFromGroup(session, group, id, flags.bool("any-time"));
     const interrupted = flags.bool("wait") ? host.untilInterrupted() : undefined;
     for (let shown = ""; ; ) {
       const { refusal } = await take().catch((error: unknown) => {
@@ -82,14 +83,9 @@ is 1 and the reason is printed. A machine that has a slot may ask again.`,
   },
 };
 
-async function takeFromGroup(
-  client: QuorateClient,
-  name: string,
-  id: string,
-  isAnyTime: boolean,
-): Promise<Plan> {
-  const around: Omit<Surroundings, "pairs"> = await surroundings(client);
-  return change(client, everyGroup, (pairs) => {
+async function takeFromGroup(session: Session, name: string, id: string, isAnyTime: boolean): Promise<Plan> {
+  const around: Omit<Surroundings, "pairs"> = await surroundings(session);
+  return change(session.client(), everyGroup, (pairs) => {
     const group = groupNamed(name, pairs);
     const settings = isAnyTime ? { ...group.settings, pauseMs: 0, windows: [] } : group.settings;
     return takeSlot({ ...group, settings }, id, { ...around, pairs });
@@ -174,7 +170,7 @@ time that its group allows; "reboot unlock" frees its slot.`,
     const session = await open();
     const client = session.client();
     const pairs = await clusterStore(client).read(everyGroup);
-    const around = { ...(await surroundings(client)), pairs };
+    const around = { ...(await surroundings(session)), pairs };
     const { groups, problems } = readGroups(pairs);
     const locksmith = locksmithStatus(await readIfAllowed(client, locksmithPrefix));
     const wanted = flags.string("group");

@@ -222,6 +222,10 @@ test("machines of members reboot only while the store keeps its quorum", async (
   for (const id of ["host0", "worker"]) await ask(1, "steady-state", id);
   expect(await ask(2, "pre-reboot", "host1")).toEqual(granted);
   await ask(2, "steady-state", "host1");
+  // The command also asks the members that are not among its endpoints.
+  const line = [`--endpoints=${members[0]!.endpoint}`, "reboot", "lock", "host0"];
+  expect((await run(line, { program: "quorate" })).error).toBe("");
+  await ask(0, "steady-state", "host0");
 });
 
 test("with authentication, requests need a user that may change the groups", async () => {
