@@ -3,6 +3,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { switchOver } from "../../../cluster-test/standby.js";
 import { repeatSwitchover } from "../../../cluster-test/standby-crashes.js";
 import { standbyLimits } from "../../../src/replication/standby/limits.js";
+import { Switchover } from "../../../src/replication/standby/switchover.js";
 import { lastingSite, outcomeOfPut, roleOf, server, startSites, typed } from "./sites.js";
 
 test("the repeated command says how to continue when the primary was demoted", async () => {
@@ -69,4 +70,20 @@ test.for([
   const forced = (await server({ ...flags, forceNewCluster: true })).client();
   expect((await forced.standby.status()).histories).toHaveLength(timelines);
   expect(await roleOf(forced)).toBe(role);
+});
+
+test("a switchover whose client leaves after the demotion still promotes the standby", async () => {
+  const { standby } = await startSites();
+  const leaving = new AbortController();
+  const demote = vi.spyOn(Switchover.prototype, "demotePrimary");
+  demote.mockImplementation(async function (this: Switchover, caller) {
+    demote.mockRestore();
+    const isDemoted = await this.demotePrimary(caller);
+    leaving.abort();
+    await expect.poll(() => caller.call?.cancelled).toBe(true);
+    return isDemoted;
+  });
+  const client = standby.client();
+  await expect(client.standby.promote({ afterLastWrite: true, signal: leaving.signal })).rejects.toThrow();
+  await expect.poll(() => roleOf(client)).toBe("active");
 });

@@ -1,9 +1,10 @@
 import { EventEmitter, once } from "node:events";
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { MetricRegistry } from "../../../../src/base/etcd/metrics.js";
 import { newMessage } from "../../../../src/base/new-message.js";
+import { sharedInterval, sharedIntervalMs } from "../../../../src/base/shared-interval.js";
 import {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
@@ -74,6 +75,28 @@ describe("gateway", () => {
   test("every path leads to a method of the schema", () => {
     expect(everyJsonPath.size).toBeGreaterThan(50);
     for (const rpcPath of everyJsonPath.values()) expect(() => messagesOf(rpcPath)).not.toThrow();
+  });
+
+  test("after a freeze, a call whose client has left is cancelled before it begins", async () => {
+    const calls = new EventEmitter();
+    const url = await serve(
+      put(async (_request, { cancelled }) => {
+        calls.emit("begun", cancelled);
+        return newMessage(PutResponse);
+      }),
+    );
+    // The first call loads the conversion.
+    await postJson(`${url}/kv/put`, {});
+    onTestFinished(sharedInterval(sharedIntervalMs, () => {}));
+    const now = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 3 * sharedIntervalMs);
+    onTestFinished(() => now.mockRestore());
+    const socket = connect(Number(new URL(url).port), "127.0.0.1").resume();
+    socket.write("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{}");
+    // Only a reader may start the body, so this listens without the method that would.
+    server!.once("request", (request) =>
+      EventEmitter.prototype.on.call(request, "data", () => socket.destroy()),
+    );
+    expect(await once(calls, "begun")).toEqual([true]);
   });
 
   test("unknown paths, other verbs than POST, and methods that are not served get an error", async () => {
