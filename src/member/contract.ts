@@ -6,6 +6,7 @@
 import type { ClusterId, Index, LeaseId, MemberId, Revision, Term } from "../base/brand.js";
 import type { KeySpan } from "../base/key-interval.js";
 import type { Later } from "../base/later.js";
+import type { LinkedMember } from "../base/quorum.js";
 import type { Steps, Wait } from "../base/steps.js";
 import type { AlarmRecord } from "../core/apply/alarms.js";
 import type { KeyAccess } from "../core/apply/key-access.js";
@@ -21,7 +22,6 @@ import type { KeptSeconds } from "../core/lease/renewal.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
-import type { LinkedMember } from "../core/membership/quorum.js";
 import type { KeyIndex } from "../core/mvcc/key-index.js";
 import type { RangeCursor } from "../core/mvcc/range-cursor.js";
 import type { RangeResult } from "../core/mvcc/range-result.js";

@@ -1,5 +1,5 @@
 /** Who does not reach whom: this program a member, or members each other. Each member says why, as far as it knows. */
-import { faultTolerance, quorumOf } from "../../core/membership/quorum.js";
+import { faultTolerance, quorumOf } from "../../base/quorum.js";
 import { type MemberView, type Problem, shownName } from "./cluster-view.js";
 import { isApart } from "./trouble-problems.js";
 

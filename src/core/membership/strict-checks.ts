@@ -7,9 +7,9 @@
  */
 import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
+import { formQuorum, type LinkedMember, quorumOf } from "../../base/quorum.js";
 import type { MemberChange } from "./change.js";
 import type { MemberRecord } from "./member-record.js";
-import { formQuorum, type LinkedMember, quorumOf } from "./quorum.js";
 
 export interface ClusterView {
   readonly members: readonly MemberRecord[];

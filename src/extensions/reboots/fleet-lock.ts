@@ -5,8 +5,8 @@
 
 import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
+import type { LinkedMember } from "../../base/quorum.js";
 import { anonymous, type Caller } from "../../core/auth/caller.js";
-import type { LinkedMember } from "../../core/membership/quorum.js";
 import type { Member } from "../../member/contract.js";
 import { formatId } from "../../member/ids.js";
 import type { MemberExtensionContext } from "../../server/extension.js";

@@ -2,9 +2,9 @@
 
 import type { MemberId } from "../../base/brand.js";
 import { storeError } from "../../base/etcd/errors.js";
+import type { LinkedMember } from "../../base/quorum.js";
 import type { Caller } from "../../core/auth/caller.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
-import type { LinkedMember } from "../../core/membership/quorum.js";
 import type { PeerState } from "../../core/ports/peer-transport.js";
 import { askOthers } from "../ask-others.js";
 import type { PartContext } from "../context.js";

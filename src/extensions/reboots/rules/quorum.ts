@@ -7,7 +7,7 @@
  * Each grant to a member's machine writes the second key, on the condition that it has not changed. So two such grants never
  * count on each other's machine, even in different groups.
  */
-import { areLinked, formQuorum, type LinkedMember, quorumOf } from "../../../core/membership/quorum.js";
+import { areLinked, formQuorum, type LinkedMember, quorumOf } from "../../../base/quorum.js";
 import type { Pair } from "./group.js";
 import { airlockPrefix, groupOfKey, parseAirlock } from "./semaphore.js";
 

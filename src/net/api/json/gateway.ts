@@ -8,12 +8,12 @@
 
 import { emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { followed } from "../../../base/later.js";
-import { socketsRead } from "../../../base/next-turn.js";
-import { wasFrozen } from "../../../base/shared-interval.js";
 import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/long-message.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../../base/memory-budget.js";
 import { Pressure } from "../../../base/memory-gauge.js";
+import { socketsRead } from "../../../base/next-turn.js";
+import { wasFrozen } from "../../../base/shared-interval.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
 import { connectionIdentity } from "../../../http2/connection-identity.js";
 import { decodeFailure } from "../../../http2/grpc-call.js";

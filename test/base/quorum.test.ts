@@ -1,6 +1,6 @@
 /** If this fails, the member that holds the others together is taken for a spare one. */
 import { expect, test } from "vitest";
-import { faultTolerance } from "../../../src/core/membership/quorum.js";
+import { faultTolerance } from "../../src/base/quorum.js";
 
 test.each([
   ["a", 1, "", 0],
