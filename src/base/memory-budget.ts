@@ -43,6 +43,8 @@ export class MemoryBudget {
   readonly turns: MemoryTurns;
   /** By `MemoryUse`. An event that waits for many watchers counts for each. */
   readonly bytesByUse = new Float64Array(Object.keys(MemoryUse).length);
+  /** The part of the answers that waits in streams which their clients have paused. */
+  stalledBytes = 0;
   /** With more `passingBytes`, large work takes turns. */
   readonly passingBytesMax: number;
   private readonly limitBytes: number;
@@ -55,7 +57,7 @@ export class MemoryBudget {
     this.limitBytes = Math.min(source.heapLimitBytes, source.containerBytes);
     this.passingBytesMax = Math.min(limits.passingBytesMax, this.limitBytes * limits.passingPart);
     this.gauge = new MemoryGauge(source, this);
-    const roomBytes = (): number => Math.min(this.spareBytes, this.passingBytesMax);
+    const roomBytes = (): number => this.roomBytes;
     this.turns = new MemoryTurns({ roomBytes, nowMs: source.nowMs, began: (bytes) => this.note(bytes) });
   }
 
@@ -79,7 +81,12 @@ export class MemoryBudget {
 
   /** True if the congestion leaves no spare memory for another answer. */
   get isSaturated(): boolean {
-    return this.isCongested && this.passingBytes >= Math.min(this.spareBytes, this.passingBytesMax);
+    return this.isCongested && this.passingBytes >= this.roomBytes;
+  }
+
+  /** Bursts get half of the room, so that they alone cause no congestion. */
+  get allowsBursts(): boolean {
+    return this.passingBytes - this.stalledBytes < this.roomBytes / 2;
   }
 
   /** True if the requests that have arrived take all spare memory. */
@@ -143,6 +150,10 @@ export class MemoryBudget {
     this.late.delete(account);
   }
 
+  private get roomBytes(): number {
+    return Math.min(this.spareBytes, this.passingBytesMax);
+  }
+
   /** For work in progress. Memory can stay tight for good, and writes that run one at a time share no sync of the disk. */
   private get spareBytes(): number {
     const { gauge } = this;
@@ -173,6 +184,8 @@ export class MemoryAccount {
   /** Without the connection itself. */
   heldBytes = 0;
   private unsentBytes = 0;
+  /** The part of `unsentBytes` that waits in paused streams. */
+  private stalledBytes = 0;
   isClosed = false;
 
   constructor(
@@ -198,8 +211,14 @@ export class MemoryAccount {
     return this.budget?.isSaturated === true;
   }
 
+  /** True if a stream may queue as much as its client is ready to receive. */
+  get allowsBursts(): boolean {
+    return this.budget?.allowsBursts === true;
+  }
+
+  /** True if more answers would only wait behind those that the client has yet to read. Nothing waits behind a paused stream. */
   get isBackedUp(): boolean {
-    return this.unsentBytes > limits.backedUpBytes && this.isCongested;
+    return this.unsentBytes - this.stalledBytes > limits.backedUpBytes && this.isCongested;
   }
 
   /** True if the connection should get nothing that takes more memory. */
@@ -217,9 +236,21 @@ export class MemoryAccount {
     if (budget === undefined) return;
     budget.bytesByUse[use]! += bytes;
     if (use !== MemoryUse.Connections) this.heldBytes += bytes;
-    if (use === MemoryUse.Answers) this.unsentBytes += bytes;
+    if (use === MemoryUse.Answers) {
+      this.unsentBytes += bytes;
+      if (this.unsentBytes < this.stalledBytes) this.noteSendable(0);
+    }
     assert(this.heldBytes >= 0, "no more memory is freed than was counted");
     if (bytes > 0) budget.note(bytes);
+  }
+
+  /** Only `bytes` of the unsent answers wait for the connection. The others are in paused streams. */
+  noteSendable(bytes: number): void {
+    if (this.budget === undefined) return;
+    assert(bytes <= this.unsentBytes, "what can be sent was counted");
+    const stalledBytes = this.unsentBytes - bytes;
+    this.budget.stalledBytes += stalledBytes - this.stalledBytes;
+    this.stalledBytes = stalledBytes;
   }
 
   /** For work that may have taken so much, and is not counted: it brings the next measurement nearer. */

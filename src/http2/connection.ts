@@ -236,6 +236,7 @@ export class Connection implements ReceivingEnd {
     }
     this.answerWindowPing();
     this.receiving.sweep(nowMs);
+    this.sender.sweep();
     const action = this.keepalive.sweep(nowMs);
     if (action === "ping") this.writePing(0, 0, 0);
     else if (action === "close") this.timeOut();

@@ -200,7 +200,8 @@ export abstract class GrpcCall<Request, Response, Method extends MethodCodec<Req
         return keepsUp;
       };
       while (left > 0) {
-        while (sender.isBackedUp && !this.over) await sender.pause(this.stream);
+        // A sweep resumes answers on all connections at once.
+        while (sender.mustPause(this.stream) && !this.over) await sender.pause(this.stream).then(nextShare);
         if (this.over) return;
         const keepsUp = sendStep();
         sender.resumeNext();

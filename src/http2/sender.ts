@@ -40,6 +40,8 @@ export class Sender {
   private readonly round = new Set<Stream>();
   /** Long answers that wait until less data waits, the oldest first. */
   private readonly paused = new Map<Stream, () => void>();
+  /** The one long answer that continues although the connection is backed up. Watches can keep it so for ever. */
+  private exempt: Stream | undefined;
 
   constructor(private readonly deps: SenderDeps) {}
 
@@ -109,8 +111,18 @@ export class Sender {
     this.waitingBytes += bytes;
     this.round.add(stream);
     // Back-pressure lasts until the outbox has drained, even if a little more is written in between.
-    if (outbox.dataBytes > http2Limits.streamSendBytesMax || account.isClosed) outbox.writerWaits = true;
+    const excessBytes = outbox.dataBytes - http2Limits.streamSendBytesMax;
+    if ((excessBytes > 0 && excessBytes > this.burstBytes(stream)) || account.isClosed)
+      outbox.writerWaits = true;
     return !outbox.writerWaits;
+  }
+
+  /** Data within the peer's windows waits only for the end of the turn, so it is no sign of a slow peer. */
+  private burstBytes(stream: Stream): number {
+    const { account, windows } = this.deps;
+    return account.allowsBursts
+      ? Math.min(stream.sendBytes, windows.sendBytes, http2Limits.burstBytesMax)
+      : 0;
   }
 
   /** Ends our side of the stream: with trailers, or ("data") with the last DATA frame. */
@@ -123,21 +135,34 @@ export class Sender {
     this.deps.requestFlush();
   }
 
-  /** True while long answers should make no more data: memory is short, and the peer has enough to read. */
-  get isBackedUp(): boolean {
-    return this.deps.account.isBackedUp;
+  /** True while a long answer should make no more data: memory is short, and the peer has enough to read. */
+  mustPause(stream: Stream): boolean {
+    return this.deps.account.isBackedUp && stream !== this.exempt;
   }
 
-  /** Resolves when it is the turn of `stream` after `isBackedUp`, or when the stream has ended. */
+  /** Resolves when it is the turn of `stream` after `mustPause`, or when the stream has ended. */
   pause(stream: Stream): Promise<void> {
     return new Promise((resolve) => this.paused.set(stream, resolve));
   }
 
   /** Resumes one answer. That one calls this again after its step, so that they do not all make data at once. */
   resumeNext(): void {
-    if (this.paused.size === 0 || this.isBackedUp) return;
+    if (this.paused.size === 0 || this.deps.account.isBackedUp) return;
     const [stream] = this.paused.keys();
     this.resume(stream!);
+  }
+
+  /**
+   * Keeps the streams that the peer does not read from holding up the others. This is periodic on purpose: a peer that reads none of a
+   * thousand answers gets only a few more each time, so their memory is measured long before it runs out.
+   */
+  sweep(): void {
+    let sendableBytes = 0;
+    for (const stream of this.round) if (stream.sendBytes > 0) sendableBytes += stream.waitingBytes;
+    this.deps.account.noteSendable(sendableBytes);
+    if (this.exempt !== undefined && this.round.has(this.exempt)) return;
+    [this.exempt] = this.paused.keys();
+    if (this.exempt !== undefined) this.resume(this.exempt);
   }
 
   private resume(stream: Stream): void {

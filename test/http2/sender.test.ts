@@ -14,6 +14,7 @@ import { http2Limits } from "../../src/http2/limits.js";
 import { Output } from "../../src/http2/output.js";
 import { Sender } from "../../src/http2/sender.js";
 import { Stream, type StreamHandler } from "../../src/http2/stream.js";
+import { FakeMemory } from "../support/fake-memory.js";
 import { runs } from "../support/runs.js";
 
 interface Sent {
@@ -60,14 +61,18 @@ class Fixture {
   readonly output = new Output(this.socket as unknown as Socket);
   readonly ended: number[] = [];
   readonly windows = new FlowWindows(65_535, 0);
-  readonly sender = new Sender({
-    account: unlimitedAccount,
-    output: this.output,
-    windows: this.windows,
-    requestFlush: () => {},
-    noteSent: () => {},
-    localEnd: (stream) => this.ended.push(stream.id),
-  });
+  readonly sender: Sender;
+
+  constructor(account = unlimitedAccount) {
+    this.sender = new Sender({
+      account,
+      output: this.output,
+      windows: this.windows,
+      requestFlush: () => {},
+      noteSent: () => {},
+      localEnd: (stream) => this.ended.push(stream.id),
+    });
+  }
 
   stream(id: number, windowBytes = 0x7fff_ffff): Stream {
     return new Stream(id, windowBytes, 0);
@@ -361,3 +366,58 @@ function bound(fixture: Fixture) {
     sent: (): Sent[] => fixture.sent(),
   };
 }
+
+describe("with a memory budget", () => {
+  const mib = 2 ** 20;
+  const chunk = Buffer.alloc(mib / 4);
+
+  /** A connection with a wide window, at a member that is congested beyond `roomMib` of waiting data. */
+  function connection(roomMib: number) {
+    const { budget } = new FakeMemory(16 * roomMib * mib);
+    const account = budget.open(() => {});
+    const fixture = new Fixture(account);
+    fixture.windows.sendBytes = 1_000 * mib;
+    const { sender } = fixture;
+    const write = (stream: Stream, sizeMib: number): boolean[] =>
+      Array.from({ length: 4 * sizeMib }, () => sender.data(stream, nothing, chunk, chunk.length));
+    return { budget, account, fixture, sender, write };
+  }
+
+  test.each([
+    { bound: "its window", roomMib: 64, windowMib: 1, takenMib: 1.25 },
+    { bound: "a socket's buffer", roomMib: 64, windowMib: 100, takenMib: 4.25 },
+    { bound: "half of the room", roomMib: 4, windowMib: 100, takenMib: 1.75 },
+  ])("a stream takes the events of a busy turn up to $bound", ({ roomMib, windowMib, takenMib }) => {
+    const { fixture, write } = connection(roomMib);
+    expect(write(fixture.stream(1, windowMib * mib), 5).indexOf(false) / 4).toBe(takenMib);
+  });
+
+  test("a paused stream holds up no other after a sweep, and leaves no credit when it ends", () => {
+    const { budget, account, fixture, sender, write } = connection(2);
+    const paused = fixture.stream(1, 100);
+    write(paused, 3);
+    fixture.sent();
+    sender.sweep();
+    expect(account).toMatchObject({ isCongested: true, isBackedUp: false, allowsBursts: true });
+    sender.forget(paused);
+    write(fixture.stream(3, 100), 3);
+    expect([account.isBackedUp, budget.stalledBytes]).toEqual([true, 0]);
+  });
+
+  test("behind a full socket one long answer continues, and the next only when that is sent", async () => {
+    const { fixture, sender, write } = connection(2);
+    fixture.socket.full = true;
+    write(fixture.stream(1), 3);
+    const answers = [fixture.stream(3), fixture.stream(5)];
+    const resumed = answers.map((stream) => sender.pause(stream));
+    sender.sweep();
+    await resumed[0];
+    write(answers[0]!, 1);
+    sender.sweep();
+    expect(answers.map((stream) => sender.mustPause(stream))).toEqual([false, true]);
+    sender.forget(answers[0]!);
+    sender.sweep();
+    await resumed[1];
+    expect(sender.mustPause(answers[1]!)).toBe(false);
+  });
+});

@@ -8,6 +8,7 @@ import { beModest, User } from "../../cluster-test/greedy/users.js";
 import { utf8Bytes } from "../../src/base/bytes.js";
 import { newMessage } from "../../src/base/new-message.js";
 import * as pb from "../../src/gen/etcdserver.js";
+import { messagePrefix } from "../../src/http2/grpc-framing.js";
 import { type RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { until } from "../net/api/raw-client.js";
 import { TestProcess } from "../support/child-process.js";
@@ -210,6 +211,27 @@ test("gets of more than the whole heap wait for clients that do not read, and ar
   await reading.ended;
   expect(reading.statuses).toEqual(new Map([["0", 100]]));
   expect(await metric("evictions_total")).toBe(evictions);
+});
+
+test("a get is answered beside paused watches of its connection, although they congest the member", async () => {
+  const session = connectHttp2(member.url(""), { maxSessionMemory: 1_024 }).on("error", () => {});
+  closers.push(() => session.destroy());
+  const call = (method: string, request: Uint8Array) =>
+    session
+      .request({ ":method": "POST", ":path": `/etcdserverpb.${method}`, "content-type": "application/grpc" })
+      .on("error", () => {})
+      .end(Buffer.concat([messagePrefix(request.length, false), request]));
+  const value = newMessage(pb.WatchCreateRequest, { key: large(1) });
+  const create = pb.WatchRequest.encode({ requestUnion: { $case: "createRequest", value } }).finish();
+  await Promise.all(Array.from({ length: 8 }, () => once(call("Watch/Watch", create), "response")));
+  await modest.call(pb.KVDefinition, "put", { key: large(1), value: Buffer.alloc(1_000_000) });
+  expect(await metric('used_bytes{use="answers"}')).toBeGreaterThan(6_000_000);
+  const get = call(
+    "KV/Range",
+    pb.RangeRequest.encode(newMessage(pb.RangeRequest, { key: large(2) })).finish(),
+  );
+  const [trailers] = await once(get.resume(), "trailers", { signal: AbortSignal.timeout(patienceMs) });
+  expect(trailers["grpc-status"]).toBe("0");
 });
 
 test("a JSON answer counts in full until its client has read it, so that hundreds of them take turns", async () => {
