@@ -47,7 +47,7 @@ export interface PreviousWatches {
 
 /** All such watches of a store. */
 export interface StoreWatches extends PreviousWatches {
-  /** True while one of them catches up, and so reads these pairs in a later turn. */
+  /** True while one of them lags, and so reads these pairs in a later turn. */
   readonly areBehind: boolean;
 }
 

@@ -15,6 +15,7 @@ import { memoryShares } from "../../base/memory-shares.js";
 import { reusedMemory } from "../../base/reused-memory.js";
 import type { Fetch, FetchPurpose, RevisionId } from "../../core/mvcc/contract.js";
 import { cachedPair } from "./block-cache.js";
+import { blockHeaderBytes, directoryEntryBytes } from "./block-codec.js";
 import type { BlockFiles } from "./block-files.js";
 import type { IndexedBlock } from "./block-index.js";
 import { type BlockTable, cachedValue, isIntact, locationOf, pairToRead, valueIn } from "./block-table.js";
@@ -81,8 +82,9 @@ export class Fetches {
     ) {
       const { main, sizeBytes, cached } = index.at(at);
       isMissing = cached === undefined;
-      if (main > lastMain || seen > memoryShares.fetchBytesMax) break;
-      if (at > first) seen += sizeBytes;
+      if (main > lastMain || seen > Math.max(memoryShares.fetchBytesMax, 2 * bytes)) break;
+      // The walk counts only the values.
+      if (at > first) seen += sizeBytes - blockHeaderBytes - (cached?.count ?? 0) * directoryEntryBytes;
       if (seen >= bytes) lastMain = Math.min(lastMain, index.at(Math.min(at + 1, index.length - 1)).main);
     }
     if (!isMissing) return undefined;

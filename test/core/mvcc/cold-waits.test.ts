@@ -12,6 +12,7 @@ import { LongEvents } from "../../../src/core/mvcc/watch/long-events.js";
 import { WatchHub } from "../../../src/core/mvcc/watch/watch-hub.js";
 import { WatchOption } from "../../../src/core/mvcc/watch/watch-options.js";
 import { WatchResponse } from "../../../src/gen/etcdserver.js";
+import { ValueFetch } from "../../../src/storage/leveldb/value-fetch.js";
 import { openOn } from "../../storage/leveldb/fixture.js";
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
@@ -140,6 +141,27 @@ test("a watch that catches up waits once for several slices, and writes fetch fo
   expect(waits).toBeLessThan(client.eventBytes.length / 2);
 });
 
+test("a watch that catches up fetches while it sends, so it waits only at its start", async () => {
+  const { store, log } = await coldStore((filled) => {
+    for (const key of keys) filled.put(put(key, key.repeat(20)));
+  });
+  changeLimits({ fetchBytesMax: 2_500 });
+  const source = () => ({ store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY });
+  const hub = new WatchHub({ source, wake: () => {} });
+  const client = new FakeClient({ hub, store } as WatchBench);
+  client.create("key", { rangeEnd: "kez", startRevision: 42, options: WatchOption.PrevKv });
+  const started = vi.spyOn(ValueFetch.prototype, "whenOver");
+  let steps = "";
+  while (hub.laggingCount > 0 && steps.length < keys.length) {
+    const answers = client.received.length;
+    hub.catchUp();
+    steps += client.received.length > answers ? "s" : "w";
+    await Promise.all((started.mock.contexts.splice(0) as ValueFetch[]).map(waitOver));
+  }
+  started.mockRestore();
+  expect(steps).toMatch(/^w+s+$/);
+});
+
 test.for([
   { watch: "is live", startRevision: 0, isGivenUp: true },
   { watch: "catches up", startRevision: 2, isGivenUp: false },
@@ -152,4 +174,19 @@ test.for([
   await waitOver(fetchOne(log, { main: 2, sub: 0 }));
   store.put(put(keys[0]!, ""));
   expect(noted.mock.calls).toEqual(row.isGivenUp ? [[2, 0]] : []);
+});
+
+test("writes fetch and keep the pair before them for a parked watch, until it ends", async () => {
+  const { store, log } = await coldStore();
+  const source = () => ({ store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY });
+  const hub = new WatchHub({ source, wake: () => {} });
+  const client = new FakeClient({ hub, store } as WatchBench);
+  const id = client.create("key", { rangeEnd: "kez", options: WatchOption.PrevKv });
+  client.stream.pause();
+  store.put(put("key-new", ""));
+  hub.deliver();
+  expect([client.stream.parked.size, store.watches.areBehind]).toEqual([1, true]);
+  expect(store.putAfterFetch(put(keys[0]!, ""))).toBeDefined();
+  client.stream.cancel(id);
+  expect(store.putAfterFetch(put(keys[0]!, ""))).toBeUndefined();
 });

@@ -1,16 +1,20 @@
 /**
  * Serves watches from history, in slices. One walk over some revisions serves all watches that wait for them.
  *
- * Each step reads two slices. The first is for watches close to the present, so that a watch that lagged only
+ * Each round reads two slices. The first is for watches close to the present, so that a watch that lagged only
  * a little is soon live again. The second continues a sweep through older history. A sweep starts at the
  * oldest revision that any of the other watches needs, goes up to the present, and serves every watch that it
  * reaches. A watch that joins behind the sweep waits for the next one. So every watch is served within two
  * sweeps, and a sweep reads the history once, however many watches wait.
  *
+ * The writes set the pace. A watch that lags by 300 revisions at revision 1,000 should be live by 1,300, so it must advance by two
+ * revisions for each new one. A step has one round, and a bounded number of further ones while a watch is short of that pace.
+ *
  * A step sends a bounded number of answers. The other watches of its slices are postponed: they keep their events, and the next
  * steps serve them before any new slice is read. So the cost of one write grows linearly with the watches that get it.
  *
- * A slice is read when its revisions, and the pairs before them that watches want, are in memory. Until then the other slice continues.
+ * A slice is read when its revisions, and the pairs before them that watches want, are in memory (slice-fetcher.ts). Until then the
+ * other slice continues.
  *
  * A watch becomes live without a gap, because slices end at revision borders. A watch gets all events of a
  * slice or none. When it has got them, its `next` is the revision after the slice. If that is above the
@@ -20,11 +24,11 @@
 import { assert } from "../../../base/assert.js";
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
-import type { Wait } from "../../../base/steps.js";
 import type { MvccStore } from "../store.js";
 import type { EventBatch } from "./event-batch.js";
-import { fetchSlice, readSlice, type WatchSource } from "./history-slice.js";
+import { readSlice, type WatchSource } from "./history-slice.js";
 import type { LongBatch } from "./long-events.js";
+import { SliceFetcher } from "./slice-fetcher.js";
 import type { Watch } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
 import { eventOptionsMask } from "./watch-options.js";
@@ -48,23 +52,24 @@ interface Delivery {
   readonly to: Revision;
 }
 
-/** The fetches for the slice that begins at `from`. */
-interface SliceFetches {
-  from: Revision;
-  count: number;
-  last: Wait | undefined;
+/** Where the next slice near the present and the next slice of the sweep begin. */
+interface Positions {
+  readonly near: Revision | undefined;
+  readonly far: Revision | undefined;
+  /** True if a watch is short of its pace. */
+  readonly isLate: boolean;
 }
 
-/** Enough for the revisions of a slice, and for some megabytes of pairs before them. A larger revision blocks on the disk for the rest. */
-const fetchesOfSliceMax = 8;
+/** A turn of the event loop applies up to two batches, and each value is sent twice, the second time as prev_kv. One more slice gains on them. */
+export const roundsPerStepMax = (2 * 2 * limits.applyBatchBytesMax) / limits.watchSliceBytes + 1;
 
 export class CatchUp {
   readonly index = new WatchIndex();
   private readonly watches = new Set<Watch>();
   private readonly postponed = new Map<Watch, Delivery>();
   private sweep: Revision = 0;
-  private readonly nearFetches: SliceFetches = { from: 0, count: 0, last: undefined };
-  private readonly farFetches: SliceFetches = { from: 0, count: 0, last: undefined };
+  private readonly nearFetcher = new SliceFetcher(this.index, () => this.host.wake());
+  private readonly farFetcher = new SliceFetcher(this.index, () => this.host.wake());
 
   constructor(private readonly host: CatchUpHost) {}
 
@@ -88,27 +93,29 @@ export class CatchUp {
     this.postponed.clear();
   }
 
-  /** Serves one slice near the present and one slice of the sweep. "waiting": nothing is to be done until `wake`. */
+  /** The work of one turn. "waiting": nothing is to be done until `wake`. */
   step(source: WatchSource): "waiting" | undefined {
-    if (!this.sendPostponed(source.store)) return undefined;
-    this.endCompacted(source.store);
-    const { near, far } = this.positions(source.store.revision - limits.watchNearRevisions);
-    const servesNear = near !== undefined && this.isFetched(source, near, this.nearFetches);
-    if (servesNear) this.slice(source, near);
-    const servesFar = far !== undefined && this.isFetched(source, far, this.farFetches);
-    if (servesFar) this.sweep = this.slice(source, far) + 1;
-    return servesNear || servesFar ? undefined : "waiting";
+    const { store } = source;
+    if (!this.sendPostponed(store)) return undefined;
+    let next = this.positions(store);
+    for (let rounds = 0; rounds < roundsPerStepMax; rounds++) {
+      if (!this.round(source, next)) return "waiting";
+      if (this.postponed.size > 0) return undefined;
+      next = this.positions(store);
+      if (!next.isLate) break;
+    }
+    if (next.near !== undefined) this.nearFetcher.readAhead(source, next.near);
+    if (next.far !== undefined) this.farFetcher.readAhead(source, next.far);
+    return undefined;
   }
 
-  /** False while values are fetched for the slice that begins at `from`. */
-  private isFetched(source: WatchSource, from: Revision, fetches: SliceFetches): boolean {
-    if (fetches.last?.isOver === false) return false;
-    if (fetches.from !== from) fetches.count = 0;
-    fetches.from = from;
-    fetches.last = fetches.count++ < fetchesOfSliceMax ? fetchSlice(source, this.index, from) : undefined;
-    fetches.last?.whenOver(() => this.host.wake());
-    if (fetches.last === undefined) fetches.count = 0;
-    return fetches.last === undefined;
+  /** Serves one slice near the present and one slice of the sweep. Returns false if neither is in memory. */
+  private round(source: WatchSource, { near, far }: Positions): boolean {
+    const servesNear = near !== undefined && this.nearFetcher.isFetched(source, near);
+    if (servesNear) this.slice(source, near);
+    const servesFar = far !== undefined && this.farFetcher.isFetched(source, far);
+    if (servesFar) this.sweep = this.slice(source, far) + 1;
+    return servesNear || servesFar;
   }
 
   /** Returns false if some are left for the next step. */
@@ -131,12 +138,17 @@ export class CatchUp {
     }
   }
 
-  /** Returns where the next slice near the present and the next slice of the sweep begin. */
-  private positions(farMax: Revision): { near: Revision | undefined; far: Revision | undefined } {
+  /** First ends the watches that cannot continue: any slice may have brought one to a gap. */
+  private positions(store: MvccStore): Positions {
+    this.endCompacted(store);
+    const farMax = store.revision - limits.watchNearRevisions;
+    let isLate = false;
     let near: Revision | undefined;
     let ahead: Revision | undefined;
     let oldest: Revision | undefined;
-    for (const { next } of this.watches) {
+    for (const watch of this.watches) {
+      const { next } = watch;
+      isLate ||= watch.meetsStoreAt(store.revision) > watch.liveBy;
       if (next > farMax) {
         if (near === undefined || next < near) near = next;
         continue;
@@ -144,7 +156,7 @@ export class CatchUp {
       if (oldest === undefined || next < oldest) oldest = next;
       if (next >= this.sweep && (ahead === undefined || next < ahead)) ahead = next;
     }
-    return { near, far: ahead ?? oldest };
+    return { near, far: ahead ?? oldest, isLate };
   }
 
   /**
@@ -183,6 +195,7 @@ export class CatchUp {
   private advance(watch: Watch, to: Revision, store: MvccStore): void {
     assert(watch.next <= to && to <= store.revision, "a watch moves forward, and not beyond the store");
     watch.next = to + 1;
+    watch.liveBy = Math.min(watch.liveBy, watch.meetsStoreAt(store.revision));
     if (to === store.revision) this.host.promote(watch);
   }
 }

@@ -2,9 +2,7 @@
 
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
-import { memoryShares } from "../../../base/memory-shares.js";
-import type { Wait } from "../../../base/steps.js";
-import type { Fetch, RevisionHistory, RevisionId, RevisionRecord } from "../contract.js";
+import type { RevisionHistory, RevisionId, RevisionRecord } from "../contract.js";
 import { storedKey } from "../key-value.js";
 import type { MvccStore } from "../store.js";
 import { EventBatch, type WatchedWrite } from "./event-batch.js";
@@ -71,45 +69,6 @@ export function readSlice(
     (group) => [group, new LongBatch(source.later, group, { main: from, writes: records })] as const,
   );
   return { batches: [...events.batches(), ...long], to: long.length > 0 ? from : to };
-}
-
-/**
- * Fetches a part of what `readSlice` needs and is not in memory, and with it what the next slices need. A wait for each slice would make
- * watches slower than the writes. Undefined if nothing is missing.
- */
-export function fetchSlice(source: WatchSource, index: WatchIndex, from: Revision): Wait | undefined {
-  const missing = missingIn(source, index, from, limits.watchSliceBytes);
-  const aheadBytes = Math.max(memoryShares.fetchBytesMax, limits.watchSliceBytes);
-  return missing && missingIn(source, index, from, aheadBytes);
-}
-
-function missingIn(
-  { store, history }: WatchSource,
-  index: WatchIndex,
-  from: Revision,
-  bytesMax: number,
-): Wait | undefined {
-  const revisions = history.fetchHistory(from, bytesMax);
-  if (revisions !== undefined || !index.wantAny) return revisions;
-  const { log } = store;
-  let fetch: Fetch | undefined;
-  let last = from;
-  let records = 0;
-  let bytes = 0;
-  history.walk(from, ({ main, keyValue }) => {
-    const isFull = records >= limits.sliceKeysMax || bytes >= bytesMax;
-    if (main > store.revision || (main !== last && isFull)) return false;
-    last = main;
-    records++;
-    bytes += keyValue.length;
-    const key = storedKey(keyValue);
-    const previous = index.wantsPrevious(key) ? revisionBefore(store, key, main) : undefined;
-    if (previous === undefined || log.isInMemory(previous.main, previous.sub)) return true;
-    fetch ??= log.fetch("member");
-    fetch.add(previous.main, previous.sub);
-    return !fetch.isFull;
-  });
-  return fetch;
 }
 
 /** Heap of an event, of the pair before it, and of its place in the list of one group. */
@@ -190,6 +149,6 @@ class SliceEvents {
 }
 
 /** What a read at the revision before a write finds; undefined if that revision is compacted. */
-function revisionBefore(store: MvccStore, key: string, main: Revision): RevisionId | undefined {
+export function revisionBefore(store: MvccStore, key: string, main: Revision): RevisionId | undefined {
   return main > store.compactedRevision ? store.index.get(key, main - 1) : undefined;
 }

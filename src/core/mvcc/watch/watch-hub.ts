@@ -30,7 +30,7 @@ import { readSlice, type WatchSource } from "./history-slice.js";
 import type { LongBatch } from "./long-events.js";
 import type { Watch, WatchGroup } from "./watch.js";
 import { WatchIndex } from "./watch-index.js";
-import { eventOptionsMask } from "./watch-options.js";
+import { eventOptionsMask, WatchOption } from "./watch-options.js";
 import type { StreamHub } from "./watch-stream.js";
 import { type WatchOutlet, WatchStream } from "./watch-stream.js";
 
@@ -46,6 +46,8 @@ export interface WatchHubDeps {
 export class WatchHub implements StreamHub {
   private readonly live = new WatchIndex();
   private readonly behind: CatchUp;
+  /** The parked watches that want the pair before each write. */
+  private readonly parkedForPrevious = new WatchIndex();
   private readonly streams = new Set<WatchStream>();
   /** Streams with a progress request that is not answered yet. */
   private readonly awaitingProgress = new Set<WatchStream>();
@@ -197,7 +199,7 @@ export class WatchHub implements StreamHub {
    */
   private adopt(store: MvccStore): void {
     this.store = store;
-    store.watches = eitherOf(this.live, this.behind.index);
+    store.watches = anyOf(this.live, this.behind.index, this.parkedForPrevious);
     this.behind.forgetEvents();
     for (const stream of this.streams) {
       for (const watch of stream.watches.values()) {
@@ -264,12 +266,18 @@ export class WatchHub implements StreamHub {
     const { stream, state } = watch;
     if (state === "live") this.live.remove(watch);
     else if (state === "catchUp") this.behind.remove(watch);
-    else if (state === "parked") stream.parked.delete(watch);
+    else if (state === "parked") {
+      stream.parked.delete(watch);
+      if (watch.has(WatchOption.PrevKv)) this.parkedForPrevious.remove(watch);
+    }
     if (state === "catchUp" || state === "parked") stream.lagging--;
+    else if (to === "catchUp" || to === "parked") watch.liveBy = watch.meetsStoreAt(this.store!.revision);
     watch.state = to;
     if (to === "live") this.live.add(watch);
-    else if (to === "parked") stream.parked.add(watch);
-    else if (to === "catchUp") {
+    else if (to === "parked") {
+      stream.parked.add(watch);
+      if (watch.has(WatchOption.PrevKv)) this.parkedForPrevious.add(watch);
+    } else if (to === "catchUp") {
       this.behind.add(watch);
       this.deps.wake();
     }
@@ -283,16 +291,19 @@ export class WatchHub implements StreamHub {
   }
 }
 
-/** A watch that catches up counts too. Otherwise new writes would need their own fetch during each fetch, and it would never be live. */
-function eitherOf(live: PreviousWatches, behind: PreviousWatches): StoreWatches {
+/**
+ * Writes fetch for a watch in any state. Otherwise a lagging one would need a fetch for the writes that came during each fetch, and never
+ * be live. And it is parked every few turns: entries that were fetched ahead without it would then wait for the disk one by one.
+ */
+function anyOf(live: PreviousWatches, behind: PreviousWatches, parked: PreviousWatches): StoreWatches {
   return {
     get wantAny() {
-      return live.wantAny || behind.wantAny;
+      return live.wantAny || behind.wantAny || parked.wantAny;
     },
     get areBehind() {
-      return behind.wantAny;
+      return behind.wantAny || parked.wantAny;
     },
-    wantsPrevious: (key) => live.wantsPrevious(key) || behind.wantsPrevious(key),
+    wantsPrevious: (key) => live.wantsPrevious(key) || behind.wantsPrevious(key) || parked.wantsPrevious(key),
   };
 }
 

@@ -1,0 +1,93 @@
+/** Brings into memory what `readSlice` needs: revisions, and the pairs before them that watches want. One fetch is under way at a time. */
+
+import type { Revision } from "../../../base/brand.js";
+import { limits } from "../../../base/limits.js";
+import { memoryShares } from "../../../base/memory-shares.js";
+import type { Wait } from "../../../base/steps.js";
+import type { Fetch } from "../contract.js";
+import { storedKey } from "../key-value.js";
+import { revisionBefore, type WatchSource } from "./history-slice.js";
+import type { WatchIndex } from "./watch-index.js";
+
+/** Enough for the revisions of a slice, and for some megabytes of pairs before them. A larger revision blocks on the disk for the rest. */
+const fetchesOfSliceMax = 8;
+
+/** Where a walk ends once it has seen enough. A slice needs whole revisions, which may have a million writes. */
+type WalkEnd = "after the revision" | "at once";
+
+export class SliceFetcher {
+  private fetch: Wait | undefined;
+  /** The start of the last slice that was asked for, and how many fetches it has waited for. */
+  private from: Revision = 0;
+  private waits = 0;
+
+  constructor(
+    private readonly index: WatchIndex,
+    private readonly fetched: () => void,
+  ) {}
+
+  /** False if the slice that begins at `from` must wait until `fetched` is called. */
+  isFetched(source: WatchSource, from: Revision): boolean {
+    if (from !== this.from) this.waits = 0;
+    this.from = from;
+    if (this.waits > 0 && this.isFetching) return false;
+    const isMissing =
+      this.waits < fetchesOfSliceMax &&
+      this.missing(source, from, limits.watchSliceBytes, "after the revision") !== undefined;
+    if (isMissing) this.start(source, from, "after the revision");
+    const mustWait = isMissing && this.isFetching;
+    this.waits = mustWait ? this.waits + 1 : 0;
+    return !mustWait;
+  }
+
+  /** Fetches for the slices from `from` on, so that the disk works while the first of them are sent. */
+  readAhead(source: WatchSource, from: Revision): void {
+    this.start(source, from, "at once");
+  }
+
+  private get isFetching(): boolean {
+    return this.fetch?.isOver === false;
+  }
+
+  private start(source: WatchSource, from: Revision, end: WalkEnd): void {
+    if (this.isFetching) return;
+    this.fetch = this.missing(
+      source,
+      from,
+      Math.max(memoryShares.fetchBytesMax, limits.watchSliceBytes),
+      end,
+    );
+    this.fetch?.whenOver(this.fetched);
+  }
+
+  /** A fetch, not yet started, of a part of what is missing for `bytesMax` of history. Undefined if nothing is. */
+  private missing(
+    { store, history }: WatchSource,
+    from: Revision,
+    bytesMax: number,
+    end: WalkEnd,
+  ): Wait | undefined {
+    const { index } = this;
+    const revisions = history.fetchHistory(from, bytesMax);
+    if (revisions !== undefined || !index.wantAny) return revisions;
+    const { log } = store;
+    let fetch: Fetch | undefined;
+    let last = from;
+    let records = 0;
+    let bytes = 0;
+    history.walk(from, ({ main, keyValue }) => {
+      const isFull = records >= limits.sliceKeysMax || bytes >= bytesMax;
+      if (main > store.revision || (isFull && (main !== last || end === "at once"))) return false;
+      last = main;
+      records++;
+      bytes += keyValue.length;
+      const key = storedKey(keyValue);
+      const previous = index.wantsPrevious(key) ? revisionBefore(store, key, main) : undefined;
+      if (previous === undefined || log.isInMemory(previous.main, previous.sub)) return true;
+      fetch ??= log.fetch("member");
+      fetch.add(previous.main, previous.sub);
+      return !fetch.isFull;
+    });
+    return fetch;
+  }
+}
