@@ -71,11 +71,13 @@ test("an embedded member in a container that its program has filled refuses only
     import { DataAdmission } from ${admissionModule};
     import { processMemory } from ${built("base/process-memory.js")};
     import { clientMemory } from ${built("http2/client-memory.js")};
+    import { MemoryUse } from ${built("base/memory-budget.js")};
     processMemory.containerBytes = 2 ** 30;
     function accepts(owner, part, sizes) {
       const admission = new DataAdmission(owner, console);
       admission.watch(new Proxy({}, { get: (_, name) => () => sizes[name] ?? 0 }));
       clientMemory.gauge.source.residentBytes = () => part * processMemory.containerBytes;
+      clientMemory.bytesByUse[MemoryUse.Requests] = sizes.requestBytes ?? 0;
       clientMemory.gauge.measure();
       return admission.shortage("keys") === undefined;
     }
@@ -84,6 +86,7 @@ test("an embedded member in a container that its program has filled refuses only
       notEmbedded: accepts("member", 0.91, { keys: 100 }),
       manyKeys: accepts("program", 0.91, { keys: 100_000 }),
       largeValues: accepts("program", 0.91, { keys: 100, storedBytes: 50e6 }),
+      largeRequests: accepts("program", 0.91, { keys: 100, requestBytes: 1.4e6 }),
       nothingFree: accepts("program", 0.96, { keys: 100 }),
     }));`;
   expect(JSON.parse(outputOf(script))).toEqual({
@@ -91,6 +94,7 @@ test("an embedded member in a container that its program has filled refuses only
     notEmbedded: false,
     manyKeys: false,
     largeValues: false,
+    largeRequests: false,
     nothingFree: false,
   });
 });

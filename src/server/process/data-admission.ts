@@ -153,6 +153,8 @@ export class DataAdmission {
   /** A program may fill most of its container by itself. Its member accepts data while all that it has would fit once more. */
   private fitsBesideProgram(): boolean {
     if (this.owner === "member") return false;
+    // Calls in progress can take many times their bytes.
+    if (clientMemory.passingBytes > limits.largeAccountBytes) return false;
     const { keys, recordBytes, storedBytes } = this.data;
     const { source } = clientMemory.gauge;
     const freeBytes = usableContainerPart * source.containerBytes - source.residentBytes();
