@@ -269,8 +269,8 @@ export interface StoreHistory {
     | boolean
     | undefined;
   /**
-   * Set by the standby of a backup directory: the primary's id of this timeline, and the series of backups that the standby has read.
-   * Members of 0.3.0 drop both, so no log entry may depend on them.
+   * Set by the standby of a backup directory: the primary's id of this timeline, or of a data directory while it has none, and the
+   * series of backups that the standby has read. Members of 0.3.0 drop both, so no log entry may depend on them.
    */
   sourceId?: string | undefined;
   series?: string | undefined;

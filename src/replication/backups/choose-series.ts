@@ -112,8 +112,11 @@ export function timelinesOf(series: Series): Timeline[] {
 
 /** Where the timeline of `series` is among `timelines`; -1 if nothing shows that it is. */
 export function depthIn(timelines: readonly Timeline[], series: Series): number {
-  const { id } = timelinesOf(series).at(-1)!;
-  return timelines.findIndex((one) => underSourceId(one).id === id || series.ids.includes(one.series ?? ""));
+  const own = timelinesOf(series);
+  const depth = own.length - 1;
+  if (depth >= timelines.length) return -1;
+  const { id, series: tag = "" } = underSourceId(timelines[depth]!);
+  return id === own[depth]!.id || series.dataIds.includes(id) || series.ids.includes(tag) ? depth : -1;
 }
 
 /** True if random ids show that `history` and `series` come from the same data. */

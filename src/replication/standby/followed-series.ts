@@ -31,7 +31,7 @@ export function followedSeries(
   if (last === undefined) return undefined;
   const named = all.find(({ ids }) => ids.includes(last.series ?? ""));
   if (named !== undefined) return named;
-  const shown = all.filter((series) => !series.isFork && depthIn([last], series) === 0);
+  const shown = all.filter((series) => !series.isFork && depthIn(own.timelines, series) === own.timelines.length - 1);
   if (shown.length > 0 || last.series !== undefined) return shown.at(-1);
   const running = possibleSources(own, all);
   if (running.length <= 1) return running[0];
@@ -74,7 +74,7 @@ export function storedTimelines(
     followed === series ? own.timelines.length - 1 : followed && depthIn(series.timelines, followed);
   return timelinesOf(series).map(({ isProvisional, ...timeline }, at, { length }) => {
     const source = series.timelines[at];
-    const sourceId = source === undefined || isProvisional ? undefined : timeline.id;
+    const sourceId = source === undefined || isProvisional ? series.dataIds[0] : timeline.id;
     const known = own.timelines[at];
     const isKnown = at <= Math.max(0, sharedDepth ?? 0) || known?.sourceId === timeline.id;
     const newId = at === 0 ? derivedTimelineId(series.clusterId!) : source!.id;

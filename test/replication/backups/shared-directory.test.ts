@@ -2,7 +2,7 @@
  * Clusters with the same flags use one backup directory. If these fail, one deletes the backups of another, or a restore or a standby
  * silently gets the wrong data.
  */
-import { readdir, rename } from "node:fs/promises";
+import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
@@ -280,6 +280,16 @@ test("a standby that began before the timeline had its id follows the restored p
   const before = standby.store;
   await standby.take();
   expect(relationOf(standby.store, before)).toBe("descendant");
+});
+
+test("a standby knows its primary after the directory was emptied", async () => {
+  const primary = await firstClusters["without a timeline id"]();
+  const standby = await Standby.filled();
+  for (const name of await files()) await rm(join(directory.path, name));
+  primary.log.state.standby.update({ timelines: [newTimeline("a")] });
+  await primary.runFor(1);
+  await standby.take();
+  expect(standby.store.revision).toBe(3);
 });
 
 class Standby {
