@@ -10,7 +10,7 @@ import { relationOf } from "../../core/replication/identity.js";
 import { randomId } from "../../member/timelines.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
 import { type BackupFiles, snapshotEnding } from "../../storage/backups/backup-files.js";
-import { type EntryId, isSameEntry, type Origin } from "../../storage/backups/segment-format.js";
+import { type EntryId, isSameEntry, type SeriesOrigin } from "../../storage/backups/segment-format.js";
 import { unfinishedEnding } from "../../storage/replace-file.js";
 import { Catalog } from "./catalog.js";
 import type { ArchivedLog } from "./log-archiver.js";
@@ -19,6 +19,7 @@ import {
   backupsIn,
   hasSnapshot,
   type Identity,
+  isForked,
   isSameTimeline,
   type Series,
   sharesMembers,
@@ -37,7 +38,7 @@ export interface ClusterBackupsDeps {
 
 /** The series that a cluster writes. */
 export interface OwnSeries {
-  readonly origin: Origin;
+  readonly origin: SeriesOrigin;
   /** The oldest first; none in a new series. */
   readonly backups: readonly BackupFiles[];
   /** Set if the archive had stopped, and the log in memory continues it. */
@@ -93,7 +94,7 @@ export class ClusterBackups {
     if (own === undefined) return;
     const pruned: Series[] = [];
     for (const series of all)
-      if (series !== own && (await this.isContinued(series, own))) pruned.push(series);
+      if (!isForked(series, all) && (await this.isContinued(series, own))) pruned.push(series);
     const backups = dated(backupsIn([...pruned, own])).filter(isIdentified);
     const oldest = backups.filter(hasSnapshot).at(-kept);
     for (const files of oldest === undefined ? [] : backups) {
@@ -151,7 +152,8 @@ export class ClusterBackups {
     const end = await endOfLog(series.backups.slice(-1), this.deps.disk);
     if (end?.revision === undefined || end.timeMs > own.sinceMs) return false;
     const { revision } = this.deps.log;
-    return relationOf({ ...series, revision: end.revision }, { ...own, revision }) === "ancestor";
+    const archived = { timelines: series.timelines, revision: end.revision };
+    return relationOf(archived, { timelines: own.timelines, revision }) === "ancestor";
   }
 }
 

@@ -7,15 +7,15 @@ import type { ClusterId } from "../../base/brand.js";
 import { relationOf } from "../../core/replication/identity.js";
 import { isNamed } from "../../core/replication/timelines.js";
 import type { BackupFiles } from "../../storage/backups/backup-files.js";
-import type { Origin } from "../../storage/backups/segment-format.js";
+import type { SeriesOrigin } from "../../storage/backups/segment-format.js";
 
 /** What the files say about the cluster that has written them. */
-export interface Identity extends Pick<Origin, "timelines" | "dataIds"> {
+export interface Identity extends Pick<SeriesOrigin, "timelines" | "dataIds"> {
   /** As in SegmentHead. */
   readonly branchPoint: string;
 }
 
-export interface Series extends Identity, Pick<Origin, "sinceMs" | "isFork"> {
+export interface Series extends Identity, Pick<SeriesOrigin, "sinceMs" | "isFork"> {
   /** Members with separate directories each draw one. None if only release 0.3.0 or an earlier one has written here. */
   readonly ids: readonly string[];
   /** Undefined for snapshots without a log. */
@@ -27,7 +27,9 @@ export interface Series extends Identity, Pick<Origin, "sinceMs" | "isFork"> {
 export function isSameTimeline(one: Identity, other: Identity): boolean {
   if (isNamed(one.timelines) && isNamed(other.timelines)) {
     const revision = Number.MAX_SAFE_INTEGER;
-    return relationOf({ ...one, revision }, { ...other, revision }) === "same";
+    return (
+      relationOf({ timelines: one.timelines, revision }, { timelines: other.timelines, revision }) === "same"
+    );
   }
   return one.branchPoint === other.branchPoint && sharesMembers(one, other);
 }
@@ -40,6 +42,11 @@ export function sharesMembers(one: Identity, other: Identity): boolean {
 export function isSameSeries(one: Series, other: Series): boolean {
   if (one.ids.some((id) => other.ids.includes(id))) return true;
   return !one.isFork && !other.isFork && isSameTimeline(one, other);
+}
+
+/** True if a copy of a data directory has reused revisions of this timeline. A position on it then shows nothing. */
+export function isForked(series: Series, all: readonly Series[]): boolean {
+  return all.some((other) => other.isFork && isSameTimeline(other, series));
 }
 
 /** Joins two parts of one series. */

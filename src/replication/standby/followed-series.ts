@@ -16,6 +16,7 @@ import {
   supersedes,
   timelinesOf,
 } from "../backups/choose-series.js";
+import { isForked } from "../backups/series.js";
 
 export interface StandbyStore extends History {
   readonly logPosition: LogPosition;
@@ -31,7 +32,9 @@ export function followedSeries(
   if (last === undefined) return undefined;
   const named = all.find(({ ids }) => ids.includes(last.series ?? ""));
   if (named !== undefined) return named;
-  const shown = all.filter((series) => !series.isFork && depthIn(own.timelines, series) === own.timelines.length - 1);
+  const shown = all.filter(
+    (series) => !series.isFork && depthIn(own.timelines, series) === own.timelines.length - 1,
+  );
   if (shown.length > 0 || last.series !== undefined) return shown.at(-1);
   const running = possibleSources(own, all);
   if (running.length <= 1) return running[0];
@@ -54,10 +57,9 @@ export function nextSeries(
     if (followed === undefined) return isRelated(own, series);
     // Release 0.3.0 may have given the timeline no id. A restore from it still says which writes it lacks.
     const isLegacyRestore = followed.ids.length === 0 && series.timelines.length > 1;
+    const isNext = supersedes(series, followed, all) && !isForked(followed, all);
     const isShown = isRelated(series, followed) || isLegacyRestore;
-    return (
-      series === followed || (isShown && (location.choice !== undefined || supersedes(series, followed, all)))
-    );
+    return series === followed || (isShown && (location.choice !== undefined || isNext));
   });
   if (related.length === 0) return undefined;
   const chosen = chooseSeries(location.choice === undefined ? related : all, location);

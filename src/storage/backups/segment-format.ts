@@ -41,11 +41,11 @@ export interface SegmentHead {
   /** Of the timeline that the snapshot of this backup is on (core/replication/timelines.ts). Earlier releases wrote none. */
   readonly branchPoint: string;
   /** Releases up to 0.3.0 write none, and skip it. */
-  readonly origin: Origin | undefined;
+  readonly origin: SeriesOrigin | undefined;
 }
 
 /** Whose backup this is (replication/backups/series.ts). */
-export interface Origin {
+export interface SeriesOrigin {
   /** Random. */
   readonly series: string;
   /** When the series began. Retention does not move it. */
@@ -101,7 +101,7 @@ export function decodeHead(content: Uint8Array): SegmentHead {
   const reader = new ProtoReader(content);
   let clusterId: ClusterId = 0n;
   let branchPoint = "";
-  let origin: Origin | undefined;
+  let origin: SeriesOrigin | undefined;
   const numbers: [index: Index, term: Term, checksum: number] = [0, 0, 0];
   while (reader.more) {
     const tag = reader.tag();
@@ -121,7 +121,7 @@ export function decodeHead(content: Uint8Array): SegmentHead {
   };
 }
 
-function encodeOrigin({ series, sinceMs, isFork, dataIds, timelines }: Origin): Uint8Array {
+function encodeOrigin({ series, sinceMs, isFork, dataIds, timelines }: SeriesOrigin): Uint8Array {
   const writer = new ProtoWriter(256).bytesField(1, utf8Bytes(series));
   writer.int64Field(2, sinceMs).int64Field(3, Number(isFork));
   for (const id of dataIds) writer.bytesField(4, utf8Bytes(id));
@@ -129,7 +129,7 @@ function encodeOrigin({ series, sinceMs, isFork, dataIds, timelines }: Origin): 
   return writer.finish();
 }
 
-function readOrigin(reader: ProtoReader): Origin {
+function readOrigin(reader: ProtoReader): SeriesOrigin {
   const origin = {
     series: "",
     sinceMs: 0,

@@ -253,10 +253,15 @@ test("a restored copy beside its original causes no snapshots, and the command s
   expect((await Standby.filled(choice)).store.timelines).toMatchObject([{ sourceId: "a" }]);
 });
 
-test("an old copy of the data directory never prunes the writes that it lacks", async () => {
+test("an old copy of the data directory never replaces the writes that it lacks, also on a later timeline", async () => {
   const { dataId } = await firstClusters["with a timeline id"]();
-  await Object.assign(await Cluster.empty("a"), { dataId }).runFor(5);
+  const standby = await Standby.filled();
+  const copy = await Object.assign(await Cluster.empty("a"), { dataId }).runFor(5);
   expect([await offered(), (await snapshots()).length]).toEqual([[3, 6], 4]);
+  copy.startTimeline("b");
+  await copy.runFor(2);
+  expect(await snapshots()).toHaveLength(6);
+  await expect(standby.follow()).rejects.toThrow("the standby keeps its data");
 });
 
 test.each([
