@@ -9,7 +9,7 @@ import type { MemberProcess } from "./member-process.js";
 import { type ScriptDeps, ScriptedClient } from "./scripted-client.js";
 import { Violation } from "./violation.js";
 
-/** The cluster has a leader by then, or has returned to the direct link. */
+/** The cluster has a leader by then. */
 const restUs = 4_000_000;
 const queueUs = 100_000;
 /** Until TCP has repeated a packet behind that queue. */
@@ -33,6 +33,8 @@ export class BadLink {
       const { leader } = client;
       if (leader === undefined) continue;
       const [follower, relay] = client.othersThan(leader) as [MemberProcess, MemberProcess];
+      // After each relapse, the return to the direct link takes longer.
+      if (isRelayed(leader, follower) || isRelayed(follower, leader)) continue;
       await this.congest(leader, follower);
       const heal = this.cut(leader, follower);
       await client.sleep(2 * stepUs);
@@ -44,15 +46,14 @@ export class BadLink {
   }
 
   private async congest(leader: MemberProcess, follower: MemberProcess): Promise<void> {
-    const { conditions } = this.deps.network;
-    const { delayUs } = conditions;
-    conditions.delayUs = queueUs;
+    const { network } = this.deps;
+    network.queueUs = queueUs;
     const heal = this.cut(leader, follower);
     await this.client.sleep(lossUs);
     heal();
     await this.client.sleep(stepUs);
-    conditions.delayUs = delayUs;
-    if (leader.running!.peers.about(follower.machine.id).relay !== undefined)
+    network.queueUs = 0;
+    if (isRelayed(leader, follower))
       throw new Violation("busy link", `${leader.name} takes its link to ${follower.name} for broken`);
     await this.client.sleep(stepUs);
   }
@@ -64,4 +65,8 @@ export class BadLink {
     network.block(other.id, one.id);
     return () => network.heal();
   }
+}
+
+function isRelayed(from: MemberProcess, to: MemberProcess): boolean {
+  return from.running!.peers.about(to.machine.id).relay !== undefined;
 }

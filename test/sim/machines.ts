@@ -265,7 +265,7 @@ export class Machines {
           process,
           this.deps.network(),
           [...this.places.keys()],
-          options.faults.has("degraded"),
+          options.faults.has("degraded") || options.faults.has("badLink"),
           (message) => {
             if (message.type === "MsgAppResp" && message.reject) trace.note(message.index, message.term);
             raftChecks.sent(message);

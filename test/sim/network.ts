@@ -53,6 +53,8 @@ const brokenAfterUs = 100_000;
 
 export class Network {
   readonly conditions: NetworkConditions = { delayUs: 300, distanceUs: 0, loss: 0, duplicated: 0, late: 0 };
+  /** Each packet waits so long in the queue of a congested network. */
+  queueUs = 0;
   readonly slowLinks = new SlowLinks();
   private readonly cut = new Set<string>();
   /** Incremented when all connections are reset. Packets of an earlier epoch are lost. */
@@ -327,7 +329,8 @@ export class Network {
     const { dice } = this.deps;
     const { delayUs, distanceUs, late } = this.conditions;
     const usual = delayUs * (0.6 + dice.exponential(0.4));
-    return distanceUs + Math.round(dice.chance(late) ? usual * 100 : distanceUs > 0 ? 0 : usual);
+    const varyingUs = Math.round(dice.chance(late) ? usual * 100 : distanceUs > 0 ? 0 : usual);
+    return distanceUs + this.queueUs + varyingUs;
   }
 }
 
