@@ -2,7 +2,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { switchOver } from "../../../cluster-test/standby.js";
 import { repeatSwitchover } from "../../../cluster-test/standby-crashes.js";
-import { connect } from "../../../src/client/index.js";
 import { standbyLimits } from "../../../src/replication/standby/limits.js";
 import { Switchover } from "../../../src/replication/standby/switchover.js";
 import { lastingSite, outcomeOfPut, roleOf, server, startSites, typed } from "./sites.js";
@@ -75,16 +74,19 @@ test.for([
 
 test("a switchover whose client leaves after the demotion still promotes the standby", async () => {
   const { standby } = await startSites();
-  const leaving = connect({ endpoints: [standby.endpoint] });
+  const leaving = new AbortController();
   const demote = vi.spyOn(Switchover.prototype, "demotePrimary");
   demote.mockImplementation(async function (this: Switchover, caller) {
     demote.mockRestore();
     const isDemoted = await this.demotePrimary(caller);
-    await leaving.close();
+    leaving.abort();
     await expect.poll(() => caller.call?.cancelled).toBe(true);
     return isDemoted;
   });
   const client = standby.client();
-  await expect(leaving.standby.promote({ afterLastWrite: true })).rejects.toThrow();
+  const body = JSON.stringify({ after_last_write: true });
+  await expect(
+    fetch(`${standby.endpoint}/v3/standby/promote`, { method: "POST", body, signal: leaving.signal }),
+  ).rejects.toThrow();
   await expect.poll(() => roleOf(client)).toBe("active");
 });
