@@ -184,7 +184,7 @@ test("a second bootstrap stops when the survivor answers, and the advice brings 
     expect([await probe(member, "livez"), await probe(member, "readyz")]).toEqual([200, 503]);
   }
   await expect(ctl(m1, "member", "repair", "m3")).rejects.toThrow("repair refused");
-  await logs(m3, "started member");
+  await logs(m3, "restart m3 once");
   for (const member of [m1, m3])
     expect(await whyAt(member)).toContain("restart m3 once with --force-new-cluster");
   const discard = discardFlagIn(await whyAt(m1));

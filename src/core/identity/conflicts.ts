@@ -27,7 +27,8 @@ export function survivorConflict(
     member: id,
     text: `${name} has the data of an earlier cluster, so the new cluster of ${names} has stopped serving`,
     advice:
-      `To continue with the data of ${name}: restart ${name} once with --force-new-cluster. ` +
+      `To continue with the data of ${name}: restart ${name} once with --force-new-cluster ` +
+      "(unless it has a leader; of several survivors, only the most up-to-date one). " +
       `To continue without them: ${shell`quorate member remove ${id.toString(16)} --endpoints=${endpoints}`}. ` +
       `Neither deletes data. After the first, to delete the new cluster and reuse its hosts: ${discardAdvice(names, dataIds)}`,
   };

@@ -7,8 +7,10 @@
  * A caller can claim anything, so only answers count. A process that starts at a peer URL need not call, so this member asks again each
  * election timeout, but only while an initial member is awaited or a link is refused.
  */
+
 import type { MemberId } from "../../base/brand.js";
 import { StoreError } from "../../base/etcd/errors.js";
+import { LoggedReasons } from "../../base/logged-reasons.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { type Conflict, foreignConflict, survivorConflict } from "../../core/identity/conflicts.js";
 import type { Acquaintances, OwnData } from "../../core/identity/lineage.js";
@@ -41,6 +43,7 @@ export class ClusterIdentity implements IdentityChecks {
   private readonly foreign = new Map<MemberId, ClusterDirectory>();
   /** The peers whose answer is outstanding. */
   private readonly asked = new Set<MemberId>();
+  private readonly logged = new LoggedReasons();
   private isClosed = false;
 
   constructor(
@@ -74,6 +77,7 @@ export class ClusterIdentity implements IdentityChecks {
   }
 
   conflicts(): readonly Conflict[] {
+    if (this.foreign.size === 0 && this.stopReason === undefined) return [];
     const members = this.membership.members();
     const own = this.membership.member(this.options.memberId);
     if (own === undefined) return [];
@@ -113,7 +117,10 @@ export class ClusterIdentity implements IdentityChecks {
   }
 
   private look(): void {
-    const { peers, fail } = this.deps;
+    const { peers, logger, fail } = this.deps;
+    // Without a quorum, nobody can log in with a password to ask a survivor.
+    for (const { text, advice } of this.conflicts())
+      if (this.logged.isNew(text)) logger.warn(caller, text, { advice });
     const others = this.membership.members().filter(({ id }) => id !== this.options.memberId);
     // Then all are asked, because another member may have seen the awaited one.
     const isIncomplete = others.some((member) => isAwaited(member) && !peers.about(member.id).isActive);
