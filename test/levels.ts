@@ -30,6 +30,7 @@ const firstWithProcesses = [
   "server/damage-advice.test.ts",
   "server/log.test.ts",
   "server/signals.test.ts",
+  "sim/lifecycle/lifecycle.test.ts",
   "sim/sim.test.ts",
   "storage/old-data.test.ts",
   "tidy.test.ts",

@@ -13,6 +13,7 @@
  *
  * npm run sim -- --sites --help    for two clusters, of which one follows the other
  * npm run sim -- --library --help   for programs that use the client library
+ * npm run sim -- --lifecycle --help for lost volumes, twins and restores
  */
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";
@@ -33,6 +34,10 @@ if (process.argv.includes("--sites") || process.argv.includes("--places")) {
 }
 if (process.argv.includes("--library")) {
   await import("./library/main.js");
+  process.exit();
+}
+if (process.argv.includes("--lifecycle")) {
+  await import("./lifecycle/main.js");
   process.exit();
 }
 printHelpIfAsked(import.meta.url);

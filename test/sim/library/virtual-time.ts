@@ -3,11 +3,7 @@
  * runs in one go, so nobody else notices.
  */
 import type { Scheduler } from "../scheduler.js";
-
-interface VirtualTimer {
-  unref(): VirtualTimer;
-  ref(): VirtualTimer;
-}
+import { virtualTimers } from "../virtual-timers.js";
 
 const replaced = ["setTimeout", "setInterval", "clearTimeout", "clearInterval"] as const;
 
@@ -28,34 +24,10 @@ export function inVirtualTime(
 ): void {
   const usual = replaced.map((name) => [name, globalThis[name]] as const);
   const [usualNow, usualRandom] = [Date.now, Math.random];
-  const running = new Set<VirtualTimer>();
-  const start = (fire: () => void, delayMs: number | undefined, repeats: boolean): VirtualTimer => {
-    const timer: VirtualTimer = { unref: () => timer, ref: () => timer };
-    const next = (): void => {
-      // As in Node.js, each timer needs at least a millisecond.
-      const delayUs = (Math.max(1, delayMs ?? 0) * 1_000) / rate;
-      // No owner: a program can go on in the event of a member, and its timer must not end with that member.
-      scheduler.after(delayUs, undefined, () => {
-        if (!running.has(timer)) return;
-        if (!repeats) running.delete(timer);
-        fire();
-        if (repeats) next();
-      });
-    };
-    running.add(timer);
-    next();
-    return timer;
-  };
-  const clear = (timer: VirtualTimer | undefined): void => {
-    if (timer !== undefined) running.delete(timer);
-  };
+  // No owner: a program can go on in the event of a member, and its timer must not end with that member.
+  const { running, ...timers } = virtualTimers((us, fire) => scheduler.after(us / rate, undefined, fire));
   const nowMs = (): number => (scheduler.nowUs / 1_000) * rate;
-  Object.assign(globalThis, {
-    setTimeout: (fire: () => void, delayMs?: number) => start(fire, delayMs, false),
-    setInterval: (fire: () => void, delayMs?: number) => start(fire, delayMs, true),
-    clearTimeout: clear,
-    clearInterval: clear,
-  });
+  Object.assign(globalThis, timers);
   Object.defineProperty(performance, "now", { configurable: true, value: nowMs });
   Date.now = () => Math.floor(wallMs + nowMs());
   Math.random = random;

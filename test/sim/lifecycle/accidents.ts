@@ -1,0 +1,130 @@
+/** What happens to a cluster in its life. After each accident, the operator recovers it. */
+import { Violation } from "../violation.js";
+import { listed } from "./copies.js";
+import type { Host } from "./host.js";
+import type { Operator } from "./operator.js";
+import type { Accident } from "./options.js";
+import { initialCluster, Site } from "./site.js";
+import { Namespace } from "./system/net.js";
+import type { Folder } from "./system/volume.js";
+import type { World } from "./world.js";
+
+/** Members that reach each other have this time to find out that their data differ. */
+const noticeSeconds = 10;
+
+export class Accidents implements Record<Accident, () => Promise<void>> {
+  /** The volume that each host has lost last. */
+  private readonly detached = new Map<Host, Folder>();
+  private twin: Site | undefined;
+
+  constructor(
+    private readonly world: World,
+    private readonly site: Site,
+    private readonly operator: Operator,
+  ) {}
+
+  async wipeOne(): Promise<void> {
+    await this.wipe([this.world.dice.pick(this.site.hosts)]);
+  }
+
+  async wipeTwo(): Promise<void> {
+    const { world, site } = this;
+    const survivor = world.dice.pick(site.hosts);
+    await this.wipe(site.hosts.filter((host) => host !== survivor));
+    // Otherwise the operator acts at once.
+    if (world.dice.chance(0.5)) await this.checkOneCluster(site.hosts);
+  }
+
+  async wipeAll(): Promise<void> {
+    await this.wipe(this.site.hosts);
+  }
+
+  /** Some or all of the lost volumes come back, in place of the present ones. */
+  async oldVolumes(): Promise<void> {
+    const { world, site, detached } = this;
+    if (detached.size === 0) await this.wipeAll();
+    const first = world.dice.pick([...detached.keys()]);
+    for (const [host, volume] of detached)
+      if (host === first || world.dice.chance(0.5)) detached.set(host, host.mount(volume));
+    site.start();
+  }
+
+  /** All volumes return to a snapshot that the storage system has taken. */
+  async rollBack(): Promise<void> {
+    const { world, site } = this;
+    const snapshots = new Map(site.hosts.map((host) => [host, host.volume.copy()]));
+    await world.pause(world.dice.between(1, 20));
+    for (const [host, snapshot] of snapshots) host.mount(snapshot);
+    site.start();
+  }
+
+  async emptyTwin(): Promise<void> {
+    const twin = this.openTwin();
+    for (const host of twin.hosts) host.mount();
+    twin.start();
+  }
+
+  async restoredTwin(): Promise<void> {
+    await this.operator.restore(this.openTwin());
+  }
+
+  /** All volumes are lost, and the operator restores after a while. */
+  async restore(): Promise<void> {
+    const { world, site } = this;
+    for (const host of site.hosts) this.detached.set(host, host.mount());
+    await world.pause(world.dice.pick([0, 30]));
+    await this.operator.restore(site);
+  }
+
+  /** The manifest of a single member is scaled to three, and back. */
+  async longerList(): Promise<void> {
+    const { site } = this;
+    const added = [site.newHost(2), site.newHost(3)];
+    for (const host of added) {
+      host.flags = [initialCluster([...site.hosts, ...added]), ...site.manifest.flags];
+      host.start();
+    }
+    await this.checkOneCluster(added);
+    for (const host of added) host.mount();
+  }
+
+  /** `hosts` start on empty volumes. Meanwhile the others run, are down, or are slow to reach. */
+  private async wipe(hosts: readonly Host[]): Promise<void> {
+    const { world, site } = this;
+    const { connectDelaysUs } = site.namespace;
+    const others = world.dice.pick(["running", "down", "down", "slow"]);
+    for (const host of site.hosts) {
+      if (hosts.includes(host)) this.detached.set(host, host.mount());
+      else if (others === "down") host.stop();
+      else if (others === "slow") connectDelaysUs.set(host.address, 1_200_000);
+    }
+    await world.pause(world.dice.exponential(3));
+    for (const host of hosts) host.start();
+    await world.pause(world.dice.between(1, 10));
+    connectDelaysUs.clear();
+    site.start();
+  }
+
+  /** The same manifest in another namespace: it has the same names, addresses and backup directory. */
+  private openTwin(): Site {
+    if (this.twin === undefined) {
+      this.twin = new Site(this.world, "t", new Namespace(), this.site.manifest);
+      void this.twin.keepWriting();
+    }
+    return this.twin;
+  }
+
+  /** A member with the data runs, so none of `hosts` may serve without them. */
+  private async checkOneCluster(hosts: readonly Host[]): Promise<void> {
+    await this.world.pause(noticeSeconds);
+    for (const host of hosts) {
+      const keys = await this.site.read(host);
+      const missing = this.operator.known.filter((key) => keys?.includes(key) === false);
+      if (missing.length > 0)
+        throw new Violation(
+          "one cluster",
+          `${host.label} serves without ${listed(missing)}, which a listed peer has`,
+        );
+    }
+  }
+}

@@ -1,0 +1,154 @@
+/** An operator who types what the product advises, without a thought. Only where that does not help, they open the manual. */
+import type { Problem } from "../../../src/cli/top/cluster-view.js";
+import { Violation } from "../violation.js";
+import { choicesIn, stepsFor, stepsIn } from "./advice.js";
+import { listed } from "./copies.js";
+import type { Host, Output } from "./host.js";
+import { initialCluster, type Site } from "./site.js";
+import type { World } from "./world.js";
+
+const roundsMax = 10;
+/** In these first rounds, the manual stays closed as long as there is advice. */
+const adviceRounds = 4;
+
+export class Operator {
+  /** The keys that the cluster had when it was last whole. */
+  known: readonly string[] = [];
+
+  constructor(
+    private readonly world: World,
+    private readonly site: Site,
+  ) {}
+
+  /** Acts until the cluster is whole. Throws Violation if it never is. */
+  async recover(): Promise<void> {
+    const { world, site } = this;
+    for (let round = 0; !(await world.soon(3, () => site.isWhole())); round++) {
+      if (round === roundsMax)
+        throw new Violation("liveness", "neither the advice nor the manual has made the cluster whole");
+      const asks = round < adviceRounds || round % 2 === 1;
+      if (!asks || !(await this.followAdvice(site))) await this.followManual();
+    }
+    world.trace.event("the cluster is whole");
+    this.known = (await site.read(site.hosts[0]!)) ?? [];
+  }
+
+  /** Asks `why` at any member, and types one of the commands that it or the log of a failed member names. False if there is none. */
+  async followAdvice(site: Site): Promise<boolean> {
+    const { dice } = this.world;
+    const host = dice.pick(site.hosts);
+    const endpoints = dice.pick([host.clientUrl, site.endpoints]);
+    const { status, lines } = await this.type(host, ["quorate", "why", "-w", "json"], endpoints);
+    const problems: readonly Problem[] = status === 0 ? JSON.parse(lines.join("")).problems : [];
+    const steps = [
+      ...problems.flatMap(stepsFor),
+      ...site.hosts.flatMap(({ lastError }) => stepsIn(lastError)),
+    ];
+    if (steps.length === 0) return false;
+    const step = dice.pick(steps);
+    if (step.kind === "command") await this.type(host, step.words, endpoints);
+    else for (const named of site.hosts) if (step.names.includes(named.name)) this.restart(named, step.flag);
+    return true;
+  }
+
+  /** Restores all members of `site` from the backup directory, as backup.md says. Throws Violation if it silently gets other data. */
+  async restore(site: Site): Promise<void> {
+    const { dice, copies, backups } = this.world;
+    const archived = copies.in(backups);
+    const flags = [
+      initialCluster(site.hosts),
+      ...dice.pick([[], ["--bump-revision=1000000000", "--mark-compacted"]]),
+    ];
+    for (const host of site.hosts) host.mount();
+    // Each member must get the same state, also while another cluster archives.
+    const frozen = backups.copy();
+    let choice: string | undefined;
+    for (const host of site.hosts) {
+      const restore = () =>
+        host.type(["etcdutl", "snapshot", "restore", choice ?? "/backups", ...host.identityFlags, ...flags]);
+      host.root.set("backups", frozen);
+      let output = await restore();
+      if (output.status !== 0 && choicesIn(output.lines).length > 0) {
+        choice = dice.pick(choicesIn(output.lines));
+        output = await restore();
+      }
+      host.root.set("backups", backups);
+      if (output.status !== 0 && archived.size > 0)
+        throw new Violation("restore", `${host.label}: ${output.lines.at(-1)}`);
+      const restored = copies.in(host.volume);
+      const missing = this.known.filter((key) => archived.has(key) && !restored.has(key));
+      if (choice === undefined && missing.length > 0)
+        throw new Violation(
+          "right backup",
+          `${host.label} was restored without a question, and lacks ${listed(missing)}`,
+        );
+    }
+    site.start();
+  }
+
+  /** members.md if a member serves, and lost-quorum.md otherwise. */
+  private async followManual(): Promise<void> {
+    const { site, world } = this;
+    world.trace.event("the operator opens the manual");
+    const serving: Host[] = [];
+    for (const host of site.hosts) if ((await site.write(host)) !== undefined) serving.push(host);
+    const kept = serving[0] ?? (await this.forceCluster());
+    const key = await site.write(kept);
+    if (key === undefined) return;
+    for (const host of site.hosts)
+      if (!(await site.read(host))?.includes(key)) await this.rebuild(host, kept);
+  }
+
+  private async forceCluster(): Promise<Host> {
+    const { site, world } = this;
+    const writesAt = ({ data }: Host): number => world.copies.in(data).size;
+    const survivor = site.hosts.toSorted((a, b) => writesAt(b) - writesAt(a))[0]!;
+    site.stop();
+    survivor.start(["--force-new-cluster"]);
+    await world.pause(5);
+    return survivor;
+  }
+
+  /** Makes `host` a member of the cluster of `kept`. */
+  private async rebuild(host: Host, kept: Host): Promise<void> {
+    const { site, world } = this;
+    const members = await site.members(kept);
+    const memberAt = ({ peerUrl }: Host) => members.find(({ peerURLs }) => peerURLs.includes(peerUrl));
+    const change = (...words: string[]) => this.type(kept, ["etcdctl", "member", ...words], kept.clientUrl);
+    host.stop();
+    const old = memberAt(host);
+    if (old !== undefined) await change("remove", old.ID.toString(16));
+    const { status } = await change(
+      "add",
+      host.name,
+      "--learner",
+      "--auto-promote",
+      `--peer-urls=${host.peerUrl}`,
+    );
+    if (status !== 0) return;
+    const hosts = site.hosts.filter((one) => one === host || memberAt(one) !== undefined);
+    const join = (): Promise<void> => {
+      host.start([initialCluster(hosts), "--initial-cluster-state=existing"]);
+      return world.pause(8);
+    };
+    const forgetsToEmpty = world.dice.chance(0.5);
+    if (forgetsToEmpty) {
+      await join();
+      if ((await site.members(kept)).some(({ name }) => name === host.name)) return;
+    }
+    host.mount();
+    await join();
+  }
+
+  private restart(host: Host, flag: string): void {
+    host.stop();
+    // The one way to name a loss.
+    if (flag.startsWith("--discard-data=")) this.world.copies.giveUp(host.data);
+    host.start([flag]);
+  }
+
+  private type(host: Host, words: readonly string[], endpoints: string): Promise<Output> {
+    const hasEndpoints = words.some((word) => word.startsWith("--endpoints"));
+    return host.type(hasEndpoints ? words : [...words, `--endpoints=${endpoints}`]);
+  }
+}

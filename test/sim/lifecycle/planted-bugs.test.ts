@@ -1,0 +1,37 @@
+/** The simulator must find each planted way to lose data. If not, it would miss real ones too. */
+import { expect, test } from "vitest";
+import type { LifecycleOverrides } from "./options.js";
+import type { PlantedLifecycleBug } from "./planted-bugs.js";
+import { runLifecycleSeeds } from "./run-seeds.js";
+import type { LifecycleResult } from "./simulate-lifecycle.js";
+
+const seeds = { from: 1, to: 50, limitMs: Number.POSITIVE_INFINITY };
+
+/** Naming the accidents saves time. */
+const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { readonly foundBy: string }>> = {
+  "ignored-survivor": { members: 3, setup: "plain", faults: ["wipeTwo"], foundBy: "one cluster" },
+  "trusted-cluster-id": { members: 3, setup: "plain", faults: ["wipeTwo"], foundBy: "last copy" },
+  "standby-follows-any": {
+    members: 1,
+    setup: "directoryStandby",
+    faults: ["wipeAll"],
+    foundBy: "standby's copy",
+  },
+  "prunes-any": { members: 1, setup: "backups", faults: ["restoredTwin", "restore"], foundBy: "last copy" },
+  "restores-any": { members: 1, setup: "backups", faults: ["emptyTwin", "restore"], foundBy: "right backup" },
+  "second-cluster": { members: 1, setup: "plain", faults: ["longerList"], foundBy: "one cluster" },
+};
+
+test.each(Object.keys(expected) as PlantedLifecycleBug[])(
+  "%s is found by a seed that passes without it",
+  async (bug) => {
+    const { foundBy, ...overrides } = expected[bug];
+    const isFound = ({ violation }: LifecycleResult): boolean =>
+      violation?.startsWith(`${foundBy}:`) === true;
+    const found = (await runLifecycleSeeds(seeds, { ...overrides, bug }, isFound)).find(isFound);
+    expect(found).toBeDefined();
+    const { seed } = found!.options;
+    const [control] = await runLifecycleSeeds({ ...seeds, from: seed, to: seed }, overrides, () => true);
+    expect(control!.violation).toBeUndefined();
+  },
+);

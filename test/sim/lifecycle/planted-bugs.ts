@@ -1,0 +1,39 @@
+/** Mistakes that release 0.3.0 had. Each process has its own modules, so they are planted in the source. */
+import type { Edit } from "./system/product.js";
+
+/** Makes `statement` the first one of a function or a private method. */
+function beginning(file: string, name: string, statement: string): Edit {
+  const head = new RegExp(`(?:function|private|private async) ${name}\\(.*?\\{\\n`, "s");
+  return { file, from: head, to: `$&${statement};\n` };
+}
+
+const ignoredSurvivor = beginning("member/cluster/cluster-identity.ts", "stopFor", "return");
+
+export const plantedLifecycleBugs = {
+  /** Two empty members keep serving beside the one that has the data. */
+  "ignored-survivor": [ignoredSurvivor],
+  /** Equal cluster IDs count as the same data, so a repair erases the survivor. */
+  "trusted-cluster-id": [
+    ignoredSurvivor,
+    beginning("core/replication/identity.ts", "byDirectories", 'return "same"'),
+  ],
+  /** The standby of a directory follows whichever cluster has written there last. */
+  "standby-follows-any": [
+    beginning("replication/standby/followed-series.ts", "nextSeries", "return all.at(-1)"),
+  ],
+  /** Retention counts the backups of other clusters as its own. */
+  "prunes-any": [beginning("replication/backups/cluster-backups.ts", "isContinued", "return true")],
+  /** A restore takes the newest backups without a question. */
+  "restores-any": [beginning("replication/backups/choose-series.ts", "chooseSeries", "return all.at(-1)")],
+  /** Empty members bootstrap although a listed peer answers for a cluster with another ID. */
+  "second-cluster": [
+    ignoredSurvivor,
+    beginning(
+      "server/bootstrap/join.ts",
+      "identityOfEmpty",
+      "answers = answers.filter(({ clusterId }) => clusterId === member.own.clusterId)",
+    ),
+  ],
+} satisfies Record<string, readonly Edit[]>;
+
+export type PlantedLifecycleBug = keyof typeof plantedLifecycleBugs;

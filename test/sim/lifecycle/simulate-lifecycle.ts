@@ -1,0 +1,76 @@
+/** One run: a cluster starts, has its accidents, and is recovered after each. */
+import { Dice } from "../dice.js";
+import { outsidePromises } from "../scheduler.js";
+import { supervised } from "../supervised.js";
+import { Accidents } from "./accidents.js";
+import { Operator } from "./operator.js";
+import { hasBackups, type LifecycleOptions } from "./options.js";
+import { Site } from "./site.js";
+import { startStandby } from "./standby.js";
+import { Namespace } from "./system/net.js";
+import type { Runtime } from "./system/runtime.js";
+import { World } from "./world.js";
+
+export interface LifecycleResult {
+  readonly options: LifecycleOptions;
+  readonly violation: string | undefined;
+  readonly lines: readonly string[];
+  readonly traceHash: number;
+  readonly simulatedMs: number;
+  readonly acknowledged: number;
+}
+
+export function simulateLifecycle(options: LifecycleOptions, runtime: Runtime): Promise<LifecycleResult> {
+  return outsidePromises(() => {
+    const world = new World(options, runtime);
+    const { scheduler, trace } = world;
+    let isOver = false;
+    scheduler.after(0, undefined, async () => {
+      await live(world).catch(world.violated);
+      isOver = true;
+    });
+    supervised(options.seed, world.violated, () =>
+      scheduler.run(Number.POSITIVE_INFINITY, () => isOver || world.violation !== undefined),
+    );
+    return {
+      options,
+      violation: world.violation?.message,
+      lines: trace.last(Number.POSITIVE_INFINITY),
+      traceHash: trace.hash,
+      simulatedMs: Math.round(scheduler.nowUs / 1_000),
+      acknowledged: world.copies.owed.size,
+    };
+  });
+}
+
+async function live(world: World): Promise<void> {
+  const { options, dice, trace } = world;
+  const backupFlags = [
+    "--backup-dir=/backups",
+    `--backup-interval=${dice.pick(["10s", "24h"])}`,
+    `--backup-keep=${dice.pick([1, 2])}`,
+  ];
+  const logFlags = dice.pick([[], ["--snapshot-count=20", "--snapshot-catchup-entries=10"]]);
+  const flags = [...logFlags, ...(hasBackups(options) ? backupFlags : [])];
+  const site = new Site(world, "a", new Namespace(), { subnet: "10.0.0", members: options.members, flags });
+  const operator = new Operator(world, site);
+  const accidents = new Accidents(world, site, operator);
+  site.start();
+  void site.keepWriting();
+  await operator.recover();
+  const standby = startStandby(site, world);
+  await world.pause(dice.between(2, 10));
+  for (const accident of options.faults) {
+    await operator.recover();
+    trace.event(`ACCIDENT ${accident}`);
+    const crashes = Dice.of(options.seed, `crash at ${world.scheduler.nowUs}`);
+    void world.pause(crashes.exponential(30)).then(() => crashes.pick(site.hosts).crash());
+    await accidents[accident]();
+    await operator.recover();
+    // Retention, resyncs and the deletion of data that were set aside take their time.
+    await world.pause(dice.pick([1, 10, 35]));
+    if (standby !== undefined) await operator.followAdvice(standby);
+  }
+  await world.pause(10);
+  await operator.recover();
+}

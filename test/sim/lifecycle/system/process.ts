@@ -1,0 +1,56 @@
+/** A process on a simulated host, as its files, sockets and timers see it. */
+import { Later } from "../../../../src/base/later.js";
+import type { Dice } from "../../dice.js";
+import type { Owner, Scheduler } from "../../scheduler.js";
+import { SimulatedCrash } from "../../violation.js";
+import type { File, Folder } from "./volume.js";
+
+export interface ProcessDeps {
+  readonly scheduler: Scheduler;
+  readonly dice: Dice;
+  /** Gets each line of standard output and standard error. */
+  readonly printed: (line: string) => void;
+  /** Called after the process has deleted, replaced or truncated something. `old` is what it was before. */
+  readonly removed: (path: string, old: File | Folder) => void;
+}
+
+/** The exit status after SIGKILL. */
+export const killed = 137;
+
+export class Process implements Owner {
+  alive = true;
+  readonly pausedUntilUs = 0;
+  /** Resolves with the exit status. */
+  readonly ended = new Later<number>();
+  /** Its sockets, which close when it ends. */
+  readonly handles = new Set<{ release(): void }>();
+
+  constructor(readonly deps: ProcessDeps) {}
+
+  after(delayUs: number, action: () => void): void {
+    this.deps.scheduler.after(delayUs, this, () => {
+      try {
+        action();
+      } catch (error) {
+        if (!(error instanceof SimulatedCrash)) throw error;
+      }
+    });
+  }
+
+  /** Runs `work` after the time that a disk takes, unless the process ends before. */
+  inPool<Result>(work: () => Result): Promise<Result> {
+    return this.deps.scheduler.sleep(this.deps.dice.exponential(500), this).then(work);
+  }
+
+  print(text: string | Uint8Array): void {
+    if (!this.alive) return;
+    for (const line of Buffer.from(text).toString().split("\n")) if (line !== "") this.deps.printed(line);
+  }
+
+  end(status: number): void {
+    if (!this.alive) return;
+    this.alive = false;
+    for (const handle of this.handles) handle.release();
+    this.ended.resolve(status);
+  }
+}

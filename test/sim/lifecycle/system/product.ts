@@ -1,0 +1,51 @@
+/**
+ * The whole product as one function of its globals and of `require`. So each simulated process has its own instance of every module, and
+ * reaches files, sockets, time and chance only through what it is given.
+ */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { build, type Plugin } from "esbuild";
+
+/** Replaces the first match of `from` in a file below src/. */
+export interface Edit {
+  readonly file: string;
+  readonly from: RegExp;
+  readonly to: string;
+}
+
+/** Returns a CommonJS module. Rejects if an edit no longer matches. */
+export async function bundleProduct(edits: readonly Edit[]): Promise<string> {
+  const { outputFiles } = await build({
+    entryPoints: [join(import.meta.dirname, "entry.ts")],
+    bundle: true,
+    write: false,
+    platform: "node",
+    format: "cjs",
+    target: "node20",
+    // A dynamic import of a module of Node.js would bypass `require`.
+    supported: { "dynamic-import": false },
+    external: ["level"],
+    define: { "import.meta.filename": '"/quorate.js"' },
+    logLevel: "error",
+    plugins: [editing(edits)],
+  });
+  return outputFiles[0]!.text;
+}
+
+function editing(edits: readonly Edit[]): Plugin {
+  const edited = new Map<string, string>();
+  for (const { file, from, to } of edits) {
+    const path = join(import.meta.dirname, "../../../../src", file);
+    const text = edited.get(path) ?? readFileSync(path, "utf8");
+    edited.set(path, text.replace(from, to));
+    if (edited.get(path) === text) throw new Error(`cannot plant the bug: src/${file} no longer has ${from}`);
+  }
+  return {
+    name: "planted bug",
+    setup: (bundler) =>
+      bundler.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+        const contents = edited.get(path);
+        return contents === undefined ? undefined : { contents, loader: "ts" };
+      }),
+  };
+}

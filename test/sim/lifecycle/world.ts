@@ -1,0 +1,47 @@
+/** What all hosts of a run share. */
+import { Dice } from "../dice.js";
+import { Scheduler } from "../scheduler.js";
+import { Trace } from "../trace.js";
+import { type Violation, violationOf } from "../violation.js";
+import { Copies } from "./copies.js";
+import type { LifecycleOptions } from "./options.js";
+import type { Runtime } from "./system/runtime.js";
+import { Folder } from "./system/volume.js";
+
+export class World {
+  readonly scheduler: Scheduler = new Scheduler(() => this.trace.note(this.scheduler.nowUs, 0));
+  readonly trace: Trace;
+  /** For the choices of the operator. */
+  readonly dice: Dice;
+  readonly copies = new Copies();
+  /** Every host mounts it. */
+  readonly backups = new Folder();
+  violation: Violation | undefined;
+
+  constructor(
+    readonly options: LifecycleOptions,
+    readonly runtime: Runtime,
+  ) {
+    this.trace = new Trace({ verbose: options.verbose, now: () => this.scheduler.nowUs });
+    this.dice = Dice.of(options.seed, "operator");
+  }
+
+  pause(seconds: number): Promise<void> {
+    return new Promise((resolve) => this.scheduler.after(seconds * 1e6, undefined, resolve));
+  }
+
+  /** Asks up to `tries` times, with a pause of a second. */
+  async soon(tries: number, isReached: () => Promise<boolean>): Promise<boolean> {
+    for (let left = tries; left > 0; left--) {
+      if (await isReached()) return true;
+      await this.pause(1);
+    }
+    return false;
+  }
+
+  readonly violated = (error: unknown): void => {
+    if (this.violation !== undefined) return;
+    this.violation = violationOf(error);
+    this.trace.event(`VIOLATION ${this.violation.message}`);
+  };
+}
