@@ -7,6 +7,7 @@
 import { AssertionError } from "../../base/assert.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { areRelated } from "../../core/replication/precedence.js";
+import { isDerived } from "../backups/choose-series.js";
 import type { Conditions } from "./conditions.js";
 import type { Fence } from "./fence.js";
 import type { TimelineDeps } from "./new-timeline.js";
@@ -14,7 +15,7 @@ import { withRemedy } from "./other-site.js";
 import type { Probe } from "./probe.js";
 import type { RoleMachine } from "./role-machine.js";
 import type { Source } from "./source.js";
-import { beginToFollow } from "./steps.js";
+import { beginToFollow, isUrl } from "./steps.js";
 
 const caller = "extras/standby";
 const retryMs = { first: 50, max: 500, flag: 5_000 } as const;
@@ -84,9 +85,11 @@ export class Verification {
   /** A flag that was left from an earlier switchover is harmless. One that names an unrelated cluster is a mistake. */
   async checkFlag(signal: AbortSignal): Promise<void> {
     const { member, logger, conditions, roles, urls, source } = this.deps;
+    // A promoted standby has followed this directory, whatever is in it by now.
+    const isLeftOver = !urls.some(isUrl) && member.access.standby.timelines.some(isDerived);
     while (!signal.aborted) {
-      const theirs = await source.timelines(signal).catch(() => undefined);
-      if (theirs !== undefined && !areRelated(theirs, member.access.standby.timelines)) {
+      const theirs = await source.timelines(signal).catch(() => (isLeftOver ? [] : undefined));
+      if (theirs !== undefined && !isLeftOver && !areRelated(theirs, member.access.standby.timelines)) {
         const text = `--standby-of ${urls.join(",")} has no effect, because this cluster has data of its own`;
         this.foundProblem = `${text}; a standby begins with empty data directories`;
         logger.warn(caller, this.foundProblem);
