@@ -34,10 +34,11 @@ interface Scenario {
   /** What the log says about m3, before and after m1 catches up. */
   readonly third?: MemberRecord;
   readonly caughtUp?: MemberRecord;
+  readonly lastIndex?: number;
 }
 
 /** m1, after it has asked its peers once. */
-async function firstMember({ answers, record, third = awaited, caughtUp = third }: Scenario) {
+async function firstMember({ answers, record, third = awaited, caughtUp = third, lastIndex = 9 }: Scenario) {
   const members = [m1, m2, third];
   const membership = {
     members: () => members,
@@ -50,7 +51,7 @@ async function firstMember({ answers, record, third = awaited, caughtUp = third 
   );
   const removed = vi.fn();
   const deps = {
-    core: { state: { membership }, raft: { state: { log: { lastIndex: () => 9 } } } },
+    core: { state: { membership }, raft: { state: { log: { lastIndex: () => lastIndex } } } },
     driver: { onTick: queueMicrotask.bind(globalThis) },
     peers: { about: () => withoutLink },
     requests: { linearize: async () => members.splice(2, 1, caughtUp), withdraw() {} },
@@ -99,4 +100,18 @@ test("a peer that tells no origin is believed about a removal, unless it was see
   acquaintances.meet(2n, { dataId: "b", backupId: "" }, m2);
   await identity.hearRemoval(2n, "p2");
   expect(removed).toHaveBeenCalled();
+});
+
+test.each([
+  ["ignores an old member that has removed its id", m1, 0],
+  ["yields to a repair", { ...m1, isLearner: true, clientUrls: [] }, 1],
+])("a member that was just restored %s", async (_what, successor, removals) => {
+  const p3 = { origin: earlier, members: [{ ...successor, id: 7n }, m2, m3] };
+  const { identity, removed } = await firstMember({
+    answers: { p3 },
+    record: { backupId: "beef" },
+    lastIndex: 3,
+  });
+  await identity.hearRemoval(3n, "p3");
+  expect(removed).toHaveBeenCalledTimes(removals);
 });

@@ -95,7 +95,7 @@ export class ClusterIdentity implements IdentityChecks {
   async hearRemoval(peer: MemberId, url: string): Promise<void> {
     const answer = await this.describe([url]);
     if (answer === undefined) return;
-    if (this.isNew || this.kinshipOf(peer, answer) !== "foreign") this.deps.removed();
+    if (this.kinshipOf(peer, answer) !== "foreign" || this.yieldsTo(answer)) this.deps.removed();
     else this.noteForeign(peer, answer);
   }
 
@@ -110,6 +110,17 @@ export class ClusterIdentity implements IdentityChecks {
   /** True until a leader has sent an entry: the log has one for each initial member. */
   private get isNew(): boolean {
     return this.deps.core.raft.state.log.lastIndex() <= this.membership.members().length;
+  }
+
+  /**
+   * A new member has no cluster of its own yet. If it was restored, it yields only to a repair: an old member may have removed its id long
+   * before the restore.
+   */
+  private yieldsTo({ members }: ClusterDirectory): boolean {
+    if (this.data === "empty") return true;
+    const own = this.membership.member(this.options.memberId);
+    if (!this.isNew || own === undefined) return false;
+    return members.some((member) => member.isLearner && !hasJoined(member) && sharesUrl(member, own));
   }
 
   private get survivors(): readonly MemberRecord[] {
