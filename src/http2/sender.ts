@@ -5,6 +5,7 @@
  */
 import { concatBytes, copyBytes, emptyBytes } from "../base/bytes.js";
 import { type MemoryAccount, MemoryUse } from "../base/memory-budget.js";
+import { Pressure } from "../base/memory-gauge.js";
 import { reusedMemory } from "../base/reused-memory.js";
 import type { FlowWindows } from "./flow-control.js";
 import { http2Limits } from "./limits.js";
@@ -154,9 +155,11 @@ export class Sender {
 
   /**
    * Keeps the streams that the peer does not read from holding up the others. This is periodic on purpose: a peer that reads none of a
-   * thousand answers gets only a few more each time, so their memory is measured long before it runs out.
+   * thousand answers gets only a few more each time, so their memory is measured long before it runs out. Under pressure it gets no
+   * more until it has read the last one.
    */
   sweep(): void {
+    if (this.exempt?.hasWaiting && this.deps.account.pressure !== Pressure.None) return;
     let sendableBytes = 0;
     for (const stream of this.round) if (stream.sendBytes > 0) sendableBytes += stream.waitingBytes;
     this.deps.account.noteSendable(sendableBytes);

@@ -373,14 +373,15 @@ describe("with a memory budget", () => {
 
   /** A connection with a wide window, at a member that is congested beyond `roomMib` of waiting data. */
   function connection(roomMib: number) {
-    const { budget } = new FakeMemory(16 * roomMib * mib);
+    const memory = new FakeMemory(16 * roomMib * mib);
+    const { budget } = memory;
     const account = budget.open(() => {});
     const fixture = new Fixture(account);
     fixture.windows.sendBytes = 1_000 * mib;
     const { sender } = fixture;
     const write = (stream: Stream, sizeMib: number): boolean[] =>
       Array.from({ length: 4 * sizeMib }, () => sender.data(stream, nothing, chunk, chunk.length));
-    return { budget, account, fixture, sender, write };
+    return { memory, budget, account, fixture, sender, write };
   }
 
   test.each([
@@ -402,6 +403,24 @@ describe("with a memory budget", () => {
     sender.forget(paused);
     write(fixture.stream(3, 100), 3);
     expect([account.isBackedUp, budget.stalledBytes]).toEqual([true, 0]);
+  });
+
+  test("under pressure, a peer gets no further long answer until it has read the last", () => {
+    const { memory, budget, fixture, sender, write } = connection(2);
+    memory.live.heap = 0.75 * memory.heapLimitBytes;
+    budget.gauge.measure();
+    const [unread, next] = [fixture.stream(1, 100), fixture.stream(3)];
+    void sender.pause(unread);
+    sender.sweep();
+    write(unread, 3);
+    void sender.pause(next);
+    fixture.sent();
+    sender.sweep();
+    expect(sender.mustPause(next)).toBe(true);
+    unread.sendBytes = 3 * mib;
+    sender.windowGrew(unread);
+    fixture.sent();
+    expect(sender.mustPause(next)).toBe(false);
   });
 
   test("behind a full socket one long answer continues, and the next only when that is sent", async () => {
