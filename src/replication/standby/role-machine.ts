@@ -45,10 +45,11 @@ const timerMs: Readonly<Record<Timer, number>> = {
 export class RoleMachine {
   /** The client URLs of each site on this cluster's list, the newest last. Only those can stop it. */
   sites: readonly (readonly string[])[] = [];
-  /** `sites` and `flaggedSite`: where this member looks for another primary. Replaced when it changes. */
+  /** `sites`, and at times the flag: where this member looks for another primary. Replaced when it changes. */
   probedSites: readonly (readonly string[])[] = [];
   /** True if `standby follow` has named none of the flag's URLs, after this member's start. The operator's latest choice counts. */
   isFlagOutdated = false;
+  private isFlagProbed = false;
   /** False while the member may apply entries from before its start. */
   private hasCaughtUp = false;
   /** When the timer "pulse" last started, on the monotonic clock. */
@@ -113,6 +114,12 @@ export class RoleMachine {
   /** How long this member of a standby has had no news from the primary, at most since it started or became one. */
   get silentMs(): number {
     return this.deps.clock.monotonicMs() - this.heard.atMs;
+  }
+
+  /** The flag names a successor that is not on the list. It cannot stop this cluster, but both must report the split brain. */
+  probeFlag(): void {
+    this.isFlagProbed = true;
+    this.dispatch({ type: "stored", stored: this.stored() });
   }
 
   /** Calls `listener` after each event. */
@@ -180,7 +187,8 @@ export class RoleMachine {
     const { role, relatedSites, timelines, others, isReadOnly } = this.standby;
     const listed = [...relatedSites.map(({ endpoints }) => endpoints), isReadOnly ? others : []];
     this.sites = listed.map((urls) => urls.filter(isUrl)).filter((urls) => urls.length > 0);
-    const probed = [...this.sites, this.flaggedSite].filter((urls) => urls.length > 0);
+    const flagged = this.isFlagProbed && !isReadOnly ? this.options.urls : this.flaggedSite;
+    const probed = [...this.sites, flagged].filter((urls) => urls.length > 0);
     if (probed.join(" ") !== this.probedSites.join(" ")) this.probedSites = probed;
     const isEmpty = timelines.length === 0 && this.deps.member.header().revision === 1;
     return { role, hasOtherSite: probed.length > 0, isEmpty };

@@ -6,7 +6,7 @@
  */
 import { AssertionError } from "../../base/assert.js";
 import { ownServer } from "../../core/auth/caller.js";
-import { areRelated } from "../../core/replication/precedence.js";
+import { areRelated, descendsFrom } from "../../core/replication/precedence.js";
 import { isDerived } from "../backups/choose-series.js";
 import type { Conditions } from "./conditions.js";
 import type { Fence } from "./fence.js";
@@ -22,7 +22,7 @@ const retryMs = { first: 50, max: 500, flag: 5_000 } as const;
 
 export interface VerificationDeps extends TimelineDeps {
   readonly conditions: Conditions;
-  readonly roles: Pick<RoleMachine, "dispatch" | "yields" | "acceptsWrites">;
+  readonly roles: Pick<RoleMachine, "dispatch" | "probeFlag" | "yields" | "acceptsWrites">;
   readonly source: Pick<Source, "timelines" | "leave">;
   readonly probe: Pick<Probe, "ask">;
   readonly fence: Pick<Fence, "demoteIfReplaced">;
@@ -94,6 +94,8 @@ export class Verification {
         this.foundProblem = `${text}; a standby begins with empty data directories`;
         logger.warn(caller, this.foundProblem);
       }
+      const isSuccessor = descendsFrom(theirs?.slice(0, -1) ?? [], member.access.standby.timelines);
+      if (isSuccessor && urls.every(isUrl)) roles.probeFlag();
       if (theirs !== undefined) return roles.dispatch({ type: "flagChecked" });
       await conditions.sleep(retryMs.flag, signal);
     }

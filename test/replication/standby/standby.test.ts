@@ -76,7 +76,7 @@ test("the old cluster comes back as a standby without what it alone had written,
   await standby.stop();
   for (let at = 0; at < 5; at++) await a.kv.put("only old", `${at}`);
   await first.stop();
-  // Both sites come back at other addresses, so only the flag leads from one to the other.
+  // Both sites come back at other addresses, so only the flag leads from one to the other, and it changes no role.
   const promoted = await server(ofStandby);
   const b = promoted.client();
   await b.standby.promote();
@@ -84,6 +84,8 @@ test("the old cluster comes back as a standby without what it alone had written,
 
   const back = await server({ dataDir, standbyOf: [promoted.endpoint] });
   const c = back.client();
+  await expect.poll(async () => (await c.standby.status()).rivals).toEqual([promoted.endpoint]);
+  await c.standby.begin([promoted.endpoint]);
   await caughtUp(b, c);
   await expectSameStore(b, c);
   expect((await c.kv.get("only old", { serializable: true })).kvs).toEqual([]);
