@@ -18,7 +18,12 @@ import type { Cluster, Upkeep } from "../../member/contract.js";
 import { type RepeatedTask, repeat } from "../../member/repeat.js";
 import { stretched, type Timers } from "../../member/settings.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import { backupName, isDatedAhead, snapshotEnding } from "../../storage/backups/backup-files.js";
+import {
+  backupName,
+  isDatedAhead,
+  nameResolutionMs,
+  snapshotEnding,
+} from "../../storage/backups/backup-files.js";
 import { openSnapshot } from "../../storage/etcd/snapshot.js";
 import { chooseSaver } from "./choose-saver.js";
 import { ClusterBackups, type ClusterBackupsDeps, caller, type OwnSeries } from "./cluster-backups.js";
@@ -276,11 +281,12 @@ export class Backups implements MemberBackups {
     await this.own.removeUnfinished(series, name);
     const view = await upkeep.openStore();
     const savedMs = clock.nowMs();
-    const backup = backupName(name, series.origin.series, savedMs);
+    const backup = backupName(name, savedMs);
     const path = join(directory, backup + snapshotEnding);
     try {
-      if (this.hasNewTimeline || !(await this.savesStill(startedMs))) {
+      if (this.hasNewTimeline || !(await this.savesStill(startedMs)) || !(await this.own.reserve(backup))) {
         this.attempt = noAttempt;
+        clock.after(nameResolutionMs, () => void this.looks.now());
         return;
       }
       // The log of the series before it ends now.

@@ -1,7 +1,8 @@
 /**
  * Sorts the files of a backup directory into series. It reads only segments, because reads of a snapshot block the process.
  *
- * Releases up to 0.3.0 write no origin, also after a rollback. Such a backup is in the series whose log leads to it.
+ * Releases up to 0.3.0 write no origin, also after a rollback. Such a backup is in the series whose log leads to it. A backup
+ * without a log is a series of its own here, so neither retention nor a standby touches it.
  */
 import type { EpochMs } from "../../base/brand.js";
 import { isNamed } from "../../core/replication/timelines.js";
@@ -49,7 +50,7 @@ export class Catalog {
       const heads = await this.headsOf(files, known);
       const listed = heads[0] && { ...known, files, head: heads[0] };
       const part = listed ? heads.map((head) => partOf(files, head)).reduce(merged) : partOf(files);
-      const before = listed ? await this.leadingTo(listed, earlier, all) : placeWithoutLog(files, all);
+      const before = listed && (await this.leadingTo(listed, earlier, all));
       const same = all.filter((series) => series === before || isSameSeries(series, part));
       all = [...all.filter((series) => !same.includes(series)), [...same, part].reduce(merged)];
       if (listed) earlier.push(listed);
@@ -77,8 +78,8 @@ export class Catalog {
     earlier: readonly Listed[],
     all: readonly Series[],
   ): Promise<Series | undefined> {
-    const { clusterId, branchPoint, previous } = next.head;
-    if (next.files.series !== undefined) return undefined;
+    const { clusterId, branchPoint, previous, origin } = next.head;
+    if (origin !== undefined && origin.legacyMs < next.files.savedMs) return undefined;
     let beforeGap: Series | undefined;
     for (const series of all.toReversed()) {
       if (series.clusterId !== clusterId || series.branchPoint !== branchPoint) continue;
@@ -109,22 +110,14 @@ export class Catalog {
 
 function partOf(files: BackupFiles, head?: SegmentHead): Series {
   const { sinceMs = files.savedMs, isFork = false, dataIds = [], timelines = [] } = head?.origin ?? {};
-  const id = head?.origin?.series ?? files.series;
+  const { series: id, legacyMs = files.savedMs } = head?.origin ?? {};
   return {
-    ...{ sinceMs, isFork, dataIds, timelines },
+    ...{ sinceMs, legacyMs, isFork, dataIds, timelines },
     ids: id === undefined ? [] : [id],
     clusterId: head?.clusterId,
     branchPoint: head?.branchPoint ?? "",
     backups: [files],
   };
-}
-
-/** Only its member's name says whose snapshot this is. That is enough to restore it, and retention leaves it alone. */
-function placeWithoutLog({ series, member }: BackupFiles, all: readonly Series[]): Series | undefined {
-  if (series !== undefined) return undefined;
-  return all.findLast(
-    ({ clusterId, backups }) => clusterId === undefined || backups.some((files) => files.member === member),
-  );
 }
 
 async function readHead(path: string, disk: BackupDisk): Promise<SegmentHead | undefined> {

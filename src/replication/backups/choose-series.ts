@@ -12,15 +12,21 @@ import type { ClusterId, EpochMs, Revision } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
 import { relationOf } from "../../core/replication/identity.js";
 import { lastPromotionMs } from "../../core/replication/precedence.js";
-import { type History, isNamed, newTimeline, type Timeline } from "../../core/replication/timelines.js";
+import {
+  branchPointOf,
+  type History,
+  isNamed,
+  newTimeline,
+  type Timeline,
+} from "../../core/replication/timelines.js";
 import { formatId } from "../../member/ids.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import { newestFirst } from "../../storage/backups/backup-files.js";
+import { nameResolutionMs, newestFirst } from "../../storage/backups/backup-files.js";
 import { isUnfinished } from "../../storage/backups/segment-reader.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import { positionOf, type SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
 import { endOfLog } from "./log-end.js";
-import { hasSnapshot, isSameTimeline, type Series, sharesMembers, union } from "./series.js";
+import { hasSnapshot, isSameTimeline, merged, type Series, sharesMembers, union } from "./series.js";
 
 export interface BackupLocation {
   readonly directory: string;
@@ -59,19 +65,40 @@ export class SeveralSeries extends SnapshotError {
 /** Reads a few pages of the snapshots, which blocks. Errors: those of the system. */
 export async function restorablesOf(all: readonly Series[], disk: BackupDisk): Promise<Restorable[]> {
   const found: Restorable[] = [];
-  for (const series of all.filter(({ backups }) => backups.some(hasSnapshot))) {
-    const backups = newestFirst(series.backups);
-    const positions = backups.flatMap(({ snapshot }) => readablePosition(snapshot, disk) ?? []);
-    const end = await endOfLog(backups.toReversed(), disk);
-    found.push({
-      ...series,
-      timelines: isNamed(series.timelines) ? series.timelines : (positions[0] ?? series).timelines,
-      firstRevision: positions.at(-1)?.revision ?? 1,
-      revision: Math.max(end?.revision ?? 1, positions[0]?.revision ?? 1),
-      untilMs: Math.max(end?.timeMs ?? 0, backups[0]!.earliestMs),
-    });
+  const withoutLog: Restorable[] = [];
+  for (const series of all.filter(({ backups }) => backups.some(hasSnapshot)))
+    (series.clusterId === undefined ? withoutLog : found).push(await restorableOf(series, disk));
+  for (const snapshot of withoutLog) {
+    const at = found.findLastIndex((series) => fitsInto(series, snapshot));
+    if (at < 0) found.push(snapshot);
+    else found[at] = await restorableOf(merged(found[at]!, snapshot), disk);
   }
-  return found;
+  return found.sort((a, b) => a.sinceMs - b.sinceMs);
+}
+
+async function restorableOf(series: Series, disk: BackupDisk): Promise<Restorable> {
+  const backups = newestFirst(series.backups);
+  const positions = backups.flatMap(({ snapshot }) => readablePosition(snapshot, disk) ?? []);
+  const end = await endOfLog(backups.toReversed(), disk);
+  return {
+    ...series,
+    timelines: isNamed(series.timelines) ? series.timelines : (positions[0] ?? series).timelines,
+    firstRevision: positions.at(-1)?.revision ?? 1,
+    revision: Math.max(end?.revision ?? 1, positions[0]?.revision ?? 1),
+    untilMs: Math.max(end?.timeMs ?? 0, backups[0]!.earliestMs),
+  };
+}
+
+/** A snapshot without its log names no series. It is restored with one whose timeline, times and revisions do not contradict it. */
+function fitsInto(series: Restorable, snapshot: Restorable): boolean {
+  const isOnTimeline =
+    isNamed(series.timelines) && isNamed(snapshot.timelines)
+      ? isSameTimeline(series, snapshot)
+      : branchPointOf(series.timelines) === branchPointOf(snapshot.timelines);
+  const hadBegun = series.legacyMs > 0 || series.sinceMs < snapshot.sinceMs + nameResolutionMs;
+  const isNewest = series.backups.findLast(hasSnapshot)!.savedMs <= snapshot.sinceMs;
+  const isInOrder = isNewest ? snapshot.revision >= series.revision : snapshot.revision <= series.revision;
+  return isOnTimeline && hadBegun && isInOrder;
 }
 
 /** Errors: SeveralSeries, and SnapshotError if there is none. */

@@ -9,7 +9,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { relationOf } from "../../core/replication/identity.js";
 import { randomId } from "../../member/timelines.js";
 import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import { type BackupFiles, snapshotEnding } from "../../storage/backups/backup-files.js";
+import { type BackupFiles, listBackups, snapshotEnding } from "../../storage/backups/backup-files.js";
 import { type EntryId, isSameEntry, type SeriesOrigin } from "../../storage/backups/segment-format.js";
 import { unfinishedEnding } from "../../storage/replace-file.js";
 import { Catalog } from "./catalog.js";
@@ -95,11 +95,11 @@ export class ClusterBackups {
     const pruned: Series[] = [];
     for (const series of all)
       if (!isForked(series, all) && (await this.isContinued(series, own))) pruned.push(series);
-    const backups = dated(backupsIn([...pruned, own])).filter(isIdentified);
+    const backups = dated(backupsIn([...pruned, own]));
     const oldest = backups.filter(hasSnapshot).at(-kept);
     for (const files of oldest === undefined ? [] : backups) {
       if (files === oldest || files.name === saved) break;
-      await disk.remove(files.snapshot ?? this.unfinishedOf(files));
+      await disk.remove(files.snapshot ?? this.unfinishedOf(files.name));
       for (const { path } of files.segments) await disk.remove(path);
     }
     const others = backupsIn(all).filter((files) => !backups.includes(files));
@@ -115,10 +115,25 @@ export class ClusterBackups {
   async removeUnfinished({ backups }: OwnSeries, member: string): Promise<void> {
     for (const files of backups)
       if (files.member === member && !hasSnapshot(files))
-        await this.deps.disk.remove(this.unfinishedOf(files));
+        await this.deps.disk.remove(this.unfinishedOf(files.name));
   }
 
-  private unfinishedOf({ name }: BackupFiles): string {
+  /** Reserves the name of a backup by creating its unfinished snapshot. False if it is taken: other clusters have the same member names. */
+  async reserve(name: string): Promise<boolean> {
+    const { disk } = this.deps;
+    try {
+      await disk.createExclusively(this.unfinishedOf(name));
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
+      throw error;
+    }
+    const backups = await listBackups(this.catalog.directory, this.deps.clock.nowMs(), disk);
+    const isTaken = backups.some((files) => files.name === name);
+    if (isTaken) await disk.remove(this.unfinishedOf(name));
+    return !isTaken;
+  }
+
+  private unfinishedOf(name: string): string {
     return join(this.catalog.directory, name + snapshotEnding + unfinishedEnding);
   }
 
@@ -126,11 +141,12 @@ export class ClusterBackups {
     const origin = {
       series: series?.ids[0] ?? randomId(this.deps.random),
       sinceMs: series?.sinceMs ?? Math.ceil(this.deps.clock.nowMs()),
+      legacyMs: series?.legacyMs ?? 0,
       isFork: series?.isFork ?? false,
       dataIds: union(series?.dataIds ?? [], dataIds).sort(),
       timelines,
     };
-    return { origin, backups: dated(series?.backups ?? []).filter(isIdentified) };
+    return { origin, backups: dated(series?.backups ?? []) };
   }
 
   /** Looks for an archived entry in the log in memory. "missing": this cluster has never had it. */
@@ -163,8 +179,4 @@ export class ClusterBackups {
  */
 function dated(backups: readonly BackupFiles[]): BackupFiles[] {
   return backups.filter(({ isDatedAhead }) => !isDatedAhead);
-}
-
-function isIdentified({ series, segments }: BackupFiles): boolean {
-  return series !== undefined || segments.length > 0;
 }

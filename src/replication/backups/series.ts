@@ -15,7 +15,7 @@ export interface Identity extends Pick<SeriesOrigin, "timelines" | "dataIds"> {
   readonly branchPoint: string;
 }
 
-export interface Series extends Identity, Pick<SeriesOrigin, "sinceMs" | "isFork"> {
+export interface Series extends Identity, Pick<SeriesOrigin, "sinceMs" | "legacyMs" | "isFork"> {
   /** Members with separate directories each draw one. None if only release 0.3.0 or an earlier one has written here. */
   readonly ids: readonly string[];
   /** Undefined for snapshots without a log. */
@@ -55,6 +55,7 @@ export function merged(one: Series, other: Series): Series {
     ids: union(one.ids, other.ids),
     dataIds: union(one.dataIds, other.dataIds),
     sinceMs: Math.min(one.sinceMs, other.sinceMs),
+    legacyMs: Math.max(one.legacyMs, other.legacyMs),
     isFork: one.isFork || other.isFork,
     clusterId: one.clusterId ?? other.clusterId,
     branchPoint: one.branchPoint || other.branchPoint,

@@ -95,7 +95,7 @@ function possibleSources(
       timelines[0]!.id === derivedTimelineId(series.clusterId!) &&
       timelinesOf(series).length === timelines.length,
   );
-  const legacy = alike.filter(({ backups }) => backups[0]!.series === undefined);
+  const legacy = alike.filter(({ backups, legacyMs }) => backups[0]!.savedMs <= legacyMs);
   const begun = alike.filter(
     (series) =>
       series.sinceMs <= timeMs || (legacy.includes(series) && series.backups[0]!.earliestMs <= timeMs),

@@ -1,5 +1,5 @@
 /** The file system of a backup directory. The simulator has its own. All methods fail with the errors of the system. */
-import { mkdir, open, readdir, rm } from "node:fs/promises";
+import { mkdir, open, readdir, rm, writeFile } from "node:fs/promises";
 import { directoryMode } from "../directory.js";
 import { spaceOf } from "../disk-space.js";
 import type { FileBytes } from "../etcd/bbolt/reader.js";
@@ -31,6 +31,8 @@ export interface BackupDisk {
   space(directory: string): Promise<{ readonly freeBytes: number; readonly totalBytes: number }>;
   /** Truncates a file that exists. */
   create(path: string): Promise<GrowingFile>;
+  /** Creates an empty file, or fails with EEXIST. */
+  createExclusively(path: string): Promise<void>;
   /** Atomic and durable. */
   replace(path: string, content: AsyncIterable<Uint8Array>): Promise<void>;
   /** It is no error if the file is missing. */
@@ -44,6 +46,7 @@ export const localDisk: BackupDisk = {
   list: (directory) => readdir(directory),
   space: spaceOf,
   create: (path) => open(path, "w", 0o600),
+  createExclusively: (path) => writeFile(path, "", { flag: "wx", mode: 0o600 }),
   replace: replaceFile,
   remove: (path) => rm(path, { force: true }),
   open: (path) => open(path, "r"),

@@ -1,12 +1,10 @@
 /**
- * The files of a backup directory. A snapshot is named by its member, the random id of its series, and its time in UTC. The log that
- * follows it has the same name with the index of its first entry and the member that wrote it:
+ * The files of a backup directory. Each snapshot has a name with its time in UTC, and the log that follows it has the same
+ * name with the index of its first entry and the member that wrote it:
  *
- *   m1-id=5f0c2a9e41d7b386-2026-12-19T18-04-05.db                                     complete, with its SHA-256
- *   m1-id=5f0c2a9e41d7b386-2026-12-19T18-04-05.0000000000012345-8e9e05c52164694d.log  the log after it, in segments
- *   m1-id=5f0c2a9e41d7b386-2026-12-20T18-04-05.db.part                                being written, or left by a crash
- *
- * Releases up to 0.3.0 write no id, and read it as a part of the member's name. There, an equals sign is encoded.
+ *   m1-2026-12-19T18-04-05.db                                     complete, with its SHA-256
+ *   m1-2026-12-19T18-04-05.0000000000012345-8e9e05c52164694d.log  the log after it, in segments
+ *   m1-2026-12-20T18-04-05.db.part                                being written, or left by a crash
  */
 
 import { join } from "node:path";
@@ -22,12 +20,10 @@ export interface ArchiveSegment {
 
 /** A snapshot with the log after it, or one of the two. */
 export interface BackupFiles {
-  /** Without an ending. */
+  /** Without an ending: "m1-2026-12-19T18-04-05". */
   readonly name: string;
   /** The member in the name. */
   readonly member: string;
-  /** The id in the name. */
-  readonly series: string | undefined;
   /** The time in the name, which is rounded up, and the earliest one that it may stand for. */
   readonly savedMs: EpochMs;
   readonly earliestMs: EpochMs;
@@ -40,6 +36,7 @@ export interface BackupFiles {
 }
 
 export const snapshotEnding = ".db";
+export const nameResolutionMs = 1_000;
 /** The clocks of those that share a directory or a copy may differ by as much. */
 const clocksDifferMsMax = 60_000;
 
@@ -48,9 +45,9 @@ export function isDatedAhead(savedMs: EpochMs, nowMs: EpochMs): boolean {
 }
 
 /** The time is rounded up, so that everything in the snapshot is older. */
-export function backupName(member: string, series: string, savedMs: EpochMs): string {
-  const stamp = new Date(Math.ceil(savedMs / 1_000) * 1_000).toISOString().slice(0, 19);
-  return `${encodeURIComponent(member)}-id=${series}-${stamp.replaceAll(":", "-")}`;
+export function backupName(member: string, savedMs: EpochMs): string {
+  const stamp = new Date(Math.ceil(savedMs / nameResolutionMs) * nameResolutionMs).toISOString().slice(0, 19);
+  return `${encodeURIComponent(member)}-${stamp.replaceAll(":", "-")}`;
 }
 
 export function segmentName(backup: string, firstIndex: Index, writer: MemberId): string {
@@ -77,9 +74,9 @@ export async function listBackups(
   return [...found]
     .map(([name, files]) => {
       const savedMs = timeIn(name);
-      const [, member, series] = /^(.+?)(?:-id=([0-9a-f]{16}))?$/.exec(name.slice(0, -stampLength))!;
-      const times = { savedMs, earliestMs: savedMs - 1_000, isDatedAhead: isDatedAhead(savedMs, nowMs) };
-      return { name, member: decoded(member!), series, ...times, ...files };
+      const earliestMs = savedMs - nameResolutionMs;
+      const times = { savedMs, earliestMs, isDatedAhead: isDatedAhead(savedMs, nowMs) };
+      return { name, member: memberIn(name), ...times, ...files };
     })
     .sort((a, b) => a.savedMs - b.savedMs || (a.name < b.name ? -1 : 1));
 }
@@ -92,7 +89,8 @@ export function newestFirst(backups: readonly BackupFiles[]): BackupFiles[] {
 
 const stampLength = "-2026-12-19T18-04-05".length;
 
-function decoded(encoded: string): string {
+function memberIn(name: string): string {
+  const encoded = name.slice(0, -stampLength);
   try {
     return decodeURIComponent(encoded);
   } catch {

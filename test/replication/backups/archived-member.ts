@@ -95,7 +95,14 @@ export class ArchivedMember implements ArchivedLog {
   get label() {
     const { timelines } = this.state.standby;
     this.sinceMs ??= this.nowMs;
-    const origin = { series: this.id, sinceMs: this.sinceMs, isFork: false, dataIds: [this.id], timelines };
+    const origin = {
+      series: this.id,
+      sinceMs: this.sinceMs,
+      legacyMs: 0,
+      isFork: false,
+      dataIds: [this.id],
+      timelines,
+    };
     return { branchPoint: branchPointOf(timelines), origin: this.isLegacy ? undefined : origin };
   }
 
@@ -131,7 +138,7 @@ export class ArchivedMember implements ArchivedLog {
   async snapshot(): Promise<void> {
     this.nowMs += 1_000;
     const view = await this.openStore();
-    const name = backupName("m1", this.id, this.nowMs).replace(this.isLegacy ? `-id=${this.id}` : "", "");
+    const name = backupName("m1", this.nowMs);
     await this.archiver.begin(
       name,
       this.idOf(this.applied) ?? { index: 0, term: 0, checksum: undefined },

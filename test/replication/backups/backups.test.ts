@@ -110,12 +110,8 @@ function put(): void {
   for (const backups of running.values()) backups.applied();
 }
 
-/** Without the ids of their series. */
 async function filesIn(path: string, ending: string): Promise<readonly string[]> {
-  return (await readdir(path))
-    .filter((name) => name.endsWith(ending))
-    .map((name) => name.replace(/-id=[0-9a-f]{16}-/, "-"))
-    .sort();
+  return (await readdir(path)).filter((name) => name.endsWith(ending)).sort();
 }
 
 /** What a restore brings back without any target. */

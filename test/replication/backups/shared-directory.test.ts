@@ -147,6 +147,12 @@ class Cluster {
 const files = (): Promise<string[]> => readdir(directory.path);
 const snapshots = async (): Promise<string[]> => (await files()).filter((name) => name.endsWith(".db"));
 
+async function removeLogOf(snapshot: string): Promise<void> {
+  for (const name of await files())
+    if (name.startsWith(snapshot.replace(/db$/, "")) && name !== snapshot)
+      await rm(join(directory.path, name));
+}
+
 async function revisionOf(from: string, target: RestoreTarget = { kind: "newest" }): Promise<number> {
   return (await restored(from, target)).mvcc.revision;
 }
@@ -189,6 +195,26 @@ describe.each(Object.entries(firstClusters))("the backups of a cluster %s", (_na
     expect(empty.warnings[0]).toContain("--backup-keep does not apply");
   });
 
+  test("are restored without their logs, and still differ from those of an empty restart", async () => {
+    await first();
+    for (const revision of [3, 2]) {
+      await removeLogOf((await snapshots())[3 - revision]!);
+      expect(await revisionOf(directory.path)).toBe(revision);
+    }
+    await (await (await Cluster.empty()).look()).stop();
+    await removeLogOf((await snapshots())[2]!);
+    expect(await offered()).toEqual([2, 1]);
+  });
+
+  test("are what a standby takes while another cluster's snapshot has arrived without its log", async () => {
+    await first();
+    const standby = await Standby.filled();
+    await (await (await Cluster.empty()).look()).stop();
+    await removeLogOf((await snapshots())[2]!);
+    await standby.take();
+    expect(standby.store.revision).toBe(2);
+  });
+
   test("outlive an empty restart that was upgraded afterwards", async () => {
     await first();
     await (await (await Cluster.empty()).runLegacyFor(1)).runFor(3);
@@ -226,16 +252,23 @@ test("an upgrade right after a snapshot adopts the earlier ones too", async () =
   expect([await revisionOf(directory.path), (await snapshots()).length]).toEqual([6, 2]);
 });
 
-test("twins that save in the same second keep their files, also an unfinished one", async () => {
-  const one = await (await Cluster.empty()).look();
-  await one.stop();
-  const path = join(directory.path, (await snapshots())[0]!);
-  await rename(path, `${path}.part`);
-  await (await Cluster.empty()).look();
-  expect(await files()).toHaveLength(4);
-  await one.runFor(1);
-  expect((await files()).filter((name) => name.endsWith(".part"))).toEqual([]);
-});
+test.each(["", ".part"])(
+  "a twin waits for the next second if its name is taken by a .db%s",
+  async (ending) => {
+    const one = await (await Cluster.empty()).look();
+    await one.stop();
+    const path = join(directory.path, "m1-2026-12-19T18-00-00.db");
+    await rename(path, path + ending);
+    const before = await files();
+    const twin = await (await Cluster.empty()).look();
+    expect(await files()).toEqual(before);
+    nowMs += 1_000;
+    await twin.look();
+    expect(await files()).toEqual([...before, expect.stringMatching(/log$/), "m1-2026-12-19T18-00-01.db"]);
+    await one.runFor(1);
+    expect((await files()).filter((name) => name.endsWith(".part"))).toEqual([]);
+  },
+);
 
 test("a restored copy beside its original causes no snapshots, and the command shows how to choose", async () => {
   const original = await firstClusters["with a timeline id"]();

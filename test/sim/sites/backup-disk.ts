@@ -2,6 +2,7 @@
 import { basename } from "node:path";
 import { concatBytes } from "../../../src/base/bytes.js";
 import type { BackupDisk } from "../../../src/storage/backups/backup-disk.js";
+import { unfinishedEnding } from "../../../src/storage/replace-file.js";
 import { fileBytes } from "../../storage/etcd/database-file.js";
 
 export const backupDirectory = "backups";
@@ -33,10 +34,16 @@ export function simulatedBackupDisk(files: BackupFileMap, sleep: (us: number) =>
         close: async () => {},
       };
     },
+    createExclusively: (path) =>
+      write(path, () => {
+        if (files.has(path)) throw Object.assign(new Error(`${path} exists`), { code: "EEXIST" });
+        return new Uint8Array();
+      }),
     replace: async (path, content) => {
       const chunks: Uint8Array[] = [];
       for await (const chunk of content) chunks.push(Uint8Array.from(chunk));
       await write(path, () => concatBytes(chunks));
+      files.delete(path + unfinishedEnding);
     },
     remove: async (path) => void files.delete(path),
     open: async (path) => {
