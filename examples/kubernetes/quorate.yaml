@@ -68,7 +68,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: etcd
-          image: registry.example.com/quorate/etcd:0.3.0
+          image: registry.example.com/quorate/etcd:0.3.1
           command:
             - etcd
             - --name=$(NAME)
