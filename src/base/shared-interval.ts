@@ -6,6 +6,8 @@ import { setInterval, type Timer } from "./timers.js";
 
 /** The timer fires this often. */
 export const sharedIntervalMs = 500;
+/** A process that has not run for longer was frozen: the timer has missed a call. */
+export const freezeMs = 2 * sharedIntervalMs;
 
 interface Task {
   readonly every: number;
@@ -47,7 +49,7 @@ export function wasFrozen(): boolean {
 }
 
 function hasMissedCall(nowMs: number): boolean {
-  return nowMs - firedMs > 2 * sharedIntervalMs;
+  return nowMs - firedMs > freezeMs;
 }
 
 function runDue(): void {

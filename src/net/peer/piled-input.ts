@@ -1,9 +1,9 @@
 /**
- * After a freeze of this process, the peers have closed its connections. That shows only behind the input that has piled up, and what is
- * written before then is lost.
+ * After a freeze of this process, peers may have closed its connections, and clients may have cancelled their writes. Both show only behind
+ * the input that has piled up, so proposals wait until that is read.
  */
-import { limits } from "../../base/limits.js";
 import { socketsRead } from "../../base/next-turn.js";
+import { freezeMs } from "../../base/shared-interval.js";
 
 export class PiledInput {
   isUnread = false;
@@ -13,7 +13,7 @@ export class PiledInput {
 
   /** To be called at each tick, and before `isUnread` is used. */
   noteAwake(nowMs: number): void {
-    if (nowMs - this.awakeMs > limits.peerSilentMsMax) void this.read();
+    if (nowMs - this.awakeMs > freezeMs) void this.read();
     this.awakeMs = nowMs;
   }
 

@@ -5,6 +5,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { MemberId } from "../../../src/base/brand.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
+import { freezeMs } from "../../../src/base/shared-interval.js";
 import { ownFeatureVersion } from "../../../src/core/apply/own-requests.js";
 import type { MemberChange } from "../../../src/core/membership/change.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
@@ -676,7 +677,7 @@ describe("members of quorate", () => {
     // In steps, because a leap is a freeze of this member.
     const passTo = (endMs: number): void => {
       while (nowMs < endMs) {
-        nowMs = Math.min(nowMs + 1_000, endMs);
+        nowMs = Math.min(nowMs + freezeMs, endMs);
         one.links.carriesEntries(2n);
       }
     };
@@ -703,7 +704,7 @@ describe("members of quorate", () => {
     one.meets(two);
     two.meets(one);
     await expect.poll(() => one.links.carriesEntries(2n)).toBe(true);
-    nowMs += limits.peerSilentMsMax + 1;
+    nowMs += freezeMs + 1;
     expect([1n, 2n].map((id) => one.links.carriesEntries(id))).toEqual([true, false]);
     await one.resumptions.take();
     expect(one.links.carriesEntries(2n)).toBe(true);
