@@ -113,6 +113,7 @@ function partOf(files: BackupFiles, head?: SegmentHead): Series {
   const { series: id, legacyMs = files.savedMs } = head?.origin ?? {};
   return {
     ...{ sinceMs, legacyMs, isFork, dataIds, timelines },
+    sinceRevision: head?.origin?.sinceRevision ?? Number.POSITIVE_INFINITY,
     ids: id === undefined ? [] : [id],
     clusterId: head?.clusterId,
     branchPoint: head?.branchPoint ?? "",

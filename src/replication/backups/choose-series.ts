@@ -167,13 +167,23 @@ export function supersedes(later: Restorable, series: Restorable, all: readonly 
   const isAfter = series.sinceMs < later.sinceMs && series.untilMs <= later.sinceMs;
   if (isSameTimeline(later, series))
     return isAfter && !later.isFork && later.firstRevision >= series.revision;
-  if (!isRelated(later, series)) return isAfter && mayComeFrom(later, series, all);
+  if (!isRelated(later, series))
+    return isAfter && (mayContinue(later, series) || mayComeFrom(later, series, all));
   if (isAfter) return depthIn(series.timelines, later) < 0;
   // Around a promotion, both may be written for a while. That is a split brain only if another site has kept accepting writes.
   const parent = later.timelines[depthIn(later.timelines, series)];
   if (parent === undefined || lastPromotionMs(later.timelines) <= lastPromotionMs(series.timelines))
     return false;
   return sharesMembers(later, series) || series.revision <= parent.lastRevision;
+}
+
+/**
+ * After an upgrade, the log may not lead on from the backups of release 0.3.0: members have separate directories, or the archive had a gap.
+ * An empty restart would have begun below their revision. Retention never relies on this guess.
+ */
+function mayContinue(later: Restorable, series: Restorable): boolean {
+  const isUpgrade = series.ids.length === 0 && !isNamed(series.timelines) && later.ids.length > 0;
+  return isUpgrade && later.clusterId === series.clusterId && later.sinceRevision >= series.revision;
 }
 
 /** A state that is restored before its timeline has an id keeps no trace of its cluster. Retention never relies on this guess. */

@@ -141,6 +141,7 @@ export class ClusterBackups {
     const origin = {
       series: series?.ids[0] ?? randomId(this.deps.random),
       sinceMs: series?.sinceMs ?? Math.ceil(this.deps.clock.nowMs()),
+      sinceRevision: series?.ids.length ? series.sinceRevision : this.deps.log.revision,
       legacyMs: series?.legacyMs ?? 0,
       isFork: series?.isFork ?? false,
       dataIds: union(series?.dataIds ?? [], dataIds).sort(),

@@ -3,7 +3,7 @@
  * do an empty restart and a copy for a test. They may all have the same cluster id and member names, so only random ids tell them apart:
  * that of the timeline, and those of the members' data directories while the timeline has none.
  */
-import type { ClusterId } from "../../base/brand.js";
+import type { ClusterId, Revision } from "../../base/brand.js";
 import { relationOf } from "../../core/replication/identity.js";
 import { isNamed } from "../../core/replication/timelines.js";
 import type { BackupFiles } from "../../storage/backups/backup-files.js";
@@ -18,6 +18,8 @@ export interface Identity extends Pick<SeriesOrigin, "timelines" | "dataIds"> {
 export interface Series extends Identity, Pick<SeriesOrigin, "sinceMs" | "legacyMs" | "isFork"> {
   /** Members with separate directories each draw one. None if only release 0.3.0 or an earlier one has written here. */
   readonly ids: readonly string[];
+  /** As in SeriesOrigin; Infinity without an id. */
+  readonly sinceRevision: Revision;
   /** Undefined for snapshots without a log. */
   readonly clusterId: ClusterId | undefined;
   /** The oldest first; at least one. */
@@ -55,6 +57,7 @@ export function merged(one: Series, other: Series): Series {
     ids: union(one.ids, other.ids),
     dataIds: union(one.dataIds, other.dataIds),
     sinceMs: Math.min(one.sinceMs, other.sinceMs),
+    sinceRevision: Math.min(one.sinceRevision, other.sinceRevision),
     legacyMs: Math.max(one.legacyMs, other.legacyMs),
     isFork: one.isFork || other.isFork,
     clusterId: one.clusterId ?? other.clusterId,

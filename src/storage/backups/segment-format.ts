@@ -8,7 +8,7 @@
  *
  *   head    1: cluster id   2: index   3: term   4: checksum, plus 1, of the entry before the first one   5: branch point   6: origin
  *   origin  1: series   2: its beginning in ms   3: 1 for a fork   4: data id, repeated   5: quorate.v1.StoreHistory, repeated
- *           6: time of its newest legacy backup in ms
+ *           6: time of its newest legacy backup in ms   7: revision when it got its id
  *   batch   1: time in ms   2: revision after the batch; left out in the middle of a series   3: raftpb.Entry, repeated
  *
  * A batch without entries says that nothing was written until its time. After a crash the last record may be incomplete.
@@ -51,6 +51,8 @@ export interface SeriesOrigin {
   readonly series: string;
   /** When the series began. Retention does not move it. */
   readonly sinceMs: EpochMs;
+  /** The revision of the store when the series got its id. Retention does not move it either. */
+  readonly sinceRevision: Revision;
   /** The time of its newest backup that a release up to 0.3.0 has written to; 0 if none. A segment without entries is overwritten. */
   readonly legacyMs: EpochMs;
   /** True if a copy of a data directory began it, beside a series of the same timeline with entries that the copy lacked. */
@@ -124,9 +126,11 @@ export function decodeHead(content: Uint8Array): SegmentHead {
   };
 }
 
-function encodeOrigin({ series, sinceMs, legacyMs, isFork, dataIds, timelines }: SeriesOrigin): Uint8Array {
+function encodeOrigin(origin: SeriesOrigin): Uint8Array {
+  const { series, sinceMs, sinceRevision, legacyMs, isFork, dataIds, timelines } = origin;
   const writer = new ProtoWriter(256).bytesField(1, utf8Bytes(series));
   writer.int64Field(2, sinceMs).int64Field(3, Number(isFork)).int64Field(6, legacyMs);
+  writer.int64Field(7, sinceRevision);
   for (const id of dataIds) writer.bytesField(4, utf8Bytes(id));
   for (const timeline of timelines) writer.bytesField(5, StoreHistory.encode(timeline).finish());
   return writer.finish();
@@ -136,6 +140,7 @@ function readOrigin(reader: ProtoReader): SeriesOrigin {
   const origin = {
     series: "",
     sinceMs: 0,
+    sinceRevision: 0,
     legacyMs: 0,
     isFork: false,
     dataIds: [] as string[],
@@ -149,6 +154,7 @@ function readOrigin(reader: ProtoReader): SeriesOrigin {
     else if (tag === 4 * 8 + wireBytes) origin.dataIds.push(utf8Text(reader.slice()));
     else if (tag === 5 * 8 + wireBytes) origin.timelines.push(decodeTimeline(reader.slice()));
     else if (tag === 6 * 8) origin.legacyMs = reader.int64();
+    else if (tag === 7 * 8) origin.sinceRevision = reader.int64();
     else reader.skip(tag);
   }
   return origin;

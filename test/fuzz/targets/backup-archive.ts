@@ -35,7 +35,8 @@ export const target: FuzzTarget = {
         origin: {
           series: "5f",
           sinceMs: 9,
-          legacyMs: 0,
+          legacyMs: 8,
+          sinceRevision: 3,
           isFork: true,
           dataIds: ["d"],
           timelines: [newTimeline("a", 7)],

@@ -99,6 +99,7 @@ export class ArchivedMember implements ArchivedLog {
       series: this.id,
       sinceMs: this.sinceMs,
       legacyMs: 0,
+      sinceRevision: 1,
       isFork: false,
       dataIds: [this.id],
       timelines,
@@ -110,7 +111,7 @@ export class ArchivedMember implements ArchivedLog {
 
   idOf(index: number) {
     const entry = this.entries[index - 1];
-    return entry && idOf(entry);
+    return index < this.droppedIndex ? undefined : entry && idOf(entry);
   }
 
   appliedEntries(after: number, last: number): readonly Entry[] | undefined {

@@ -244,6 +244,16 @@ describe.each(Object.entries(firstClusters))("the backups of a cluster %s", (_na
   );
 });
 
+test("after an upgrade with a gap in the log, a restore needs no choice, and the earlier backups stay", async () => {
+  const cluster = await firstClusters["of release 0.3.0"]();
+  const beforeMs = nowMs;
+  await cluster.put(2);
+  cluster.log.droppedIndex = cluster.log.applied;
+  await cluster.runFor(3);
+  expect([await revisionOf(directory.path), (await snapshots()).length]).toEqual([8, 4]);
+  expect(await revisionOf(directory.path, { kind: "time", timeMs: beforeMs })).toBe(3);
+});
+
 test("an upgrade right after a snapshot adopts the earlier ones too", async () => {
   const cluster = await firstClusters["of release 0.3.0"]();
   await cluster.log.snapshot();
