@@ -2,7 +2,7 @@
  * What operators do wrong with data directories and backups. If these fail, members with different timelines work together without a
  * word, and acknowledged keys are missing on some of them.
  */
-import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { run } from "../cli/fake-host.js";
@@ -249,6 +249,36 @@ test("an old member that joins a forced cluster keeps its data, which may have m
   start(m2);
   await logs(m2, "keeping old data");
   expect(readdirSync(m2.dataDir).join()).toContain("member.kept-");
+});
+
+test("a repair by members that came back on old volumes keeps the newer writes", async () => {
+  const [m1, m2, m3] = plan.members as [MemberPlan, MemberPlan, MemberPlan];
+  start(m1, m2, m3);
+  await Promise.all(plan.members.map((member) => logs(member, "ready to serve")));
+  await stop(m1, m2);
+  cpSync(m1.dataDir, `${m1.dataDir}.old`, { recursive: true });
+  start(m1);
+  await healthy(m1, m3);
+  await ctl(m3, "put", "newer", "1");
+  await stop(m1, m3);
+  wipe(m1);
+  renameSync(`${m1.dataDir}.old`, m1.dataDir);
+  start(m1, m2);
+  await healthy(m1, m2);
+  const repair = ctl(m1, "member", "repair", "m3");
+  for (const member of [m1, m2])
+    await expect.poll(() => ctl(member, "member", "list")).toContain("unstarted");
+  start(m3);
+  await repair;
+
+  await stop(m1, m2, m3);
+  const [rebuilt, kept] = readdirSync(m3.dataDir).map((name) => join(m3.dataDir, name));
+  expect(kept).toContain("member.kept-");
+  rmSync(rebuilt!, { recursive: true });
+  renameSync(kept!, rebuilt!);
+  await restart(m3, "--force-new-cluster");
+  await healthy(m3);
+  expect(await ctl(m3, "get", "newer")).toBe("newer\n1\n");
 });
 
 test("the old log of a member is not replayed over a backup", async () => {

@@ -54,9 +54,9 @@ function look(origin: Origin, isVoter: boolean): boolean {
 }
 
 test("the data of a removed member stay until its successor has a vote", async () => {
-  await repair("a", "continued");
+  await repair("a", "damaged");
   // The successor was repaired too, before it had a vote.
-  await repair("d", "continued");
+  await repair("d", "damaged");
   expect(look(own, false)).toBe(true);
   expect(await left()).toEqual(replaced);
   expect(intactLineage(join(config.dataDir, "member.replaced"))?.dataId).toBe("a");
@@ -69,7 +69,7 @@ test.each([
   ["forced", { ...own, forcedId: "f" }],
   ["bootstrapped again", { ...own, dataIds: { 2: "x", 3: "y" } }],
 ])("in a cluster that was %s, they stay until the operator names them", async (_how, origin) => {
-  await repair("a", "unproven");
+  await repair("a", "damaged");
   look(origin, true);
   await expect.poll(left).toEqual(["member.kept", "wal.kept"]);
   const [name] = await readdir(config.dataDir);
@@ -79,15 +79,15 @@ test.each([
 
 test("neither a full disk nor older data delete what is not shown to be continued", async () => {
   space.freeBytes = 0;
-  await repair("a", "continued");
+  await repair("a", "damaged");
   expect(await left()).toEqual([]);
   await repair("d", "unproven");
   await repair("e", "unproven");
-  expect(await left()).toEqual([...replaced, "member.kept", "wal.kept"].sort());
+  expect(await left()).toEqual(["member.kept", "member.kept", "wal.kept", "wal.kept"]);
 });
 
 test("--discard-data deletes only the named data, and not under a running member", async () => {
-  await repair("a", "unproven");
+  await repair("a", "damaged");
   await create("d");
   await discard("b");
   await expect(discard("d", () => Promise.reject(new Error("locked")))).rejects.toThrow("locked");

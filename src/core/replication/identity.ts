@@ -13,7 +13,7 @@
  * A cluster that serves only etcd's API has no timeline with an id. Its members compare the ids of their data directories instead. Seen
  * from m0, which knows m0 = a, m1 = b and m2 = c:
  *
- *   m0 = a, m1 = b, m3 = d       same: one Raft log, so its quorum has every write that m0 has acknowledged
+ *   m0 = a, m1 = b, m3 = d       same: one Raft log, though an old copy of a directory has the same id
  *   the same, but forced         branch
  *   m1 = x, m2 = y               unrelated: they have lost their disks, and bootstrapped again
  */

@@ -73,7 +73,7 @@ export interface InitialMember {
 export function identityOfEmpty(member: InitialMember, answers: readonly ClusterDirectory[]): MemberIdentity {
   const { own } = member;
   // After `member repair` the disk may be new, and the flags still those of the first start.
-  const successor = findSuccessor({ ...member, data: "empty" }, answers);
+  const successor = findSuccessor({ ...member, data: "empty", isDamaged: false }, answers);
   if (successor !== undefined) return successor.identity;
   const records = answers.filter(hasCluster).map((answer) => {
     const known = answer.members.find(({ id }) => id === own.memberId);

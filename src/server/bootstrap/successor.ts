@@ -14,12 +14,17 @@ export interface Predecessor {
   /** Undefined if its log can not be read. */
   readonly own: MemberIdentity | undefined;
   readonly data: OwnData;
+  /** True if no member can start on its data. */
+  readonly isDamaged: boolean;
 }
 
 export interface Successor {
   readonly identity: MemberIdentity;
-  /** "continued": the successor's cluster is shown to have every write that the predecessor has acknowledged. */
-  readonly oldData: "empty" | "continued" | "unproven";
+  /**
+   * "damaged": and their own cluster replaces them. Intact data are "unproven" even then: the other members may have come back on old
+   * volumes, which have the same ids.
+   */
+  readonly oldData: "empty" | "damaged" | "unproven";
 }
 
 /**
@@ -27,7 +32,7 @@ export interface Successor {
  * that one has. It must not have started yet, because then it may have acknowledged entries. Another cluster has no say.
  */
 export function findSuccessor(
-  { peerUrls, own, data }: Predecessor,
+  { peerUrls, own, data, isDamaged }: Predecessor,
   answers: readonly ClusterDirectory[],
 ): Successor | undefined {
   const isOwn = isOneOf(peerUrls);
@@ -42,7 +47,7 @@ export function findSuccessor(
     if (successor === undefined) continue;
     const identity = { clusterId, memberId: successor.id };
     if (data === "empty") return { identity, oldData: "empty" };
-    return { identity, oldData: kinship === "own" ? "continued" : "unproven" };
+    return { identity, oldData: isDamaged && kinship === "own" ? "damaged" : "unproven" };
   }
   return undefined;
 }

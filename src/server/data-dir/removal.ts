@@ -48,7 +48,7 @@ export async function successorOf(
   const untilMs = clock.monotonicMs() + stretched(isCorrupt ? corruptWaitMs : waitMs, timers);
   while (true) {
     const successor = await bootstrap.successor(
-      { own: { memberId, clusterId }, data: parts.identity.data },
+      { own: { memberId, clusterId }, data: parts.identity.data, isDamaged: false },
       urls,
     );
     if (successor !== undefined || clock.monotonicMs() >= untilMs) return successor;
@@ -69,9 +69,10 @@ export async function successorOfDamaged(
   const record = intactLineage(join(config.dataDir, "member"));
   try {
     const urls = await bootstrap.configuredUrls();
-    const offered = await bootstrap.successor({ own, data: undefined }, urls);
+    const ask = (data: OwnData) => bootstrap.successor({ own, data, isDamaged: true }, urls);
+    const offered = await ask(undefined);
     if (offered === undefined || record === undefined) return offered;
-    const successor = await bootstrap.successor({ own, data: storedOrigin(record, own?.memberId) }, urls);
+    const successor = await ask(storedOrigin(record, own?.memberId));
     if (successor === undefined)
       logger.warn(
         "server/data-dir",

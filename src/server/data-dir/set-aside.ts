@@ -1,9 +1,9 @@
 /**
  * Moves the data of a removed member out of the way of its successor (bootstrap/successor.ts), and is the only code that deletes a member's
- * directory. It does so if the cluster is shown to continue the data, or if the operator names them in `--discard-data`.
+ * directory. It does so if the data are damaged and their own cluster replaces them, or if the operator names them in `--discard-data`.
  *
- *   <data-dir>/member.replaced    until the successor has a vote, and with it all data
- *   <data-dir>/member.kept-<id>   from then on, if its cluster may lack some of these
+ *   <data-dir>/member.replaced    damaged data, until the successor has a vote, and with it all data
+ *   <data-dir>/member.kept-<id>   data of which the cluster may lack some
  *
  * A separate `--wal-dir` gets the same suffixes.
  */
@@ -35,17 +35,15 @@ export async function setDataAside(
   oldData: Successor["oldData"],
   logger: Logger,
 ): Promise<void> {
+  if (oldData === "unproven") return keep(config, "", logger);
   // The older ones stay, because these belong to a successor that never had a vote.
   const hasOlder = pathsOf(config, replaced).some((path) => existsSync(path));
-  if (hasOlder && oldData === "unproven") return keep(config, "", logger);
-  const dataId = lineageOf(config, "")?.dataId;
   let isDeleted = oldData === "empty" || hasOlder;
   for (const path of pathsOf(config, "")) {
     if (!existsSync(path)) continue;
     const [usedBytes, { freeBytes }] = [await bytesIn(path), await spaceOf(path)];
     const fields = { path, "used-bytes": usedBytes, "free-bytes": freeBytes };
-    const isShort = freeBytes < usedBytes;
-    isDeleted ||= isShort && oldData === "continued";
+    isDeleted ||= freeBytes < usedBytes;
     if (isDeleted) {
       await remove(path);
       logger.warn(caller, "deleted the data of the removed member", fields);
@@ -53,8 +51,6 @@ export async function setDataAside(
     }
     await renameDurably(path, `${path}${replaced}`);
     logger.info(caller, "set the data of the removed member aside", fields);
-    if (isShort)
-      logger.warn(caller, "the disk may be too small for the old data and the new ones", adviceFor(dataId));
   }
 }
 
@@ -118,12 +114,9 @@ async function keep(config: DataDirs, suffix: string, logger: Logger): Promise<v
 }
 
 function logKept({ dataDir }: DataDirs, id: string, logger: Logger): void {
-  const fields = { path: join(dataDir, `${keptPrefix}${id}`), ...adviceFor(id) };
+  const advice = `to delete the old data and free their space, ${discardAdvice("this member", id)}`;
+  const fields = { path: join(dataDir, `${keptPrefix}${id}`), advice };
   logger.warn(caller, "keeping old data, because this cluster is not shown to continue them", fields);
-}
-
-function adviceFor(id: string | undefined) {
-  return { advice: id && `to delete the old data, ${discardAdvice("this member", id)}` };
 }
 
 /** The lineage goes last, so that the next start can finish after a crash. */

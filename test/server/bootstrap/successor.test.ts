@@ -20,6 +20,7 @@ const self = {
   name: "m1",
   peerUrls: parseServerUrls(["http://LocalHost:2380"]),
   own: { clusterId: 9n, memberId: 1n },
+  isDamaged: true,
 };
 const origin = {
   dataId: "b",
@@ -65,7 +66,7 @@ test("a learner of another cluster is no successor", () => {
 });
 
 test.each<[string, OwnData, Partial<ClusterDirectory>, string | undefined]>([
-  ["its own cluster", origin, {}, "continued"],
+  ["its own cluster", origin, {}, "damaged"],
   ["a forced cluster", origin, { origin: { ...origin, forcedId: "f" } }, "unproven"],
   ["a release that tells no origin", origin, { origin: undefined }, "unproven"],
   [
@@ -82,7 +83,7 @@ test.each<[string, OwnData, Partial<ClusterDirectory>, string | undefined]>([
   ],
   ["any cluster, with an unreadable lineage", undefined, {}, "unproven"],
   ["any cluster, without data", "empty", {}, "empty"],
-])("what becomes of the data of a member that is repaired by %s", (_who, data, said, oldData) => {
+])("what becomes of the damaged data of a member that is repaired by %s", (_who, data, said, oldData) => {
   expect(findSuccessor({ ...self, data }, [answer(said)])?.oldData).toBe(oldData);
 });
 

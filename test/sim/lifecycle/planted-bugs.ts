@@ -16,6 +16,7 @@ export const plantedLifecycleBugs = {
   "trusted-cluster-id": [
     ignoredSurvivor,
     beginning("core/replication/identity.ts", "byDirectories", 'return "same"'),
+    beginning("server/bootstrap/successor.ts", "findSuccessor", "isDamaged = true"),
   ],
   /** The standby of a directory follows whichever cluster has written there last. */
   "standby-follows-any": [
