@@ -305,5 +305,7 @@ export interface IdentityChecks {
   readonly stopReason: string | undefined;
   /** Throws StoreError Unavailable with that reason. */
   checkServing(): void;
+  /** Calls `listener` with that error at a stop, and with undefined at its end. Call the result to unsubscribe. */
+  onChange(listener: (error: Error | undefined) => void): () => void;
   conflicts(): readonly Conflict[];
 }

@@ -2,6 +2,7 @@
  * What operators do wrong with data directories and backups. If these fail, members with different timelines work together without a
  * word, and acknowledged keys are missing on some of them.
  */
+import { Resolver } from "node:dns/promises";
 import { cpSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -15,6 +16,7 @@ import {
   type RunningMember,
   startMember,
 } from "../support/cluster.js";
+import { freePorts } from "../support/ports.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
 const binary = requireOurBinary();
@@ -213,6 +215,35 @@ test("a second bootstrap serves again once it has removed the survivor, which ke
   expect(await ctl(m1, "get", "", "--prefix")).toBe("new\n1\n");
   await expect.poll(() => whyAt(m3)).toContain("The data of m3 belong to another cluster");
   expect(await ctl(m3, "get", "", "--prefix", "--consistency=s")).toBe("old\n1\n");
+});
+
+test("the stop of a second bootstrap covers open watches, waiting locks, FleetLock and DNS", async () => {
+  const [m1, , m3] = await bootstrapTwice();
+  const dnsAddress = `127.0.0.1:${(await freePorts(1))[0]}`;
+  await restart(m1, "--fleetlock-groups=default=1", `--dns-listen=${dnsAddress}`);
+  await healthy(m1);
+  const headers = { "fleet-lock-protocol": "true" };
+  const post = (path: string, body: object) =>
+    fetch(`http://${clientEndpoint(m1)}/${path}`, { method: "POST", headers, body: JSON.stringify(body) });
+  const reboot = () => post("fleetlock/v1/pre-reboot", { client_params: { id: "a", group: "default" } });
+  const resolver = new Resolver();
+  resolver.setServers([dnsAddress]);
+  const lookUp = () => resolver.resolve4("a.skydns.local").catch(({ code }) => code);
+  const watch = await post("v3/watch", { create_request: { key: btoa("a") } });
+  await ctl(m1, "put", "lock/holder", "1");
+  await post("v3/lease/grant", { ID: 7, TTL: 3_600 });
+  const lock = post("v3/lock/lock", { name: btoa("lock"), lease: 7 });
+  await expect.poll(() => ctl(m1, "get", "lock/7")).not.toBe("");
+
+  start(m3);
+  await logs(m1, "stopped serving");
+  expect((await reboot()).status).toBe(503);
+  for (const open of [watch, await lock]) expect(await open.text()).toContain("earlier cluster");
+  await expect.poll(lookUp).toBe("ESERVFAIL");
+
+  await follow(await whyAt(m1));
+  await expect.poll(lookUp).toBe("ENOTFOUND");
+  expect((await reboot()).status).toBe(200);
 });
 
 test("a survivor is rebuilt by another cluster only after the operator has named its data", async () => {

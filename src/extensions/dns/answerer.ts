@@ -26,6 +26,7 @@ export class DnsAnswerer {
   private readonly problems: ProblemReports;
   /** Only for UDP: a client with a connection asks less often, and its answers may be long. */
   private readonly cache: AnswerCache;
+  private isServing = true;
 
   constructor(
     private readonly options: LookupOptions,
@@ -41,6 +42,12 @@ export class DnsAnswerer {
   apply(message: FeedMessage): void {
     this.cache.clear();
     this.records.apply(message);
+  }
+
+  /** A cluster that has stopped serving answers SERVFAIL, so that resolvers ask another server. */
+  learnServing(isServing: boolean): void {
+    this.cache.clear();
+    this.isServing = isServing;
   }
 
   learnLease(lease: LeaseId, leftSeconds: number): void {
@@ -68,7 +75,7 @@ export class DnsAnswerer {
 
   private reply({ question }: Query): Reply {
     const { table } = this.records;
-    if (table === undefined) return emptyReply(ResponseCode.ServerFailure);
+    if (table === undefined || !this.isServing) return emptyReply(ResponseCode.ServerFailure);
     return answerQuestion(question, this.options, {
       table,
       ttlSeconds: this.ttlSeconds,

@@ -43,6 +43,7 @@ export class DnsThread {
     private readonly deps: MemberExtensionContext,
   ) {
     this.metrics = deps.registry.with(dnsMetrics);
+    deps.member.identity.onChange(() => this.postServing());
   }
 
   /** Resolves when the ports are open. Rejects with the socket's error if one cannot be opened. */
@@ -65,6 +66,7 @@ export class DnsThread {
     worker.on("message", (message: FromDnsWorker) => this.receive(message));
     worker.once("error", (error) => this.restart(error));
     this.waitingBytes = 0;
+    this.postServing();
     this.feed = new RecordFeed(this.config.prefix, { ...this.deps, send: (message) => this.send(message) });
     this.feed.run().catch(this.deps.fail);
     const { listen, zones } = this.config;
@@ -131,6 +133,10 @@ export class DnsThread {
     const { leases } = this.deps.member;
     const times = await leases.times(lease, ownServer).catch(() => "gone" as const);
     if (times !== "gone") this.post({ kind: "lease", lease, leftSeconds: times.remainingSeconds });
+  }
+
+  private postServing(): void {
+    this.post({ kind: "serving", isServing: this.deps.member.identity.stopReason === undefined });
   }
 
   private post(message: ToDnsWorker): void {

@@ -14,6 +14,7 @@ export type DnsWorkerData = DnsSettings & { readonly containerBytes: number };
 
 export type ToDnsWorker =
   | FeedMessage
+  | { readonly kind: "serving"; readonly isServing: boolean }
   | { readonly kind: "lease"; readonly lease: LeaseId; readonly leftSeconds: number };
 
 export type FromDnsWorker =
@@ -44,6 +45,10 @@ const collectIfDue = threadCollector(config.containerBytes, () => answerer.recor
 port.on("message", (message: ToDnsWorker) => {
   if (message.kind === "lease") {
     answerer.learnLease(message.lease, message.leftSeconds);
+    return;
+  }
+  if (message.kind === "serving") {
+    answerer.learnServing(message.isServing);
     return;
   }
   answerer.apply(message);

@@ -30,6 +30,7 @@ export function memberRebootStore(member: Member, callerNow: () => Caller): Rebo
   return {
     async read(prefix) {
       await member.requests.linearize(callerNow());
+      member.identity.checkServing();
       await fetchPairs(member, prefix);
       return readPairs(member, prefix, callerNow());
     },

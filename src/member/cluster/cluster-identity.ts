@@ -44,6 +44,8 @@ export class ClusterIdentity implements IdentityChecks {
   /** The peers whose answer is outstanding. */
   private readonly asked = new Set<MemberId>();
   private readonly logged = new LoggedReasons();
+  private readonly listeners = new Set<(error: Error | undefined) => void>();
+  private wasStopped = false;
   private isClosed = false;
 
   constructor(
@@ -52,6 +54,7 @@ export class ClusterIdentity implements IdentityChecks {
   ) {
     let ticks = 0;
     deps.driver.onTick(() => {
+      this.announce();
       if (ticks++ % options.electionTicks === 0) this.look();
     });
   }
@@ -74,6 +77,11 @@ export class ClusterIdentity implements IdentityChecks {
 
   checkServing(): void {
     if (this.stopReason !== undefined) throw this.stopError();
+  }
+
+  onChange(listener: (error: Error | undefined) => void): () => void {
+    this.listeners.add(listener);
+    return () => this.listeners.delete(listener);
   }
 
   conflicts(): readonly Conflict[] {
@@ -191,6 +199,15 @@ export class ClusterIdentity implements IdentityChecks {
     if (!acquaintances.noteSurvivor(id)) return;
     logger.warn(caller, "stopped serving", { "remote-peer-id": formatId(id), reason: this.stopReason });
     requests.withdraw(({ way }) => way === "grpc" || way === "json", this.stopError());
+    this.announce();
+  }
+
+  private announce(): void {
+    const isStopped = this.stopReason !== undefined;
+    if (isStopped === this.wasStopped) return;
+    this.wasStopped = isStopped;
+    const error = isStopped ? this.stopError() : undefined;
+    for (const listener of [...this.listeners]) listener(error);
   }
 
   private stopError(): StoreError {

@@ -27,7 +27,7 @@ export function apiMethods(
 ): readonly ServiceMethod[] {
   const serving = new ServingStatus({
     ...deps,
-    refusal: () => deps.refusal() ?? unservingText(member.health),
+    refusal: () => deps.refusal() ?? member.identity.stopReason ?? unservingText(member.health),
   });
   return [
     ...kvMethods(member, options, deps),

@@ -31,7 +31,7 @@ import type { CallRow, Needs } from "./call-row.js";
 import { ClientVersions } from "./client-versions.js";
 import { asUnknown } from "./error-table.js";
 import { type LeaderLoss, wantsLeader } from "./leader-loss.js";
-import { isRouted } from "./routing/needs.js";
+import { isLongLived, isRouted } from "./routing/needs.js";
 
 type Declared<Method, Request> = Omit<Method, "handle" | "path"> &
   CallRow<Request> & {
@@ -167,7 +167,23 @@ export function served(methods: readonly ServiceMethod[], deps: ServeDeps): read
     unary: new ClientVersions("unary", registry),
     stream: new ClientVersions("stream", registry),
   };
-  return methods.map((method) => serve(method, deps, versions));
+  return methods.map((method) => {
+    const checking = serve(method, deps, versions);
+    return servesData(method) && isLongLived(method) ? untilStop(checking, deps.member) : checking;
+  });
+}
+
+/** Ends the open calls of `method` when the cluster stops serving. */
+function untilStop(method: RpcMethod, { identity }: ServeDeps["member"]): RpcMethod {
+  const handle = async (request: never, call: CallContext, sink: ResponseSink<unknown>) => {
+    const unsubscribe = identity.onChange((error) => error && call.abort(error));
+    try {
+      return await method.handle(request, call, sink);
+    } finally {
+      unsubscribe();
+    }
+  };
+  return { ...method, handle } as RpcMethod;
 }
 
 function serve(method: ServiceMethod, deps: ServeDeps, versions: Versions): RpcMethod {
@@ -275,7 +291,6 @@ function serveBidi(
   check: Check,
   { member, leaderLoss }: ServeDeps,
 ): RpcMethod {
-  const isAboutData = servesData(method);
   return {
     ...method,
     handle: async (requests: RequestStream<unknown>, call: CallContext, sink: ResponseSink<unknown>) => {
@@ -287,11 +302,7 @@ function serveBidi(
         catchUpMsMax: leaderLoss.detectionMs,
         counts: requests.counts,
       };
-      const callerOf = callerCheck.streamCallers(call, untilMs, rules);
-      const admit: Admit<unknown> = (request) => {
-        if (isAboutData) member.identity.checkServing();
-        return callerOf(request);
-      };
+      const admit = callerCheck.streamCallers(call, untilMs, rules);
       return leaderLoss.watch(call, method.handle(requests, admit, call, sink));
     },
   };

@@ -8,7 +8,8 @@ import { cancelledStatus } from "../../../http2/served-call.js";
 import { pause } from "../../../member/pause.js";
 import { refused, withdrawn } from "./clients.js";
 import { isUnvouched, rejectsToken } from "./forwarded.js";
-import { decide, isLongLived, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
+import { isLongLived } from "./needs.js";
+import { decide, type Route, type RoutedCall, type RoutingPolicy } from "./policy.js";
 import { isUnavailable, onlyResponse, type RelayedCall } from "./relay.js";
 
 /** A call is admitted and then refused at most so often: by a fence, and by a switchover. */

@@ -25,7 +25,8 @@ import {
   withdrawn,
 } from "./clients.js";
 import type { Forwarder } from "./forwarder.js";
-import { isLongLived, type RoutedCall, type Routes, type RoutingPolicy } from "./policy.js";
+import { isLongLived } from "./needs.js";
+import type { RoutedCall, Routes, RoutingPolicy } from "./policy.js";
 import { isUntraceable, Retries } from "./retries.js";
 import { Waits } from "./waits.js";
 

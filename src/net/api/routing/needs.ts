@@ -3,6 +3,7 @@ import { StoreError } from "../../../base/etcd/errors.js";
 import { isTxnSerializable } from "../../../core/mvcc/checks.js";
 import type { TxnRequest } from "../../../core/mvcc/requests.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
+import type { RpcMethod } from "../../../http2/rpc.js";
 import type { CallRow } from "../call-row.js";
 import type { Received } from "../received.js";
 
@@ -38,6 +39,11 @@ const exceptions: Partial<Record<MethodPath, Need>> = {
 /** False if all calls of the method need this member, so that they are never routed. */
 export function isRouted({ path, keys }: Row): boolean {
   return ofStore.test(path) || keys !== undefined;
+}
+
+/** True for streams of requests, and for the lock and election services, whose calls wait for other clients. */
+export function isLongLived(method: Pick<RpcMethod, "kind"> & { readonly failsAsClient?: boolean }): boolean {
+  return method.kind === "bidi" || method.failsAsClient === true;
 }
 
 /** `request`: decoded; undefined for a stream of requests. */

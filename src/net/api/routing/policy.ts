@@ -55,8 +55,3 @@ export function decide(routes: Routes, { isForwarded }: Pick<RoutedCall, "isForw
   if (routes.forward && !isForwarded) return "forward";
   return !routes.serve || (routes.redirect && !isForwarded) ? "redirect" : "serve";
 }
-
-/** True for streams of requests, and for the lock and election services, whose calls wait for other clients. */
-export function isLongLived(method: RoutedCall["method"]): boolean {
-  return method.kind === "bidi" || method.failsAsClient === true;
-}

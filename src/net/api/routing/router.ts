@@ -19,8 +19,8 @@ import type {
 import type { ServiceMethod } from "../service.js";
 import { CallRouter, type CallRouterDeps } from "./call-router.js";
 import { greetingPath, originalPath } from "./forwarded.js";
-import { isRepeatable, isRouted, needOf } from "./needs.js";
-import { isLongLived, type RoutingPolicy } from "./policy.js";
+import { isLongLived, isRepeatable, isRouted, needOf } from "./needs.js";
+import type { RoutingPolicy } from "./policy.js";
 import { allowQueueing } from "./queued-calls.js";
 import { onlyResponse } from "./relay.js";
 import { accepted, routeStream } from "./streams.js";
