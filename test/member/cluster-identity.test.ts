@@ -102,6 +102,14 @@ test("a peer that tells no origin is believed about a removal, unless it was see
   expect(removed).toHaveBeenCalled();
 });
 
+test("a peer that knows no data of this cluster is not believed about a removal", async () => {
+  // It has replaced etcd's members, which had the initial ids and no data ids.
+  const p3 = { origin: { ...earlier, dataIds: { 7: "x", 8: "y", 9: "z" } } };
+  const { identity, removed } = await firstMember({ answers: { p3 }, record: { backupId: "beef" } });
+  await identity.hearRemoval(3n, "p3");
+  expect(removed).not.toHaveBeenCalled();
+});
+
 test.each([
   ["ignores an old member that has removed its id", m1, 0],
   ["yields to a repair", { ...m1, isLearner: true, clientUrls: [] }, 1],

@@ -103,8 +103,11 @@ export class ClusterIdentity implements IdentityChecks {
   async hearRemoval(peer: MemberId, url: string): Promise<void> {
     const answer = await this.describe([url]);
     if (answer === undefined) return;
-    if (this.kinshipOf(peer, answer) !== "foreign" || this.yieldsTo(answer)) this.deps.removed();
-    else this.noteForeign(peer, answer);
+    const kinship = this.kinshipOf(peer, answer);
+    // Only etcd and release 0.3.0 cannot show that they know this member's cluster.
+    const isBelieved = kinship === "unknown" ? answer.origin === undefined : kinship !== "foreign";
+    if (isBelieved || this.yieldsTo(answer)) this.deps.removed();
+    else if (kinship === "foreign") this.noteForeign(peer, answer);
   }
 
   close(): void {
