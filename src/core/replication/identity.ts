@@ -30,8 +30,8 @@ export interface Origin {
 }
 
 /** What `other` is to `own`. Data without a random id are unrelated to all, because nothing shows where they come from. */
-export function relationOf(other: Origin, own: Origin): Relation;
-export function relationOf(other: History, own: History): Relation;
+export function relationOf(other: Origin, own: Origin & { timelines?: never }): Relation;
+export function relationOf(other: History, own: History & { dataIds?: never }): Relation;
 export function relationOf(other: History | Origin, own: History | Origin): Relation {
   return "dataIds" in own ? byDirectories(other as Origin, own) : byTimelines(other as History, own);
 }
