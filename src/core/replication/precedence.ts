@@ -8,9 +8,9 @@
  *
  * The time of a promotion is part of its timeline's id. Members of all releases store an id as it is, and would drop a new field.
  */
-import type { EpochMs, Revision } from "../../base/brand.js";
+import type { EpochMs } from "../../base/brand.js";
 import { continues, relationOf } from "./identity.js";
-import { commonPosition, type History, reachedTimelines, startOf, type Timeline } from "./timelines.js";
+import { type History, reachedTimelines, startOf, type Timeline } from "./timelines.js";
 
 /** The id of a timeline that a promotion starts. It counts as later than `afterMs`, whatever the clock says. */
 export function promotionId(random: string, nowMs: EpochMs, afterMs: EpochMs): string {
@@ -56,14 +56,6 @@ function upToLastWrite(history: History): History {
   if (parent === undefined || revision > startOf(timelines, timelines.length - 1))
     return { timelines, revision };
   return upToLastWrite({ timelines: timelines.slice(0, -1), revision: Number(parent.lastRevision) });
-}
-
-/** The revision above which `other` must continue when `own` follows it, if any. The bump of a restore that only seeds a standby is none. */
-export function divergedRevision(other: readonly Timeline[], own: History): Revision | undefined {
-  const common = commonPosition(own, other);
-  if (common === undefined || (isFreshlyRepaired(own) && hasAllWrites(openEnded(other), own)))
-    return undefined;
-  return common.revision < own.revision ? own.revision : undefined;
 }
 
 /** True if the history `one` includes the current timeline of `other`. */

@@ -5,7 +5,7 @@ import type { QuorateClient } from "../../client/client.js";
 import { QuorateClientError } from "../../client/errors.js";
 import { type Caller, withoutCancel } from "../../core/auth/caller.js";
 import { writesElsewhere } from "../../core/replication/errors.js";
-import { areRelated, divergedRevision, hasAllWrites, openEnded } from "../../core/replication/precedence.js";
+import { areRelated, hasAllWrites, openEnded } from "../../core/replication/precedence.js";
 import type { Timeline } from "../../core/replication/timelines.js";
 import {
   type StandbyBeginRequest,
@@ -22,6 +22,7 @@ import { generatedHeader } from "../../net/api/header.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Conditions } from "./conditions.js";
 import { DirectorySource } from "./directory-source.js";
+import { divergedRevision } from "./divergence.js";
 import { adopts, type Fence, replaces, type SiteState } from "./fence.js";
 import { standbyLimits } from "./limits.js";
 import { promoteByForce, promoteWithGap, type TimelineDeps } from "./new-timeline.js";
@@ -179,7 +180,7 @@ export class StandbyCommands {
       this.checkRelated(histories);
       const { history } = member.timelines;
       // No client of the primary has seen the revisions of a drill.
-      const diverged = this.options.isPractice ? undefined : divergedRevision(histories, history);
+      const diverged = this.options.isPractice ? undefined : divergedRevision(histories, member);
       const losesWrites = !member.access.standby.isReadOnly || !hasAllWrites(openEnded(histories), history);
       const chosenTimeline = losesWrites ? histories.at(-1)?.id : undefined;
       const urls = clientUrlsOf(member);

@@ -2,9 +2,21 @@
  * Whether other data may replace a standby's store. They may if they have all its writes, if a later promotion has superseded the rest,
  * or if `standby follow` has given those up. Otherwise the standby may have the last copy of them, and waits.
  */
+import type { Revision } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
-import { areRelated, hasAllWrites, supersedes } from "../../core/replication/precedence.js";
-import { commonPosition, type History, writesAfter } from "../../core/replication/timelines.js";
+import {
+  areRelated,
+  hasAllWrites,
+  isFreshlyRepaired,
+  openEnded,
+  supersedes,
+} from "../../core/replication/precedence.js";
+import {
+  commonPosition,
+  type History,
+  type Timeline,
+  writesAfter,
+} from "../../core/replication/timelines.js";
 import type { Member } from "../../member/contract.js";
 import { clientUrlsOf } from "./steps.js";
 
@@ -42,6 +54,17 @@ export function objectionTo(theirs: History, urls: readonly string[], member: Me
       `to lose them, except for a copy in a file: ${giveUp}`,
     ].join("; "),
   );
+}
+
+/** The revision above which the cluster with `theirs` must continue when this one follows it, because clients may have seen it. */
+export function divergedRevision(theirs: readonly Timeline[], member: Member): Revision | undefined {
+  const own = member.timelines.history;
+  const { follows, logPosition } = member.access.standby;
+  // The bump of a restore counts even without a write, unless that restore has only seeded this standby.
+  const isSeed = follows && logPosition.index === 0 && isFreshlyRepaired(own);
+  if (isSeed && hasAllWrites(openEnded(theirs), own)) return undefined;
+  const common = commonPosition(own, theirs)?.revision ?? own.revision;
+  return common < own.revision ? own.revision : undefined;
 }
 
 function unrelated(text: string): Error {

@@ -12,7 +12,7 @@ import { AuthError, QuorateClientError, TlsError } from "../../client/errors.js"
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { EntryType } from "../../core/raft/types.js";
-import { divergedRevision, openEnded } from "../../core/replication/precedence.js";
+import { openEnded } from "../../core/replication/precedence.js";
 import type { ReplicationState } from "../../core/replication/state.js";
 import { storeEntryKind } from "../../core/replication/store-entries.js";
 import { commonPosition, type History } from "../../core/replication/timelines.js";
@@ -25,7 +25,7 @@ import {
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
 import type { Conditions } from "./conditions.js";
-import { objectionTo, WritesAtStake } from "./divergence.js";
+import { divergedRevision, objectionTo, WritesAtStake } from "./divergence.js";
 import { FullResync, type Progress } from "./full-resync.js";
 import { withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
@@ -144,7 +144,7 @@ export class Replicator {
     logger.info(caller, "starting a resync of the store", { of: source.names, ...shared });
     const { timeline: history = "", revision = own.revision } = shared ?? {};
     const { endpoints } = this;
-    const lastRevision = divergedRevision(theirs.timelines, own) ?? revision;
+    const lastRevision = divergedRevision(theirs.timelines, member) ?? revision;
     const lacking = await headOf(source.take({ history, revision, lastRevision, endpoints }, signal));
     // Both have compacted since their timelines diverged. What this one has dropped, it needs as long as the primary has it.
     const isUsable = this.standby.compactedRevision <= Number(lacking.head.compactRevision);

@@ -2,7 +2,6 @@
 import { expect, test } from "vitest";
 import { newMessage } from "../../../src/base/new-message.js";
 import {
-  divergedRevision,
   hasAllWrites,
   promotionId,
   supersedes,
@@ -85,13 +84,11 @@ test("of two equal restored sites that name each other, one follows", () => {
   expect(adopts(one, other)).not.toBe(adopts(other, one));
 });
 
-test("the bump of a restore is no write, and counts as diverged only after one", () => {
+test("the bump of a restore is no write", () => {
   const timelines = repaired(first, "bumped", 7, 1_000);
   const primary = { timelines: first, revision: 9 };
   expect(hasAllWrites(primary, { timelines, revision: 1_000 })).toBe(true);
-  expect(divergedRevision(first, { timelines, revision: 1_000 })).toBeUndefined();
   expect(hasAllWrites(primary, { timelines, revision: 1_001 })).toBe(false);
-  expect(divergedRevision(first, { timelines, revision: 1_001 })).toBe(1_001);
 });
 
 const following = { role: "standby", timeMs: 1n, firstRevision: 9n, others: ["third"] };

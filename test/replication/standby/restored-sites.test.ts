@@ -122,3 +122,25 @@ test("a standby waits when an old data directory of its primary is put back, how
   await caughtUp(old.client(), b.client());
   expect([await has(b, "latest"), await has(b, "x")]).toEqual([false, true]);
 });
+
+test("the winner of a split brain continues above a restored copy that clients have only read", async () => {
+  const { a, b, atB, restore } = await sitesWithSnapshot();
+  await b.stop();
+  const copy = await restore(atB);
+  const seen = (await copy.client().kv.get("old")).header!.revision;
+  await typed(copy, "standby", "follow", a.endpoint);
+  expect((await statusOf(a)).header?.revision).toBeGreaterThan(seen);
+});
+
+test("a primary whose restore is undone continues above the bump that its standby has followed", async () => {
+  const { a, b, atA, restore } = await sitesWithSnapshot();
+  await typed(a, "snapshot", "save", join(atA.dataDir!, "backup.db"));
+  await a.stop();
+  const restored = await restore(atA);
+  await replicated(restored.client(), b.endpoint);
+  const seen = (await statusOf(b)).header!.revision;
+  await restored.stop();
+  const returned = await server(atA);
+  await caughtUp(returned.client(), b.client());
+  expect((await statusOf(returned)).header?.revision).toBeGreaterThan(seen);
+});
