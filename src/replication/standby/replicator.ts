@@ -15,7 +15,7 @@ import { EntryType } from "../../core/raft/types.js";
 import { openEnded } from "../../core/replication/precedence.js";
 import type { ReplicationState } from "../../core/replication/state.js";
 import { storeEntryKind } from "../../core/replication/store-entries.js";
-import { commonPosition, type History } from "../../core/replication/timelines.js";
+import { commonPosition, type History, positionOf } from "../../core/replication/timelines.js";
 import {
   type FollowedEntry,
   StandbyEntry,
@@ -51,8 +51,6 @@ export class Replicator {
   primaryRevision: Revision = 0;
   /** Why replication makes no progress; "" if it does. */
   problem = "";
-  /** True from a `WritesAtStake` until the primary's data may replace the store. */
-  waits = false;
   /** Of a full resync. */
   readonly progress: Progress = { takenBytes: 0, wholeBytes: 0 };
   /** Codes and texts of failures since the last success. */
@@ -61,9 +59,15 @@ export class Replicator {
   private nextId: string;
   /** This member could not replicate, and has transferred its leadership. */
   private hasPassedOn = false;
+  /** The primary's timeline, from a `WritesAtStake` until its data may replace the store. */
+  private refusedTimeline: string | undefined;
 
   constructor(private readonly deps: ReplicatorDeps) {
     this.nextId = randomId(deps.random);
+  }
+
+  get waits(): boolean {
+    return this.refusedTimeline !== undefined;
   }
 
   /** `signal` aborts with this leadership, with a promotion, and with the member. Never rejects. */
@@ -82,7 +86,7 @@ export class Replicator {
     }
     this.primaryRevision = 0;
     this.problem = "";
-    this.waits = false;
+    this.refusedTimeline = undefined;
   }
 
   /** Another object after the store was replaced. */
@@ -98,8 +102,13 @@ export class Replicator {
     const { member, source } = this.deps;
     await member.requests.linearize(ownServer);
     if (signal.aborted) return;
-    // The wait may last for days, and each request for the log costs the primary an entry.
-    if (this.waits) this.checkReplacement(openEnded(await source.timelines(signal)));
+    // The wait may last for days, and each request for the log costs the primary an entry. But one that was restored again needs a
+    // request, which puts this standby on its list.
+    if (this.waits) {
+      const theirs = openEnded(await source.timelines(signal));
+      if (positionOf(theirs).timeline === this.refusedTimeline) this.checkReplacement(theirs);
+      this.refusedTimeline = undefined;
+    }
     if (this.standby.logPosition.index === 0) await this.take(signal);
     await this.rememberNames();
     const { logPosition, timelines } = this.standby;
@@ -167,7 +176,7 @@ export class Replicator {
   private checkReplacement(theirs: History): void {
     const { member, source } = this.deps;
     const objection = objectionTo(theirs, source.reached ?? [], member);
-    this.waits = objection instanceof WritesAtStake;
+    this.refusedTimeline = objection instanceof WritesAtStake ? positionOf(theirs).timeline : undefined;
     if (objection !== undefined) throw objection;
   }
 

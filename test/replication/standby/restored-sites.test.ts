@@ -144,3 +144,15 @@ test("a primary whose restore is undone continues above the bump that its standb
   await caughtUp(returned.client(), b.client());
   expect((await statusOf(returned)).header?.revision).toBeGreaterThan(seen);
 });
+
+test("a primary that is restored again learns of its waiting standby, and stops for its promotion", async () => {
+  const { a, b, atA, restore } = await sitesWithSnapshot();
+  await a.stop();
+  const first = await restore(atA);
+  await expect.poll(() => typed(first, "why")).toContain("waiting for an operator");
+  await first.stop();
+  const second = await restore({ ...atA, dataDir: join(atA.dataDir!, "again") });
+  await expect.poll(() => typed(second, "why")).toContain("waiting for an operator");
+  await typeAdvice(b, "promote");
+  await expect.poll(() => roleOf(second.client())).toBe("handed over");
+});
