@@ -117,14 +117,17 @@ export class StandbyCommands {
 
   /** Gives a cluster that is no standby the latest promotion. */
   private async promoteAgain(caller: Caller): Promise<StandbyPromoteResponse> {
-    const { member, clock, roles, fence, probe } = this.deps;
+    const { member, clock, roles, fence, probe, own } = this.deps;
     if (roles.role.kind === "joining") throw refused("FailedPrecondition", "this standby has no data yet");
     await nameTimeline(this.deps);
     // The other sites' promotions count as earlier then, whatever their clocks say.
     await probe.ask();
+    const { rivals } = own().status;
     const known = { revision: member.header().revision, ageMs: 0 };
     await promoteByForce(this.deps, fence.nextTimelineId(), known, caller);
     roles.dispatch({ type: "verified" });
+    // A rival that does not know this cluster continues. On the list, it is reported until it follows.
+    if (rivals.some((url) => !roles.sites.flat().includes(url))) await nameTimeline(this.deps, rivals);
     return { ...this.promoted({ wasPromoted: false }), timeMs: BigInt(Math.round(clock.nowMs())) };
   }
 

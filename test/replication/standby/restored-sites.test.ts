@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { ServerFlags, TestServer } from "../../../src/embedded/testing.js";
 import { run } from "../../cli/fake-host.js";
-import { caughtUp, lastingSite, replicated, roleOf, server, typed } from "./sites.js";
+import { caughtUp, lastingSite, outcomeOfPut, replicated, roleOf, server, typed } from "./sites.js";
 
 /** A primary and its standby with the key "new", and a snapshot without it. */
 async function sitesWithSnapshot() {
@@ -155,4 +155,15 @@ test("a primary that is restored again learns of its waiting standby, and stops 
   await expect.poll(() => typed(second, "why")).toContain("waiting for an operator");
   await typeAdvice(b, "promote");
   await expect.poll(() => roleOf(second.client())).toBe("handed over");
+});
+
+test("a forced promotion does not hide a split brain with a site that it cannot stop", async () => {
+  const { a, b, atA, restore } = await sitesWithSnapshot();
+  await Promise.all([a.stop(), b.stop()]);
+  const moved = await restore({ ...(await lastingSite()), standbyOf: [a.endpoint] });
+  await expect.poll(() => outcomeOfPut(moved.client())).toBe("accepted");
+  const returned = await server(atA);
+  await expectSplitBrain(moved, returned);
+  await moved.client().standby.promote({ force: true });
+  await expectSplitBrain(moved, returned);
 });
