@@ -94,7 +94,8 @@ export class StandbyStatus {
     const own: TroubleKind[] = [];
     if (rivals.length > 0) own.push({ $case: "rival", value: { endpoints: rivals, state: "" } });
     if (verification.flagProblem !== "") own.push({ $case: "flag", value: verification.flagProblem });
-    return [...own, ...primary.troubles(), ...always];
+    // `why` shows the first trouble of each standby, and a risk says why that one is away.
+    return [...own, ...always, ...primary.troubles()];
   }
 
   showMetrics(shown: MetricRegistry<typeof standbyMetrics>): void {

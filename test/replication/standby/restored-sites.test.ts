@@ -152,6 +152,7 @@ test("a primary that is restored again learns of its waiting standby, and stops 
   await expect.poll(() => typed(first, "why")).toContain("waiting for an operator");
   await first.stop();
   const second = await restore({ ...atA, dataDir: join(atA.dataDir!, "again") });
+  await expect.poll(() => typed(second, "endpoint", "status")).toContain("away since");
   await expect.poll(() => typed(second, "why")).toContain("waiting for an operator");
   await typeAdvice(b, "promote");
   await expect.poll(() => roleOf(second.client())).toBe("handed over");
