@@ -199,6 +199,8 @@ export interface ServerFlags {
   readonly snapshotCatchupEntries?: number | undefined;
   /** Start a new one-member cluster from this member's data, to recover from a lost quorum. Default: false */
   readonly forceNewCluster?: boolean | undefined;
+  /** Delete this member's data at start if they have one of these IDs, from `quorate why` or the log. Not in etcd. */
+  readonly discardData?: string | readonly string[] | undefined;
   /** Skip fsync: an acknowledged write can be lost. Default: false */
   readonly unsafeNoFsync?: boolean | undefined;
   /** File that gets a line for each change and each refused call. Empty: none. */
