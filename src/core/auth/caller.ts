@@ -22,7 +22,7 @@ export interface Caller {
   /** "json": through the JSON gateway. "peer": from another member. "inside": from this process. */
   readonly way: "grpc" | "json" | "peer" | "inside";
   /** Once it is cancelled, a write that has not left this member is dropped. Undefined where no client can cancel. */
-  readonly call?: { readonly cancelled: boolean } | undefined;
+  readonly call?: { readonly cancelled: boolean; readonly isHalfClosed?: boolean } | undefined;
   /** The client's call, if it makes at most one request that has an effect. It can start again elsewhere while that request waits. */
   readonly oneStepCall?: OneStepCall | undefined;
   /** Undefined for a call that is not traced. */
@@ -41,7 +41,7 @@ export interface CallTrace {
 }
 
 export function isCancelled({ call }: Caller): boolean {
-  return call?.cancelled === true;
+  return call?.cancelled === true && call.isHalfClosed !== true;
 }
 
 /** For a write that completes what the call has begun. It is proposed also if the client has gone. */

@@ -156,6 +156,7 @@ async function run(
   if (method.kind === "unary") {
     // The client may have left long ago. The end of its connection is read only after its request.
     if (wasFrozen()) await socketsRead();
+    else call.isHalfClosed = call.cancelled;
     const handle = () => method.handle(request, call);
     call.answer(await followed(handle, (_error, answer) => call.hold(answer)));
   } else {

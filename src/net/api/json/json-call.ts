@@ -56,6 +56,8 @@ export class JsonCall<Response> extends ServedCall implements CallContext, Respo
   /** Undefined as in etcd: there, the certificate of such a call belongs to the gateway and not to the client. */
   readonly certificateCommonName = undefined;
   readonly way = "json";
+  /** The client closed its side right after its request, as netcat does. It still wants its write. */
+  isHalfClosed = false;
   private streaming = false;
   private readonly sender: TextSender;
 
