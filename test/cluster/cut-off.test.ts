@@ -55,8 +55,8 @@ test("a member that was started with an empty directory, as a cluster of its own
   rmSync(first!.plan.dataDir, { recursive: true });
   start({ ...plan, members: [first!.plan] }, 0);
   const texts = [
-    "m1 runs, but does not belong to this cluster",
-    "data of cluster",
+    "The data of m1 belong to another cluster",
+    "may be the only copy",
     "No further member may fail",
   ];
   const [other] = everywhere(...texts);

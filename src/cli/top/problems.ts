@@ -48,8 +48,9 @@ export function problemsOf(view: ClusterView): readonly Problem[] {
   const said = troubleProblems(members);
   // The view then mixes two clusters, so the usual advice could cost the only copy.
   const survivors = said.filter(({ kind }) => kind === "survivor");
-  const conflicts = survivors.length > 0 ? survivors : said.filter(({ kind }) => isConflict(kind));
-  if (conflicts.length > 0) return conflicts;
+  if (survivors.length > 0) return survivors;
+  const conflicts = said.filter(({ kind }) => isConflict(kind));
+  if (conflicts.length > 0) return [...conflicts, ...toleranceProblems(members)];
   const apart = said.filter(({ kind }) => kind === "apart");
   // All that answer know of no cluster, and so where nobody else is.
   if (apart.length > 0 && apart.length + silent.length === members.length) return apart;
@@ -70,12 +71,7 @@ export function problemsOf(view: ClusterView): readonly Problem[] {
   }
   if (!isLed(members) && !members.some(({ isAwaited }) => isAwaited)) problems.push(noLeaderProblem(members));
   problems.push(...silent.map((member) => silentProblem(member, members)), ...linkProblems(members));
-  const { spare, lost } = toleranceOf(members);
-  if (lost > 0 && spare === 0)
-    problems.push({
-      text: "No further member may fail",
-      advice: "If one more stops, writes stop too",
-    });
+  problems.push(...toleranceProblems(members));
   for (const { name, status } of members) {
     const lag = status === undefined || isApart(status) ? 0 : newestIndex - status.appliedIndex;
     if (lag > lagEntries)
@@ -183,4 +179,10 @@ function spaceProblems(members: readonly MemberView[], alarms: readonly Alarm[])
       page: "space",
     },
   ];
+}
+
+function toleranceProblems(members: ClusterView["members"]): readonly Problem[] {
+  const { spare, lost } = toleranceOf(members);
+  if (lost === 0 || spare !== 0) return [];
+  return [{ text: "No further member may fail", advice: "If one more stops, writes stop too" }];
 }
