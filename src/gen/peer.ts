@@ -49,6 +49,14 @@ export interface Origin {
   sinceMs: bigint;
   isRestored: boolean;
   survivors: bigint[];
+  terms: TermSpan[];
+}
+
+export interface TermSpan {
+  term: bigint;
+  first: bigint;
+  last: bigint;
+  checksum: number;
 }
 
 export interface MemberData {
@@ -349,7 +357,7 @@ export const Accepted: MessageFns<Accepted> = {
 };
 
 function createBaseOrigin(): Origin {
-  return { dataId: "", dataIds: [], forcedId: "", sinceMs: 0n, isRestored: false, survivors: [] };
+  return { dataId: "", dataIds: [], forcedId: "", sinceMs: 0n, isRestored: false, survivors: [], terms: [] };
 }
 
 export const Origin: MessageFns<Origin> = {
@@ -381,6 +389,9 @@ export const Origin: MessageFns<Origin> = {
         writer.uint64(v);
       }
       writer.join();
+    }
+    for (const v of message.terms) {
+      TermSpan.encode(v!, writer.uint32(58).fork()).join();
     }
     return writer;
   },
@@ -455,6 +466,102 @@ export const Origin: MessageFns<Origin> = {
             }
 
             break;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.terms.push(TermSpan.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTermSpan(): TermSpan {
+  return { term: 0n, first: 0n, last: 0n, checksum: 0 };
+}
+
+export const TermSpan: MessageFns<TermSpan> = {
+  encode(message: TermSpan, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.term !== 0n) {
+      if (BigInt.asUintN(64, message.term) !== message.term) {
+        throw new globalThis.Error("value provided for field message.term of type uint64 too large");
+      }
+      writer.uint32(8).uint64(message.term);
+    }
+    if (message.first !== 0n) {
+      if (BigInt.asUintN(64, message.first) !== message.first) {
+        throw new globalThis.Error("value provided for field message.first of type uint64 too large");
+      }
+      writer.uint32(16).uint64(message.first);
+    }
+    if (message.last !== 0n) {
+      if (BigInt.asUintN(64, message.last) !== message.last) {
+        throw new globalThis.Error("value provided for field message.last of type uint64 too large");
+      }
+      writer.uint32(24).uint64(message.last);
+    }
+    if (message.checksum !== 0) {
+      writer.uint32(37).fixed32(message.checksum);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TermSpan {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTermSpan();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.term = reader.uint64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.first = reader.uint64() as bigint;
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.last = reader.uint64() as bigint;
+            continue;
+          }
+          case 4: {
+            if (tag !== 37) {
+              break;
+            }
+
+            message.checksum = reader.fixed32();
+            continue;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {

@@ -168,6 +168,9 @@ function connect<Peers extends MemberPeers>(
   ports: MemberPorts<Peers>,
   { core, driver, removed }: PartContext<"core" | "driver"> & Pick<PeerEvents, "removed">,
 ): Peers {
+  const followLog = (): void => acquaintances.follow(core.raft.state.log);
+  followLog();
+  driver.on("note", followLog);
   const peers = ports.peers(identity, {
     timers,
     isRemoved: (id) => core.state.membership.isRemoved(id),

@@ -2,7 +2,8 @@
 import type { MemberId } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
 import type { MemberRecord } from "../membership/member-record.js";
-import type { Origin } from "../replication/identity.js";
+import type { MemberOrigin } from "../ports/peer-rpcs.js";
+import { type Origin, relationOf } from "../replication/identity.js";
 import { hasJoined } from "./origin.js";
 
 export interface Conflict {
@@ -34,14 +35,22 @@ export function survivorConflict(
   };
 }
 
-/** `dataId`: undefined if the member does not tell it. */
-export function foreignConflict({ id, name, peerUrls }: MemberRecord, dataId: string | undefined): Conflict {
+/** An origin is undefined if its member does not tell it. */
+export function foreignConflict(
+  { id, name, peerUrls }: MemberRecord,
+  origin: MemberOrigin | undefined,
+  ofPeers: Origin | undefined,
+): Conflict {
   const shown = name || `the member at ${peerUrls.join()}`;
-  const discard = dataId === undefined ? "empty its --data-dir" : discardAdvice(shown, dataId);
+  const discard = origin === undefined ? "empty its --data-dir" : discardAdvice(shown, origin.dataId);
+  const difference =
+    origin && ofPeers && relationOf(origin, ofPeers) === "branch"
+      ? "have diverged from those of its peers, as after a start on old volumes"
+      : "belong to another cluster than those of its peers";
   return {
     kind: "foreign",
     member: id,
-    text: `The data of ${shown} belong to another cluster than those of its peers, and are kept`,
+    text: `The data of ${shown} ${difference}, and are kept`,
     advice:
       `They may be the only copy. To serve them as a separate cluster: restart ${shown} once with --force-new-cluster. ` +
       `To delete them, so that it can be rebuilt: ${discard}`,

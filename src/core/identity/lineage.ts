@@ -14,8 +14,9 @@
 import type { EpochMs, MemberId } from "../../base/brand.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { MemberOrigin } from "../ports/peer-rpcs.js";
-import type { Origin } from "../replication/identity.js";
+import { type Origin, relationOf } from "../replication/identity.js";
 import { hasJoined, isAwaited, kinshipOf } from "./origin.js";
+import { type CommittedLog, haveDiverged, type TermSpan, TermSpans } from "./term-spans.js";
 
 /** Where the data of a member come from. */
 export interface Lineage {
@@ -34,20 +35,25 @@ export interface LineageRecord extends Lineage {
   readonly inLog: boolean;
   /** The data of the other members, by the hexadecimal id of the member. */
   readonly known: Readonly<Record<string, string>>;
-  /** These three are as in `MemberOrigin`, and absent until there is something to note. */
+  /** These four are as in `MemberOrigin`, and absent until there is something to note. */
   readonly forcedId?: string;
   readonly sinceMs?: EpochMs;
   readonly survivors?: readonly string[];
+  readonly terms?: readonly TermSpan[];
 }
 
 /** "empty": no backup, and no entry of a leader. Undefined: data that nothing ties to a cluster. */
 export type OwnData = Origin | "empty" | undefined;
 
 /** The origin of a data directory whose store is not open. `memberId`: its own, if known. */
-export function storedOrigin({ dataId, known, forcedId = "" }: LineageRecord, memberId?: MemberId): Origin {
+export function storedOrigin(
+  { dataId, known, forcedId = "", terms = [] }: LineageRecord,
+  memberId?: MemberId,
+): Origin {
   return {
     dataIds: memberId === undefined ? known : { ...known, [memberId.toString(16)]: dataId },
     forcedId,
+    terms,
   };
 }
 
@@ -63,12 +69,18 @@ export class Acquaintances implements Lineage {
   private readonly withOtherData = new Set<MemberId>();
   /** By peer: the data of another cluster that have answered at its URL. */
   private readonly foreign = new Map<MemberId, string | undefined>();
+  private terms: TermSpans;
+  /** As of the last handshake with each peer. */
+  private readonly origins = new Map<MemberId, MemberOrigin>();
+  private diverged: (peer: MemberId) => void = () => {};
 
   constructor(
     private record: LineageRecord,
     /** Keeps the record. It changes rarely, mostly when this member first hears of another one. */
     private readonly keep: (record: LineageRecord) => void,
-  ) {}
+  ) {
+    this.terms = new TermSpans(record.terms);
+  }
 
   get dataId(): string {
     return this.record.dataId;
@@ -92,6 +104,7 @@ export class Acquaintances implements Lineage {
     const awaited = survivors.flatMap((id) => log.member(idOf(id)) ?? []).filter(isAwaited);
     return {
       ...storedOrigin({ ...this.record, known: Object.fromEntries(joined) }, memberId),
+      terms: this.terms.all,
       dataId,
       sinceMs,
       isRestored: Boolean(backupId),
@@ -101,7 +114,11 @@ export class Acquaintances implements Lineage {
 
   /** `peer` has accepted a call of this member. Returns why they must not speak with each other, or else learns what the peer knows. */
   compare(peer: MemberId, other: MemberOrigin, own: MemberOrigin): string | undefined {
-    if (kinshipOf(other, own) === "foreign") return foreignText(peer);
+    if (kinshipOf(other, own) === "foreign") {
+      if (relationOf(other, own) === "branch") this.noteDiverged(peer, other);
+      return foreignText(peer);
+    }
+    this.origins.set(peer, other);
     const learned = Object.entries(other.dataIds).filter(([id]) => !(id in own.dataIds));
     this.update({
       known: { ...this.record.known, ...Object.fromEntries(learned) },
@@ -109,6 +126,20 @@ export class Acquaintances implements Lineage {
       sinceMs: Math.min(own.sinceMs, other.sinceMs),
     });
     return undefined;
+  }
+
+  /** Call it after each turn. */
+  follow(log: CommittedLog): void {
+    if (!this.terms.follow(log)) return;
+    const terms = this.terms.all;
+    this.update({ terms });
+    for (const [peer, other] of this.origins)
+      if (haveDiverged(other.terms ?? [], terms)) this.noteDiverged(peer, other);
+  }
+
+  /** Calls `listener` when the log of a peer is found to have diverged. Calls that were accepted before must end. */
+  onDiverged(listener: (peer: MemberId) => void): void {
+    this.diverged = listener;
   }
 
   /** True if `peer` was last seen with another data directory than the known one. */
@@ -121,8 +152,14 @@ export class Acquaintances implements Lineage {
     this.foreign.set(peer, dataId);
   }
 
+  /** The right volume is back at `peer`. */
+  noteOwn(peer: MemberId): void {
+    this.foreign.delete(peer);
+  }
+
   noteForced(forcedId: string): void {
-    this.update({ forcedId });
+    this.terms = new TermSpans();
+    this.update({ forcedId, terms: [] });
   }
 
   /** False if that was known. */
@@ -169,6 +206,13 @@ export class Acquaintances implements Lineage {
     if (known !== lineage.dataId || backupId !== record.backupId)
       this.update({ backupId, known: { ...record.known, [id]: lineage.dataId } });
     return undefined;
+  }
+
+  private noteDiverged(peer: MemberId, { dataId }: MemberOrigin): void {
+    this.origins.delete(peer);
+    if (this.foreign.get(peer) === dataId) return;
+    this.noteForeign(peer, dataId);
+    this.diverged(peer);
   }
 
   /** False if nothing has changed. */

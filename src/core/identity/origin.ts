@@ -6,14 +6,15 @@ import { type Origin, relationOf } from "../replication/identity.js";
 
 /**
  * "own": the same Raft log. "forced": that log after `--force-new-cluster`, which may have lost writes. "foreign": another cluster, whatever
- * its ids. "unknown": nothing can be compared, as with etcd and with release 0.3.0.
+ * its ids, or a log that has diverged. "unknown": nothing can be compared, as with etcd and with release 0.3.0.
  */
 export type Kinship = "own" | "forced" | "foreign" | "unknown";
 
 export function kinshipOf(other: Origin | undefined, own: Origin | undefined): Kinship {
   if (other === undefined || own === undefined) return "unknown";
   const relation = relationOf(other, own);
-  if (relation !== "unrelated") return relation === "same" ? "own" : "forced";
+  if (relation === "same") return "own";
+  if (relation === "branch") return other.forcedId === own.forcedId ? "foreign" : "forced";
   return Object.keys(own.dataIds).some((member) => member in other.dataIds) ? "foreign" : "unknown";
 }
 

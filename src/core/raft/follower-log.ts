@@ -1,5 +1,6 @@
 /** Handlers for the leader's entries, heartbeats and snapshots. Raft thesis, sections 3.5 and 5. */
 import { assert } from "../../base/assert.js";
+import { RolledBackError } from "../../base/etcd/errors.js";
 import { restoreConfiguration } from "./changes/put-in-force.js";
 import { noteAnnounced, reportedDurable } from "./early-commit.js";
 import type { AppendMessage, HeartbeatMessage, SnapshotMessage } from "./message.js";
@@ -30,6 +31,9 @@ export function handleAppend(state: RaftState, message: AppendMessage): void {
 }
 
 export function handleHeartbeat(state: RaftState, message: HeartbeatMessage): void {
+  // A leader names only entries that this member has acknowledged.
+  if (message.commit > state.log.lastIndex())
+    throw new RolledBackError(state.log.lastIndex(), message.commit);
   state.log.commitTo(message.commit);
   state.log.decideTo(message.decided ?? 0);
   const { from: to, context } = message;

@@ -31,6 +31,8 @@ function handleRejection(state: RaftState, progress: Progress, message: AppendRe
 
 function handleAcknowledgement(state: RaftState, progress: Progress, message: AppendResponse): void {
   const { index, from } = message;
+  // That member has committed entries that this leader lacks: a majority has started on old data (identity/term-spans.ts).
+  if (index > state.log.lastIndex()) return;
   progress.commitsEarly = message.commitsEarly === true;
   const isNews = progress.acknowledge(index);
   progress.noteResponse();

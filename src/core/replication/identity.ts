@@ -13,10 +13,12 @@
  * A cluster that serves only etcd's API has no timeline with an id. Its members compare the ids of their data directories instead. Seen
  * from m0, which knows m0 = a, m1 = b and m2 = c:
  *
- *   m0 = a, m1 = b, m3 = d       same: one Raft log, though an old copy of a directory has the same id
+ *   m0 = a, m1 = b, m3 = d       same: one Raft log
  *   the same, but forced         branch
+ *   the same, but logs diverged  branch: a majority has started on old volumes
  *   m1 = x, m2 = y               unrelated: they have lost their disks, and bootstrapped again
  */
+import { haveDiverged, type TermSpan } from "../identity/term-spans.js";
 import { type History, locate, positionOf } from "./timelines.js";
 
 export type Relation = "same" | "ancestor" | "descendant" | "branch" | "unrelated";
@@ -27,6 +29,8 @@ export interface Origin {
   readonly dataIds: Readonly<Record<string, string>>;
   /** Random: of the last `--force-new-cluster`. "" without one. */
   readonly forcedId: string;
+  /** Absent for backups. */
+  readonly terms?: readonly TermSpan[];
 }
 
 /** What `other` is to `own`. Data without a random id are unrelated to all, because nothing shows where they come from. */
@@ -44,7 +48,8 @@ function byDirectories(other: Origin, own: Origin): Relation {
   const shared = Object.keys(own.dataIds).filter((member) => member in other.dataIds);
   const equal = shared.filter((member) => own.dataIds[member] === other.dataIds[member]);
   if (2 * equal.length <= shared.length) return "unrelated";
-  return other.forcedId === own.forcedId ? "same" : "branch";
+  const isOneLog = other.forcedId === own.forcedId && !haveDiverged(other.terms ?? [], own.terms ?? []);
+  return isOneLog ? "same" : "branch";
 }
 
 function byTimelines(other: History, own: History): Relation {

@@ -95,8 +95,10 @@ export class ClusterIdentity implements IdentityChecks {
     const { survivors, origin } = this;
     if (survivors.length > 0) return survivors.map((member) => survivorConflict(member, members, origin));
     const foreign = members.filter(({ id }) => this.foreign.has(id));
-    if (2 * votersIn(foreign) > votersIn(members)) return [foreignConflict(own, origin.dataId)];
-    return foreign.map((member) => foreignConflict(member, this.foreign.get(member.id)!.origin?.dataId));
+    const originOf = ({ id }: MemberRecord) => this.foreign.get(id)!.origin;
+    if (2 * votersIn(foreign) > votersIn(members))
+      return [foreignConflict(own, origin, originOf(foreign[0]!))];
+    return foreign.map((member) => foreignConflict(member, originOf(member), origin));
   }
 
   /** The process at `url` says that this member was removed. It says so again at each call, so silence can be ignored. */
@@ -162,8 +164,10 @@ export class ClusterIdentity implements IdentityChecks {
     if (kinship === "foreign" && answer?.members.some(hasJoined)) this.noteForeign(id, answer);
     else this.foreign.delete(id);
     if (answer === undefined) return;
-    if (kinship === "own") for (const survivor of answer.origin!.survivors) this.stopFor(survivor);
-    else if (this.maySurvive(member, answer) && (kinship === "foreign" || (await this.hasOtherLog(answer))))
+    if (kinship === "own") {
+      this.deps.acquaintances.noteOwn(id);
+      for (const survivor of answer.origin!.survivors) this.stopFor(survivor);
+    } else if (this.maySurvive(member, answer) && (kinship === "foreign" || (await this.hasOtherLog(answer))))
       this.stopFor(id);
   }
 

@@ -2,19 +2,31 @@
 import type { MemberOrigin } from "../../core/ports/peer-rpcs.js";
 import type { Origin } from "../../gen/peer.js";
 
-export function toWireOrigin({ dataIds, sinceMs, survivors, ...same }: MemberOrigin): Origin {
+export function toWireOrigin({ dataIds, sinceMs, survivors, terms = [], ...same }: MemberOrigin): Origin {
   return {
     ...same,
     dataIds: Object.entries(dataIds).map(([id, dataId]) => ({ member: BigInt(`0x${id}`), dataId })),
     sinceMs: BigInt(sinceMs),
     survivors: [...survivors],
+    terms: terms.map(({ term, first, last, checksum }) => ({
+      term: BigInt(term),
+      first: BigInt(first),
+      last: BigInt(last),
+      checksum,
+    })),
   };
 }
 
-export function fromWireOrigin({ dataIds, sinceMs, ...same }: Origin): MemberOrigin {
+export function fromWireOrigin({ dataIds, sinceMs, terms, ...same }: Origin): MemberOrigin {
   return {
     ...same,
     dataIds: Object.fromEntries(dataIds.map(({ member, dataId }) => [member.toString(16), dataId])),
     sinceMs: Number(sinceMs),
+    terms: terms.map(({ term, first, last, checksum }) => ({
+      term: Number(term),
+      first: Number(first),
+      last: Number(last),
+      checksum,
+    })),
   };
 }

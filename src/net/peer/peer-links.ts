@@ -81,6 +81,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     this.stopProbes = deps.clock.every(limits.peerProbeMs, () => {
       for (const link of this.links.values()) void link.probe();
     });
+    deps.acquaintances.onDiverged((peer) => this.reopen(peer));
   }
 
   setPeers(peers: readonly Peer[]): void {
@@ -283,6 +284,13 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   private dropIfLeft(id: MemberId, link: PeerLink<Other>): void {
     const isCalled = link.isCalled || link.routed.isCalled;
     if (!isCalled && this.links.get(id) === link && !this.listed.has(id)) this.drop(id);
+  }
+
+  /** Makes both ends repeat the handshake. */
+  private reopen(id: MemberId): void {
+    const urls = this.links.get(id)?.urls;
+    this.drop(id);
+    if (urls !== undefined && this.listed.has(id)) this.open({ id, urls });
   }
 
   private drop(id: MemberId): void {

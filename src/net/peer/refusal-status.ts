@@ -17,9 +17,11 @@ export function withRefusals(mapError: ErrorMapper): ErrorMapper {
     error instanceof Refusal ? new RpcStatus(codes[error.kind], error.message) : mapError(error);
 }
 
-/** True if the called member answers, and does not want to speak with this one. */
+/** True if the called member answers, and one of the two does not want to speak with the other. */
 export function isRefusal(error: unknown): boolean {
-  return error instanceof RpcStatus && !(error instanceof LostStatus) && refusals.has(error.code);
+  if (!(error instanceof RpcStatus)) return false;
+  // This member ends the call itself if it objects to the answer (`checkAccepted`).
+  return error instanceof LostStatus ? error.code === codes.mismatch : refusals.has(error.code);
 }
 const refusals = new Set([codes.removed, codes.unknown, codes.mismatch]);
 

@@ -58,6 +58,27 @@ export class Accidents implements Record<Accident, () => Promise<void>> {
     site.start();
   }
 
+  /** Two volumes return to a snapshot. The third member runs meanwhile, or returns later. It must keep what only it has. */
+  async rollBackTwo(): Promise<void> {
+    const { world, site } = this;
+    const survivor = world.dice.pick(site.hosts);
+    const others = site.hosts.filter((host) => host !== survivor);
+    // After a snapshot of a stopped cluster, both logs continue with the same term.
+    if (world.dice.chance(0.5)) site.stop();
+    const snapshots = new Map(others.map((host) => [host, host.volume.copy()]));
+    site.start();
+    await world.pause(world.dice.between(5, 10));
+    const before = (await site.read(survivor)) ?? [];
+    await world.pause(2);
+    if (world.dice.chance(0.6)) survivor.stop();
+    for (const [host, snapshot] of snapshots) host.mount(snapshot);
+    for (const host of others) host.start();
+    await world.pause(world.dice.pick([1, 5, 60]));
+    site.start();
+    await world.pause(noticeSeconds);
+    await this.checkKept(survivor, before);
+  }
+
   async emptyTwin(): Promise<void> {
     const twin = this.openTwin();
     for (const host of twin.hosts) host.mount();
@@ -112,6 +133,17 @@ export class Accidents implements Record<Accident, () => Promise<void>> {
       void this.twin.keepWriting();
     }
     return this.twin;
+  }
+
+  /** `survivor` still has `keys`, and is in no cluster that lacks them. */
+  private async checkKept(survivor: Host, keys: readonly string[]): Promise<void> {
+    const { site } = this;
+    const isServing = (await site.read(survivor)) !== undefined;
+    for (const host of isServing ? site.hosts : [survivor]) {
+      const served = await site.read(host, { serializable: !isServing });
+      const missing = keys.filter((key) => served?.includes(key) === false);
+      if (missing.length > 0) throw new Violation("one log", `${host.label} lacks ${listed(missing)}`);
+    }
   }
 
   /** A member with the data runs, so none of `hosts` may serve without them. */

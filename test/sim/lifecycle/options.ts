@@ -8,6 +8,7 @@ export const accidents = [
   "wipeAll",
   "oldVolumes",
   "rollBack",
+  "rollBackTwo",
   "emptyTwin",
   "restoredTwin",
   "restore",
@@ -36,7 +37,7 @@ export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides):
   const members = overrides.members ?? dice("members").pick([1, 3, 3]);
   const setup = overrides.setup ?? dice("setup").pick(setups);
   const isPossible = (accident: Accident): boolean => {
-    if (accident === "wipeOne" || accident === "wipeTwo") return members === 3;
+    if (["wipeOne", "wipeTwo", "rollBackTwo"].includes(accident)) return members === 3;
     if (accident === "longerList") return members === 1;
     return ["wipeAll", "oldVolumes", "rollBack"].includes(accident) || hasBackups({ setup });
   };

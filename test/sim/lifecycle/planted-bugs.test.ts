@@ -11,6 +11,7 @@ const seeds = { from: 1, to: 50, limitMs: Number.POSITIVE_INFINITY };
 const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { readonly foundBy: string }>> = {
   "ignored-survivor": { members: 3, setup: "plain", faults: ["wipeTwo"], foundBy: "one cluster" },
   "trusted-cluster-id": { members: 3, setup: "plain", faults: ["wipeTwo"], foundBy: "last copy" },
+  "ignored-divergence": { members: 3, setup: "plain", faults: ["rollBackTwo"], foundBy: "one log" },
   "standby-follows-any": {
     members: 1,
     setup: "directoryStandby",

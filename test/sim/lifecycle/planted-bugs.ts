@@ -18,6 +18,8 @@ export const plantedLifecycleBugs = {
     beginning("core/replication/identity.ts", "byDirectories", 'return "same"'),
     beginning("server/bootstrap/successor.ts", "findSuccessor", "isDamaged = true"),
   ],
+  /** Equal data ids count as one log, so a majority on old volumes overwrites the third member. */
+  "ignored-divergence": [beginning("core/identity/term-spans.ts", "haveDiverged", "return false")],
   /** The standby of a directory follows whichever cluster has written there last. */
   "standby-follows-any": [
     beginning("replication/standby/followed-series.ts", "nextSeries", "return all.at(-1)"),
