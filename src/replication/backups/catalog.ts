@@ -13,7 +13,7 @@ import { isUnfinished, SegmentReader } from "../../storage/backups/segment-reade
 import { endOfLog } from "./log-end.js";
 import { isSameSeries, merged, type Series } from "./series.js";
 
-/** How the log of one backup leads to a later one. "gap": it ends no later in index, term and time. An empty restart begins anew instead. */
+/** How the log of one backup leads to a later one. "gap": it ends no later in index, term and time. An empty restart begins at index 1. */
 type Link = "unbroken" | "gap" | "none";
 
 /** What was read of a backup, and cannot change. */

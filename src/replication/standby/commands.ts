@@ -5,7 +5,7 @@ import type { QuorateClient } from "../../client/client.js";
 import { QuorateClientError } from "../../client/errors.js";
 import { type Caller, withoutCancel } from "../../core/auth/caller.js";
 import { writesElsewhere } from "../../core/replication/errors.js";
-import { areRelated, hasAllWrites, openEnded } from "../../core/replication/precedence.js";
+import { areRelated } from "../../core/replication/precedence.js";
 import type { Timeline } from "../../core/replication/timelines.js";
 import {
   type StandbyBeginRequest,
@@ -26,7 +26,7 @@ import { divergedRevision } from "./divergence.js";
 import { adopts, type Fence, replaces, type SiteState } from "./fence.js";
 import { standbyLimits } from "./limits.js";
 import { promoteByForce, promoteWithGap, type TimelineDeps } from "./new-timeline.js";
-import { otherPrimaryAmong, tryLogin, withRemedy } from "./other-site.js";
+import { isOtherTimeline, otherPrimaryAmong, tryLogin, withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
 import { nameTimeline } from "./primary.js";
 import type { Probe } from "./probe.js";
@@ -184,8 +184,9 @@ export class StandbyCommands {
       const { history } = member.timelines;
       // No client of the primary has seen the revisions of a drill.
       const diverged = this.options.isPractice ? undefined : divergedRevision(histories, member);
-      const losesWrites = !member.access.standby.isReadOnly || !hasAllWrites(openEnded(histories), history);
-      const chosenTimeline = losesWrites ? histories.at(-1)?.id : undefined;
+      const mayLoseWrites =
+        !member.access.standby.isReadOnly || isOtherTimeline(histories, history.timelines);
+      const chosenTimeline = mayLoseWrites ? histories.at(-1)?.id : undefined;
       const urls = clientUrlsOf(member);
       const site = { status, urls: endpoints };
       // It may learn at any moment that it was replaced, and then both would stop. So it stops now, and resumes on a timeline that wins.

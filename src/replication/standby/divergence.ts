@@ -18,7 +18,10 @@ import {
   writesAfter,
 } from "../../core/replication/timelines.js";
 import type { Member } from "../../member/contract.js";
+import { mayLackChanges, type StoreState } from "./compare-records.js";
+import { isOtherTimeline } from "./other-site.js";
 import { clientUrlsOf } from "./steps.js";
+import { readRecords } from "./store-sender.js";
 
 /** The message names the writes, and the commands to choose from. */
 export class WritesAtStake extends Error {
@@ -35,11 +38,46 @@ export function objectionTo(theirs: History, urls: readonly string[], member: Me
     return unrelated(
       "the cluster there has other data than the one that this standby has followed, and the standby keeps its own",
     );
-  const isChosen = theirs.timelines.some(({ id }) => id === member.access.standby.chosenTimeline);
-  if (hasAllWrites(theirs, own) || supersedes(theirs.timelines, own.timelines) || isChosen) return undefined;
+  if (hasAllWrites(theirs, own) || prevails(theirs, member)) return undefined;
 
   const common = Math.min(commonPosition(own, theirs.timelines)!.revision, theirs.revision);
   const { first, count } = writesAfter(common, own);
+  const lack = `lacks ${count} of this standby's writes, from revision ${first} on`;
+  return atStake({ lack, lose: "to lose them, except for a copy in a file" }, urls, member);
+}
+
+/** The same for the writes that take no revision, where `isUnchosenTimeline` holds. Errors: DamageError. */
+export async function objectionToRecords(
+  theirs: StoreState,
+  urls: readonly string[],
+  member: Member,
+): Promise<Error | undefined> {
+  const own = member.timelines.history;
+  const view = await member.upkeep.openStore();
+  const { records } = await readRecords(view).finally(() => view.close());
+  if (!mayLackChanges(theirs, { ...own, records })) return undefined;
+  const lack = "has other users, roles or limits, and those of this standby may be newer";
+  return atStake({ lack, lose: "to lose them" }, urls, member);
+}
+
+/** True if `theirs` is on another timeline than the store, as after a restore, and no operator has chosen it. */
+export function isUnchosenTimeline(theirs: History, member: Member): boolean {
+  return isOtherTimeline(theirs.timelines, member.access.standby.timelines) && !prevails(theirs, member);
+}
+
+/** True if an operator has chosen `theirs` over the store, by a promotion or by `standby follow`. */
+function prevails({ timelines }: History, member: Member): boolean {
+  const { standby } = member.access;
+  return (
+    supersedes(timelines, standby.timelines) || timelines.some(({ id }) => id === standby.chosenTimeline)
+  );
+}
+
+function atStake(
+  { lack, lose }: { readonly lack: string; readonly lose: string },
+  urls: readonly string[],
+  member: Member,
+): WritesAtStake {
   const here = clientUrlsOf(member).join(",");
   // A primary does not know the standbys of its directory, so it cannot hear of their promotion.
   const keep = `to keep them, and lose what only the primary has${urls.length > 0 ? "" : ", stop that and run"}`;
@@ -49,9 +87,9 @@ export function objectionTo(theirs: History, urls: readonly string[], member: Me
       : "run 'quorate standby promote --force' at the primary";
   return new WritesAtStake(
     [
-      `waits for an operator, because the primary lacks ${count} of this standby's writes, from revision ${first} on`,
+      `waits for an operator, because the primary ${lack}`,
       keep + shell`: quorate standby promote --endpoints=${here}`,
-      `to lose them, except for a copy in a file: ${giveUp}`,
+      `${lose}: ${giveUp}`,
     ].join("; "),
   );
 }

@@ -21,11 +21,18 @@ import {
   StandbyEntry,
   type StandbyTakeHead,
   type StandbyTakeResponse,
+  type StoreRecord,
 } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
 import type { Conditions } from "./conditions.js";
-import { divergedRevision, objectionTo, WritesAtStake } from "./divergence.js";
+import {
+  divergedRevision,
+  isUnchosenTimeline,
+  objectionTo,
+  objectionToRecords,
+  WritesAtStake,
+} from "./divergence.js";
 import { FullResync, type Progress } from "./full-resync.js";
 import { withRemedy } from "./other-site.js";
 import type { StandbyPorts } from "./ports.js";
@@ -37,6 +44,8 @@ const caller = "extras/standby";
 const retryMs = 500;
 /** After a stream that ended without an error. */
 const reconnectMs = 50;
+
+type Answers = AsyncIterable<StandbyTakeResponse>;
 
 export interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {
   readonly member: Member;
@@ -60,14 +69,14 @@ export class Replicator {
   /** This member could not replicate, and has transferred its leadership. */
   private hasPassedOn = false;
   /** The primary's timeline, from a `WritesAtStake` until its data may replace the store. */
-  private refusedTimeline: string | undefined;
+  private refused: { readonly timeline: string; readonly objection: Error } | undefined;
 
   constructor(private readonly deps: ReplicatorDeps) {
     this.nextId = randomId(deps.random);
   }
 
   get waits(): boolean {
-    return this.refusedTimeline !== undefined;
+    return this.refused !== undefined;
   }
 
   /** `signal` aborts with this leadership, with a promotion, and with the member. Never rejects. */
@@ -86,7 +95,7 @@ export class Replicator {
     }
     this.primaryRevision = 0;
     this.problem = "";
-    this.refusedTimeline = undefined;
+    this.refused = undefined;
   }
 
   /** Another object after the store was replaced. */
@@ -104,10 +113,12 @@ export class Replicator {
     if (signal.aborted) return;
     // The wait may last for days, and each request for the log costs the primary an entry. But one that was restored again needs a
     // request, which puts this standby on its list.
-    if (this.waits) {
+    if (this.refused !== undefined) {
       const theirs = openEnded(await source.timelines(signal));
-      if (positionOf(theirs).timeline === this.refusedTimeline) this.checkReplacement(theirs);
-      this.refusedTimeline = undefined;
+      const { timeline, objection } = this.refused;
+      if (positionOf(theirs).timeline === timeline && isUnchosenTimeline(theirs, member))
+        throw objectionTo(theirs, source.reached ?? [], member) ?? objection;
+      this.refused = undefined;
     }
     if (this.standby.logPosition.index === 0) await this.take(signal);
     await this.rememberNames();
@@ -142,7 +153,7 @@ export class Replicator {
       await this.write([{ $case: "followedCluster", value: { endpoints: [...names] } }]);
   }
 
-  /** Gets what the store lacks. Errors: those of the source, and of `checkReplacement`. */
+  /** Gets what the store lacks. Errors: those of the source, and of `checkOffer`. */
   private async take(signal: AbortSignal): Promise<void> {
     const { member, source, logger, random } = this.deps;
     const own = member.timelines.history;
@@ -161,22 +172,36 @@ export class Replicator {
     const { head, rest } = isUsable
       ? lacking
       : await headOf(source.take({ history: "", revision: 0, endpoints }, signal));
+    const answers = await this.checkOffer(historyIn(head), rest);
+    if (Number(head.fromRevision) !== own.revision) return this.switchTo(head, answers, signal);
+    await new StoreTaker((steps) => this.write(steps), random).take(head, answers);
+    this.noteStore();
+  }
+
+  /** Returns the same answers if they may replace the store, and ends them otherwise. Errors: the objection, and those of the source. */
+  private async checkOffer(theirs: History, answers: Answers): Promise<Answers> {
+    const { member, source } = this.deps;
     try {
-      this.checkReplacement(historyIn(head));
+      this.checkReplacement(theirs);
+      if (!isUnchosenTimeline(theirs, member)) return answers;
+      const { records, all } = await recordsOf(answers);
+      this.heed(await objectionToRecords({ ...theirs, records }, source.reached ?? [], member), theirs);
+      return all;
     } catch (error) {
-      await rest[Symbol.asyncIterator]().return?.();
+      await answers[Symbol.asyncIterator]().return?.();
       throw error;
     }
-    if (Number(head.fromRevision) !== own.revision) return this.switchTo(head, rest, signal);
-    await new StoreTaker((steps) => this.write(steps), random).take(head, rest);
-    this.noteStore();
   }
 
   /** Errors: those of `objectionTo`. */
   private checkReplacement(theirs: History): void {
     const { member, source } = this.deps;
-    const objection = objectionTo(theirs, source.reached ?? [], member);
-    this.refusedTimeline = objection instanceof WritesAtStake ? positionOf(theirs).timeline : undefined;
+    this.heed(objectionTo(theirs, source.reached ?? [], member), theirs);
+  }
+
+  private heed(objection: Error | undefined, theirs: History): void {
+    const { timeline } = positionOf(theirs);
+    this.refused = objection instanceof WritesAtStake ? { timeline, objection } : undefined;
     if (objection !== undefined) throw objection;
   }
 
@@ -188,11 +213,7 @@ export class Replicator {
   }
 
   /** All members get the new store, and switch to it together. The old one serves until then. */
-  private async switchTo(
-    head: StandbyTakeHead,
-    answers: AsyncIterable<StandbyTakeResponse>,
-    signal: AbortSignal,
-  ): Promise<void> {
+  private async switchTo(head: StandbyTakeHead, answers: Answers, signal: AbortSignal): Promise<void> {
     const { member, source, conditions, random, openLog } = this.deps;
     const { stores, upkeep } = member;
     const id = this.nextId;
@@ -329,9 +350,7 @@ function ignoreAnswer(error: unknown): void {
   if (!(error instanceof StoreError)) throw error;
 }
 
-async function headOf(
-  answers: AsyncIterable<StandbyTakeResponse>,
-): Promise<{ readonly head: StandbyTakeHead; readonly rest: AsyncIterable<StandbyTakeResponse> }> {
+async function headOf(answers: Answers): Promise<{ readonly head: StandbyTakeHead; readonly rest: Answers }> {
   const iterator = answers[Symbol.asyncIterator]();
   const first = await iterator.next();
   const head = first.done === true ? undefined : first.value.head;
@@ -341,4 +360,20 @@ async function headOf(
 
 function historyIn({ histories, revision }: StandbyTakeHead): History {
   return { timelines: histories, revision: Number(revision) };
+}
+
+/** Reads ahead to the end of the records. `all` repeats what was read, and continues. */
+async function recordsOf(
+  answers: Answers,
+): Promise<{ readonly records: StoreRecord[]; readonly all: Answers }> {
+  const iterator = answers[Symbol.asyncIterator]();
+  const recordsIn = (answer: IteratorResult<StandbyTakeResponse>): StoreRecord[] =>
+    answer.done === true ? [] : answer.value.records;
+  const ahead = [await iterator.next()];
+  while (recordsIn(ahead.at(-1)!).length > 0) ahead.push(await iterator.next());
+  const all: AsyncIterator<StandbyTakeResponse> = {
+    next: async () => ahead.shift() ?? iterator.next(),
+    return: async () => iterator.return?.() ?? { done: true, value: undefined },
+  };
+  return { records: ahead.flatMap(recordsIn), all: { [Symbol.asyncIterator]: () => all } };
 }

@@ -69,7 +69,8 @@ export async function* lackingIn(
   yield { ...nothing, revisions, isLast: true };
 }
 
-async function readRecords(
+/** `records`: those that a standby copies. */
+export async function readRecords(
   view: StoreView,
 ): Promise<{ readonly records: StoreRecord[]; readonly others: ReadonlyMap<string, Uint8Array> }> {
   const records: StoreRecord[] = [];

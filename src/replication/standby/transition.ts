@@ -208,7 +208,7 @@ function verificationOf({ role, flag }: State): Task {
   return role.kind === "demoted" && flag !== "nothing" ? "rejoin" : "catchUp";
 }
 
-/** What starts anew although its state continues. */
+/** What restarts although its state continues. */
 function restartedBy({ role }: State, event: Event): readonly (Task | Timer)[] {
   if (event.type === "primaryHeard") return ["silence"];
   // The answers from before the freeze are outdated.

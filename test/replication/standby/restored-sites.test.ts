@@ -38,8 +38,12 @@ async function expectSplitBrain(one: TestServer, other: TestServer): Promise<voi
 }
 
 /** Types the command that `why` prints at a standby that waits. */
-async function typeAdvice(standby: TestServer, verb: "follow" | "promote"): Promise<void> {
-  await expect.poll(() => typed(standby, "standby", "status")).toContain("lacks 1 of this standby's writes");
+async function typeAdvice(
+  standby: TestServer,
+  verb: "follow" | "promote",
+  loss = "lacks 1 of this standby's writes",
+): Promise<void> {
+  await expect.poll(() => typed(standby, "standby", "status")).toContain(loss);
   const advice = new RegExp(`quorate (standby ${verb} .*?endpoints=\\S*\\d)`).exec(
     await typed(standby, "why"),
   );
@@ -167,4 +171,34 @@ test("a forced promotion does not hide a split brain with a site that it cannot 
   await expectSplitBrain(moved, returned);
   await moved.client().standby.promote({ force: true });
   await expectSplitBrain(moved, returned);
+});
+
+/** The primary is restored from a snapshot that has all keys, and lacks only the effect of `command`. */
+async function restoredBefore(command: string) {
+  const { a, b, atA, restore } = await sitesWithSnapshot();
+  for (const setup of ["user add old:secret", "role add old"]) await typed(a, ...setup.split(" "));
+  await typed(a, "snapshot", "save", join(atA.dataDir!, "backup.db"));
+  await typed(a, ...command.split(" "));
+  await caughtUp(a.client(), b.client());
+  await a.stop();
+  return { b, restored: await restore(atA) };
+}
+
+test.for([
+  ["user add new:secret", "promote", "new\nold\n"],
+  ["user delete old", "follow", "old\n"],
+] as const)(
+  "a standby waits if its restored primary lacks only '%s', until: %s",
+  async ([command, verb, users]) => {
+    const { b, restored } = await restoredBefore(command);
+    await expect.poll(() => typed(restored, "why")).toContain("waiting for an operator");
+    await typeAdvice(b, verb, "users, roles");
+    if (verb === "follow") await caughtUp(restored.client(), b.client());
+    expect(await typed(b, "user", "list")).toBe(users);
+  },
+);
+
+test("a standby follows a restored primary that lacks only a lease without keys", async () => {
+  const { b, restored } = await restoredBefore("lease grant 60");
+  await caughtUp(restored.client(), b.client());
 });

@@ -52,7 +52,7 @@ export const fenceBugs = {
         },
     ),
   /** A standby takes whatever its primary has. */
-  "standby-never-waits": () => replaceMethod(Replicator.prototype, "checkReplacement", () => () => {}),
+  "standby-never-waits": () => replaceMethod(Replicator.prototype, "heed", () => () => {}),
 } as const satisfies Record<string, () => () => void>;
 
 interface FenceParts {

@@ -1,0 +1,41 @@
+/**
+ * A change of users, roles or limits takes no revision, so timelines do not show whether a restore has lost it. Log positions would not
+ * either: they also advance in an idle cluster. So a standby compares the records.
+ *
+ * Leases do not count. One with a key has a revision, and the loss of one without is its expiry.
+ */
+import { bytesToLatin1 } from "../../base/bytes.js";
+import { usageLimitsKey } from "../../core/apply/usage-limits.js";
+import { decodeRevision } from "../../core/auth/auth-store.js";
+import { authRecords } from "../../core/auth/records.js";
+import { commonPosition, endOf, type History } from "../../core/replication/timelines.js";
+import type { StoreRecord } from "../../gen/quorate.js";
+
+export interface StoreState extends History {
+  readonly records: readonly StoreRecord[];
+}
+
+const authPrefixes = [authRecords.enabled, authRecords.users, authRecords.roles];
+
+/** For related stores. Also true if they differ, and nothing shows which one is newer. */
+export function mayLackChanges(theirs: StoreState, own: StoreState): boolean {
+  const lacks = (prefix: string): boolean => {
+    const values = new Set(valuesOf(theirs, prefix));
+    return valuesOf(own, prefix).some((value) => !values.has(value));
+  };
+  const lead = authRevisionOf(theirs) - authRevisionOf(own);
+  if (lead < 0 || (lead === 0 && authPrefixes.some(lacks))) return true;
+  // One more revision on the shared timeline shows that they have all of it that the own store has.
+  const common = commonPosition(own, theirs.timelines)!;
+  const shared = theirs.timelines.find(({ id }) => id === common.timeline)!;
+  return endOf(shared) === common.revision && [...authPrefixes, usageLimitsKey].some(lacks);
+}
+
+/** Without their keys, which a restore changes. */
+function valuesOf({ records }: StoreState, prefix: string): string[] {
+  return records.filter(({ key }) => key.startsWith(prefix)).map(({ value }) => bytesToLatin1(value));
+}
+
+function authRevisionOf({ records }: StoreState): number {
+  return decodeRevision(records.find(({ key }) => key === authRecords.revision)?.value);
+}
