@@ -87,6 +87,8 @@ export interface RevisionRecord {
   readonly tombstone: boolean;
   /** Protobuf bytes of mvccpb.KeyValue. They share memory with their block. */
   readonly keyValue: Uint8Array;
+  /** True if the memory of `keyValue` is reused after the walk. Copy what you keep. */
+  readonly isBorrowed?: boolean;
   /** True if `keyValue` is only the head of the pair (key-value.ts), because the value was not read. */
   readonly isHead?: boolean | undefined;
 }

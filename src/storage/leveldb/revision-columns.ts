@@ -131,11 +131,14 @@ export class RevisionColumns {
   }
 
   recordAt(position: number): RevisionRecord {
+    const memory = this.memoryAt(position);
+    const start = this.starts[position]!;
     return {
       main: this.mainAt(position),
       sub: this.subAt(position),
       tombstone: this.subs[position]! >= tombstoneBit,
-      keyValue: this.valueAt(position),
+      keyValue: memory.encode?.(start) ?? memory.bytes.subarray(start, this.ends[position]!),
+      isBorrowed: memory.encode === undefined,
     };
   }
 

@@ -4,6 +4,8 @@
  */
 import { expect, test } from "vitest";
 import { equalBytes } from "../../../src/base/bytes.js";
+import type { WatchedWrite } from "../../../src/core/mvcc/watch/event-batch.js";
+import { writeOf } from "../../../src/core/mvcc/watch/long-events.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { bytesOf, fill, openOn } from "./fixture.js";
@@ -39,6 +41,20 @@ test("visits the blocks and then the unflushed revisions, from any start", async
   expect(walked(store, 521)).toEqual(["521.0", "521.1t"]);
   expect(walked(store, 522)).toEqual([]);
   expect(walked(store, 499, 3)).toEqual(["499.0", "500.0", "501.0"]);
+});
+
+test("lends an unflushed value without a copy, and an event outlives its memory", async () => {
+  const store = await openOn(new MemoryOrderedStore());
+  const memory = store.allocate(300);
+  memory.set(bytesOf(2, 0, 300));
+  store.append(2, 0, false, memory);
+  const writes: WatchedWrite[] = [];
+  store.walk(2, (record) => {
+    expect(record.keyValue.buffer === memory.buffer).toBe(true);
+    return writes.push(writeOf(record, "key")) > 0;
+  });
+  memory.fill(0);
+  expect(equalBytes(writes[0]!.keyValue, bytesOf(2, 0, 300))).toBe(true);
 });
 
 test("continues inside a revision that fills several blocks, before and after its flush", async () => {

@@ -7,8 +7,8 @@
  * reaches. A watch that joins behind the sweep waits for the next one. So every watch is served within two
  * sweeps, and a sweep reads the history once, however many watches wait.
  *
- * The writes set the pace. A watch that lags by 300 revisions at revision 1,000 should be live by 1,300, so it must advance by two
- * revisions for each new one. A step has one round, and a bounded number of further ones while a watch is short of that pace.
+ * The writes set the pace. After a turn with 100 new revisions, a step advances by 200, and then has the one round that every step has.
+ * It does not make up for a slow client or disk, and does no more for more watches: that would take the time of the writes.
  *
  * A step sends a bounded number of answers. The other watches of its slices are postponed: they keep their events, and the next
  * steps serve them before any new slice is read. So the cost of one write grows linearly with the watches that get it.
@@ -56,8 +56,6 @@ interface Delivery {
 interface Positions {
   readonly near: Revision | undefined;
   readonly far: Revision | undefined;
-  /** True if a watch is short of its pace. */
-  readonly isLate: boolean;
 }
 
 /** A turn of the event loop applies up to two batches, and each value is sent twice, the second time as prev_kv. One more slice gains on them. */
@@ -94,28 +92,34 @@ export class CatchUp {
   }
 
   /** The work of one turn. "waiting": nothing is to be done until `wake`. */
-  step(source: WatchSource): "waiting" | undefined {
+  step(source: WatchSource, newRevisions: number): "waiting" | undefined {
     const { store } = source;
     if (!this.sendPostponed(store)) return undefined;
     let next = this.positions(store);
+    let revisionsLeft = 2 * newRevisions;
     for (let rounds = 0; rounds < roundsPerStepMax; rounds++) {
-      if (!this.round(source, next)) return "waiting";
+      const revisions = this.round(source, next);
+      if (revisions === undefined) return "waiting";
       if (this.postponed.size > 0) return undefined;
       next = this.positions(store);
-      if (!next.isLate) break;
+      if (revisionsLeft <= 0) break;
+      revisionsLeft -= revisions;
     }
     if (next.near !== undefined) this.nearFetcher.readAhead(source, next.near);
     if (next.far !== undefined) this.farFetcher.readAhead(source, next.far);
     return undefined;
   }
 
-  /** Serves one slice near the present and one slice of the sweep. Returns false if neither is in memory. */
-  private round(source: WatchSource, { near, far }: Positions): boolean {
-    const servesNear = near !== undefined && this.nearFetcher.isFetched(source, near);
-    if (servesNear) this.slice(source, near);
-    const servesFar = far !== undefined && this.farFetcher.isFetched(source, far);
-    if (servesFar) this.sweep = this.slice(source, far) + 1;
-    return servesNear || servesFar;
+  /** Serves one slice near the present and one of the sweep. Returns the revisions of the shorter; undefined if neither is in memory. */
+  private round(source: WatchSource, { near, far }: Positions): number | undefined {
+    const lengths: number[] = [];
+    if (near !== undefined && this.nearFetcher.isFetched(source, near))
+      lengths.push(this.slice(source, near) + 1 - near);
+    if (far !== undefined && this.farFetcher.isFetched(source, far)) {
+      this.sweep = this.slice(source, far) + 1;
+      lengths.push(this.sweep - far);
+    }
+    return lengths.length === 0 ? undefined : Math.min(...lengths);
   }
 
   /** Returns false if some are left for the next step. */
@@ -142,13 +146,10 @@ export class CatchUp {
   private positions(store: MvccStore): Positions {
     this.endCompacted(store);
     const farMax = store.revision - limits.watchNearRevisions;
-    let isLate = false;
     let near: Revision | undefined;
     let ahead: Revision | undefined;
     let oldest: Revision | undefined;
-    for (const watch of this.watches) {
-      const { next } = watch;
-      isLate ||= watch.meetsStoreAt(store.revision) > watch.liveBy;
+    for (const { next } of this.watches) {
       if (next > farMax) {
         if (near === undefined || next < near) near = next;
         continue;
@@ -156,7 +157,7 @@ export class CatchUp {
       if (oldest === undefined || next < oldest) oldest = next;
       if (next >= this.sweep && (ahead === undefined || next < ahead)) ahead = next;
     }
-    return { near, far: ahead ?? oldest, isLate };
+    return { near, far: ahead ?? oldest };
   }
 
   /**
@@ -195,7 +196,6 @@ export class CatchUp {
   private advance(watch: Watch, to: Revision, store: MvccStore): void {
     assert(watch.next <= to && to <= store.revision, "a watch moves forward, and not beyond the store");
     watch.next = to + 1;
-    watch.liveBy = Math.min(watch.liveBy, watch.meetsStoreAt(store.revision));
     if (to === store.revision) this.host.promote(watch);
   }
 }

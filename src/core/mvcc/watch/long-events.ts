@@ -3,6 +3,7 @@
  * in parts, as fast as the client takes them.
  */
 import type { Revision } from "../../../base/brand.js";
+import { copyPooledBytes } from "../../../base/bytes.js";
 import { StoreError } from "../../../base/etcd/errors.js";
 import { limits } from "../../../base/limits.js";
 import type { Wait } from "../../../base/steps.js";
@@ -192,8 +193,12 @@ export class LongEvents {
 }
 
 /** A stored tombstone contains only the key. Its event also names the revision. */
-export function writeOf({ tombstone, keyValue, main }: RevisionRecord, key: string): WatchedWrite {
-  if (!tombstone) return { kind: "put", key, keyValue, main };
+export function writeOf(
+  { tombstone, keyValue, main, isBorrowed }: RevisionRecord,
+  key: string,
+): WatchedWrite {
+  if (!tombstone)
+    return { kind: "put", key, keyValue: isBorrowed ? copyPooledBytes(keyValue) : keyValue, main };
   return { kind: "delete", key, keyValue: encodeDeleted(storedKeyBytes(keyValue), main), main };
 }
 

@@ -20,6 +20,8 @@ export class SliceFetcher {
   /** The start of the last slice that was asked for, and how many fetches it has waited for. */
   private from: Revision = 0;
   private waits = 0;
+  /** The last revision seen whose previous pair was not in memory. Beyond it nothing looks ahead for them: writes usually fetch them. */
+  private missed: Revision = 0;
 
   constructor(
     private readonly index: WatchIndex,
@@ -31,9 +33,7 @@ export class SliceFetcher {
     if (from !== this.from) this.waits = 0;
     this.from = from;
     if (this.waits > 0 && this.isFetching) return false;
-    const isMissing =
-      this.waits < fetchesOfSliceMax &&
-      this.missing(source, from, limits.watchSliceBytes, "after the revision") !== undefined;
+    const isMissing = this.waits < fetchesOfSliceMax && this.isMissing(source, from);
     if (isMissing) this.start(source, from, "after the revision");
     const mustWait = isMissing && this.isFetching;
     this.waits = mustWait ? this.waits + 1 : 0;
@@ -51,25 +51,29 @@ export class SliceFetcher {
 
   private start(source: WatchSource, from: Revision, end: WalkEnd): void {
     if (this.isFetching) return;
-    this.fetch = this.missing(
-      source,
-      from,
-      Math.max(memoryShares.fetchBytesMax, limits.watchSliceBytes),
-      end,
-    );
+    const bytes = Math.max(memoryShares.fetchBytesMax, limits.watchSliceBytes);
+    this.fetch = source.history.fetchHistory(from, bytes);
+    if (from <= this.missed) this.fetch ??= this.missingPrevious(source, from, bytes, end);
     this.fetch?.whenOver(this.fetched);
   }
 
-  /** A fetch, not yet started, of a part of what is missing for `bytesMax` of history. Undefined if nothing is. */
-  private missing(
+  private isMissing(source: WatchSource, from: Revision): boolean {
+    const bytes = limits.watchSliceBytes;
+    const fetch =
+      source.history.fetchHistory(from, bytes) ??
+      this.missingPrevious(source, from, bytes, "after the revision");
+    return fetch !== undefined;
+  }
+
+  /** A fetch, not yet started, of previous pairs for `bytesMax` of history, which is in memory. Undefined if none is missing. */
+  private missingPrevious(
     { store, history }: WatchSource,
     from: Revision,
     bytesMax: number,
     end: WalkEnd,
   ): Wait | undefined {
     const { index } = this;
-    const revisions = history.fetchHistory(from, bytesMax);
-    if (revisions !== undefined || !index.wantAny) return revisions;
+    if (!index.wantAny) return undefined;
     const { log } = store;
     let fetch: Fetch | undefined;
     let last = from;
@@ -83,7 +87,11 @@ export class SliceFetcher {
       bytes += keyValue.length;
       const key = storedKey(keyValue);
       const previous = index.wantsPrevious(key) ? revisionBefore(store, key, main) : undefined;
-      if (previous === undefined || log.isInMemory(previous.main, previous.sub)) return true;
+      const pair = previous && log.peek(previous.main, previous.sub);
+      // They count towards the size of a slice.
+      if (end === "after the revision") bytes += pair?.length ?? 0;
+      if (previous === undefined || pair !== undefined) return true;
+      this.missed = main;
       fetch ??= log.fetch("member");
       fetch.add(previous.main, previous.sub);
       return !fetch.isFull;

@@ -58,6 +58,8 @@ export class WatchHub implements StreamHub {
   /** Answers that the current step may still send. */
   private sendsLeft = 0;
   private lastSends = 0;
+  /** Committed since the last step, while watches were catching up. */
+  private newRevisions = 0;
 
   constructor(private readonly deps: WatchHubDeps) {
     this.behind = new CatchUp({
@@ -123,7 +125,8 @@ export class WatchHub implements StreamHub {
     if (!source.readable || !this.hasWork) return;
     for (const stream of this.resumed) this.unparkSome(stream);
     this.sendsLeft = limits.watchSendsPerStep;
-    const isWaiting = this.behind.step(source) === "waiting";
+    const isWaiting = this.behind.step(source, this.newRevisions) === "waiting";
+    this.newRevisions = 0;
     this.answerProgress();
     if (isWaiting ? this.resumed.size > 0 : this.hasWork) this.deps.wake();
   }
@@ -222,6 +225,7 @@ export class WatchHub implements StreamHub {
   }
 
   private deliverCommitted(source: WatchSource): void {
+    if (this.hasWork) this.newRevisions += source.store.revision - this.delivered;
     // After a gap (gaps.ts), some watches have seen what is lost. Only those in history are looked at.
     if (!source.readable || source.store.gaps.isBetween(this.delivered, source.store.revision)) {
       this.serveFromHistory();
@@ -271,7 +275,6 @@ export class WatchHub implements StreamHub {
       if (watch.has(WatchOption.PrevKv)) this.parkedForPrevious.remove(watch);
     }
     if (state === "catchUp" || state === "parked") stream.lagging--;
-    else if (to === "catchUp" || to === "parked") watch.liveBy = watch.meetsStoreAt(this.store!.revision);
     watch.state = to;
     if (to === "live") this.live.add(watch);
     else if (to === "parked") {

@@ -58,8 +58,6 @@ export class Watch {
   idle = true;
   /** The revision of its last events, or the one before its first. */
   told: Revision;
-  /** While it lags: the revision of the store at which it should be live again (catch-up.ts). */
-  liveBy: Revision = 0;
 
   constructor(
     readonly id: WatchId,
@@ -73,11 +71,6 @@ export class Watch {
     public next: Revision,
   ) {
     this.told = next - 1;
-  }
-
-  /** The revision at which it would be live if, from `revision` on, it advanced twice as fast as the store. */
-  meetsStoreAt(revision: Revision): Revision {
-    return revision + (revision + 1 - this.next);
   }
 
   has(option: (typeof WatchOption)[keyof typeof WatchOption]): boolean {

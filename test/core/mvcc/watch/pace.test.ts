@@ -42,10 +42,10 @@ test("a watch gets one slice in a turn without writes, and that lead does not sl
   for (let turns = 0; turns < 10; turns++) turn(bench, 0);
   expect(events()).toBe(10 * sliceKeys);
   turn(bench, 3 * sliceKeys);
-  expect(events()).toBe(16 * sliceKeys);
+  expect(events()).toBe(17 * sliceKeys);
 });
 
-test("a watch makes up for a pause of its client in bounded steps", () => {
+test("the writes do not pay for the pause of a client, and a step is bounded", () => {
   const bench = new WatchBench();
   const { client, events } = lagging(bench, 0);
   client.stream.pause();
@@ -53,5 +53,7 @@ test("a watch makes up for a pause of its client in bounded steps", () => {
   turn(bench, 300);
   client.read();
   turn(bench, 0);
-  expect(events()).toBe(roundsPerStepMax * sliceKeys);
+  expect(events()).toBe(sliceKeys);
+  turn(bench, 300);
+  expect(events()).toBe((1 + roundsPerStepMax) * sliceKeys);
 });
