@@ -43,16 +43,20 @@ export function foreignConflict(
 ): Conflict {
   const shown = name || `the member at ${peerUrls.join()}`;
   const discard = origin === undefined ? "empty its --data-dir" : discardAdvice(shown, origin.dataId);
-  const difference =
-    origin && ofPeers && relationOf(origin, ofPeers) === "branch"
-      ? "have diverged from those of its peers, as after a start on old volumes"
-      : "belong to another cluster than those of its peers";
+  const hasDiverged = origin && ofPeers && relationOf(origin, ofPeers) === "branch";
+  const difference = hasDiverged
+    ? "have diverged from those of its peers, as after a start on old volumes"
+    : "belong to another cluster than those of its peers";
+  // Peers with the same data ids believe a forced member that it has removed them.
+  const purpose = hasDiverged
+    ? "To continue with them instead, which stops its peers and gives up the writes that only those have"
+    : "To serve them as a separate cluster";
   return {
     kind: "foreign",
     member: id,
     text: `The data of ${shown} ${difference}, and are kept`,
     advice:
-      `They may be the only copy. To serve them as a separate cluster: restart ${shown} once with --force-new-cluster. ` +
+      `They may be the only copy. ${purpose}: restart ${shown} once with --force-new-cluster. ` +
       `To delete them, so that it can be rebuilt: ${discard}`,
   };
 }
