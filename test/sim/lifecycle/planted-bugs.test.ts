@@ -5,7 +5,8 @@ import type { PlantedLifecycleBug } from "./planted-bugs.js";
 import { runLifecycleSeeds } from "./run-seeds.js";
 import type { LifecycleResult } from "./simulate-lifecycle.js";
 
-const seeds = { from: 1, to: 50, limitMs: Number.POSITIVE_INFINITY };
+/** One process, so that no seed runs after the one that finds the bug: with a planted bug, a run can take minutes. */
+const seeds = { from: 1, to: 50, limitMs: Number.POSITIVE_INFINITY, processes: 1 };
 
 /** Naming the accidents saves time. */
 const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { readonly foundBy: string }>> = {
