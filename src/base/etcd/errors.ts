@@ -129,15 +129,6 @@ export class DamageError extends Error {
   override readonly name = "DamageError";
 }
 
-/** A member has lost entries that it had acknowledged. */
-export class RolledBackError extends DamageError {
-  constructor(lastIndex: number, acknowledged: number) {
-    super(
-      `the Raft log ends at entry ${lastIndex}, but this member has acknowledged entry ${acknowledged}: its volume was rolled back`,
-    );
-  }
-}
-
 /**
  * Data on disk can not be used now, and nothing proves damage: the system refused (a full disk, a missing permission, too
  * many open files), or a file is missing. The data may be right, so it must be kept.

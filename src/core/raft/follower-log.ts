@@ -1,12 +1,20 @@
 /** Handlers for the leader's entries, heartbeats and snapshots. Raft thesis, sections 3.5 and 5. */
 import { assert } from "../../base/assert.js";
-import { RolledBackError } from "../../base/etcd/errors.js";
 import { restoreConfiguration } from "./changes/put-in-force.js";
 import { noteAnnounced, reportedDurable } from "./early-commit.js";
 import type { AppendMessage, HeartbeatMessage, SnapshotMessage } from "./message.js";
 import { acknowledge } from "./replication.js";
 import type { RaftState } from "./state.js";
 import type { Snapshot } from "./types.js";
+
+/** A member has lost entries that it had acknowledged. */
+export class RolledBackError extends Error {
+  constructor(lastIndex: number, acknowledged: number) {
+    super(
+      `the Raft log ends at entry ${lastIndex}, but this member has acknowledged entry ${acknowledged}: its volume was rolled back`,
+    );
+  }
+}
 
 export function handleAppend(state: RaftState, message: AppendMessage): void {
   const { log } = state;
