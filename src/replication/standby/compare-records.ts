@@ -15,20 +15,27 @@ export interface StoreState extends History {
   readonly records: readonly StoreRecord[];
 }
 
-const authPrefixes = [authRecords.enabled, authRecords.users, authRecords.roles];
+const { enabled, users, roles } = authRecords;
 
 /** For related stores. Also true if they differ, and nothing shows which one is newer. */
 export function mayLackChanges(theirs: StoreState, own: StoreState): boolean {
-  const lacks = (prefix: string): boolean => {
-    const values = new Set(valuesOf(theirs, prefix));
-    return valuesOf(own, prefix).some((value) => !values.has(value));
-  };
+  const lacks = (prefix: string): boolean => hasOthers(own, theirs, prefix);
+  // The own store may have deleted what only they have.
+  const differs = (prefix: string): boolean => lacks(prefix) || hasOthers(theirs, own, prefix);
   const lead = authRevisionOf(theirs) - authRevisionOf(own);
-  if (lead < 0 || (lead === 0 && authPrefixes.some(lacks))) return true;
+  if (lead < 0 || (lead === 0 && (lacks(enabled) || differs(users) || differs(roles)))) return true;
   // One more revision on the shared timeline shows that they have all of it that the own store has.
   const common = commonPosition(own, theirs.timelines)!;
   const shared = theirs.timelines.find(({ id }) => id === common.timeline)!;
-  return endOf(shared) === common.revision && [...authPrefixes, usageLimitsKey].some(lacks);
+  return (
+    endOf(shared) === common.revision && ([enabled, users, roles].some(lacks) || differs(usageLimitsKey))
+  );
+}
+
+/** True if `one` has a value under `prefix` that `other` lacks. */
+function hasOthers(one: StoreState, other: StoreState, prefix: string): boolean {
+  const values = new Set(valuesOf(other, prefix));
+  return valuesOf(one, prefix).some((value) => !values.has(value));
 }
 
 /** Without their keys, which a restore changes. */

@@ -30,3 +30,17 @@ test.for([
     waits,
   );
 });
+
+test.for([
+  ["a user that the standby has deleted", 5, 3, users, true],
+  ["a role that the standby has deleted", 5, 3, roles, true],
+  ["the last limit, which the standby has removed", 5, 3, limits, true],
+  ["a later first limit", 6, 3, limits, false],
+  ["a later user", 5, 4, users, false],
+  ["authentication, which takes no auth revision", 5, 3, enabled, false],
+] as const)("only the restored primary has %s", ([, revision, authRevision, key, waits]) => {
+  const own = { timelines: [newTimeline("a")], revision: 5, records: recordsOf(3, key, undefined) };
+  const timelines = branch({ ...own, revision }, newTimeline("b"), 0);
+  const records = recordsOf(authRevision, key, "other");
+  expect(mayLackChanges({ timelines, revision, records }, own)).toBe(waits);
+});
