@@ -225,7 +225,9 @@ export class WatchHub implements StreamHub {
   }
 
   private deliverCommitted(source: WatchSource): void {
-    if (this.hasWork) this.newRevisions += source.store.revision - this.delivered;
+    // While all lagging watches are parked, only the last delivery counts: a pause builds up no debt.
+    if (!this.hasWork) this.newRevisions = 0;
+    this.newRevisions += source.store.revision - this.delivered;
     // After a gap (gaps.ts), some watches have seen what is lost. Only those in history are looked at.
     if (!source.readable || source.store.gaps.isBetween(this.delivered, source.store.revision)) {
       this.serveFromHistory();

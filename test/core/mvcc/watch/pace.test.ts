@@ -38,22 +38,38 @@ test.each([5, 12, 30])(
 test("a watch gets one slice in a turn without writes, and that lead does not slow it when they begin", () => {
   const bench = new WatchBench();
   turn(bench, 300);
+  turn(bench, 1);
   const { events } = lagging(bench, 300);
   for (let turns = 0; turns < 10; turns++) turn(bench, 0);
-  expect(events()).toBe(10 * sliceKeys);
+  // One more for the last write.
+  expect(events()).toBe(11 * sliceKeys);
   turn(bench, 3 * sliceKeys);
-  expect(events()).toBe(17 * sliceKeys);
+  expect(events()).toBe(18 * sliceKeys);
 });
 
 test("the writes do not pay for the pause of a client, and a step is bounded", () => {
   const bench = new WatchBench();
   const { client, events } = lagging(bench, 0);
   client.stream.pause();
-  turn(bench, 1);
   turn(bench, 300);
+  turn(bench, 1);
   client.read();
   turn(bench, 0);
-  expect(events()).toBe(sliceKeys);
+  expect(events()).toBe(2 * sliceKeys);
   turn(bench, 300);
-  expect(events()).toBe((1 + roundsPerStepMax) * sliceKeys);
+  expect(events()).toBe((2 + roundsPerStepMax) * sliceKeys);
+});
+
+test("a watch gains on the writes although its client's window is full at each delivery", () => {
+  const bench = new WatchBench();
+  turn(bench, 300);
+  const { client, events } = lagging(bench, 300);
+  for (let turns = 0; turns < 100; turns++) {
+    client.stream.pause();
+    bench.hub.catchUp();
+    turn(bench, 2 * sliceKeys);
+    client.read();
+    bench.hub.catchUp();
+  }
+  expect(events()).toBe(300 + 100 * 2 * sliceKeys);
 });
