@@ -1,0 +1,41 @@
+/**
+ * Immutable objects under one location: the files of a directory, or the keys under a prefix of a bucket. Names have no "/".
+ * A method retries briefly at most. It fails with an error that names the location and no secret, and it never hangs on a network.
+ */
+
+export interface StoredObject {
+  readonly name: string;
+  readonly sizeBytes: number;
+}
+
+export interface ListOptions {
+  /** Only names that begin with it. */
+  readonly prefix?: string;
+  /** Only names that sort after it. */
+  readonly after?: string;
+}
+
+export interface ObjectStore {
+  /** The directory or URL. */
+  readonly location: string;
+  /**
+   * Atomic and durable: readers see all of it or nothing, also if `content` throws. Replaces an object of that name, so a put can be repeated.
+   * A small object takes one request. `sizeBytesMax`: roughly the most that `content` yields, to choose the size of parts.
+   */
+  put(name: string, content: AsyncIterable<Uint8Array>, sizeBytesMax: number): Promise<void>;
+  /** The reader may stop early. Errors: one with the code "ENOENT" if there is no such object. */
+  get(name: string): AsyncIterable<Uint8Array>;
+  /** All pages, sorted by name. */
+  list(options?: ListOptions): Promise<StoredObject[]>;
+  /** In as few requests as possible. A missing object is no error. Fails if any object stays. */
+  delete(names: readonly string[]): Promise<void>;
+  /** Frees what interrupted puts of these names have left. */
+  discardUnfinished(isAbandoned: (name: string) => boolean): Promise<void>;
+  /** Fails the requests in flight, and closes the connections. */
+  close(): void;
+}
+
+/** True for any scheme, so that a mistyped URL is refused and does not become a directory. */
+export function isUrl(location: string): boolean {
+  return /^[a-z][a-z0-9+.-]*:\/\//i.test(location);
+}
