@@ -15,14 +15,21 @@ const programs = [
   { name: "cc", packages: "gcc libc6-dev" },
   { name: "ip", packages: "iproute2" },
   { name: "runc", packages: "runc" },
+  { name: "age", packages: "age" },
 ];
 
-export const programNames = [...programs.map(({ name }) => name), "go"];
+/** Debian lacks these, or has them too old. They fetch the programs of test/tools. */
+const fetchers = [
+  { name: "go", way: "Go from https://go.dev/dl" },
+  { name: "micromamba", way: "micromamba from https://mamba.readthedocs.io" },
+];
+
+export const programNames = [...programs, ...fetchers].map(({ name }) => name);
 
 const isThere = ({ name, test = `command -v ${name}` }) =>
   spawnSync("/bin/sh", ["-c", test], { stdio: "ignore" }).status === 0;
 
-/** The arguments of `apt-get install` for the missing programs, except Go. */
+/** The arguments of `apt-get install` for the missing programs that Debian has. */
 export function missingPackages() {
   return programs.flatMap((program) => (isThere(program) ? [] : program.packages)).join(" ");
 }
@@ -32,9 +39,9 @@ export function missingPrograms() {
   const missing = programs.filter((program) => !isThere(program));
   const names = missing.map(({ name }) => name);
   const ways = missing.length === 0 ? [] : [`apt-get install ${missingPackages()}`];
-  if (!isThere({ name: "go" })) {
-    names.push("go");
-    ways.push("Go from https://go.dev/dl");
+  for (const { name, way } of fetchers.filter((fetcher) => !isThere(fetcher))) {
+    names.push(name);
+    ways.push(way);
   }
   return names.length === 0 ? undefined : `missing programs: ${names.join(", ")} (${ways.join("; ")})`;
 }

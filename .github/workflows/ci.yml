@@ -41,4 +41,8 @@ jobs:
         with:
           go-version: stable
           cache-dependency-path: test/**/go.sum
+      # Tests fetch Helm, Kubernetes and S3 servers from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: .ci/run

@@ -1,10 +1,7 @@
-/** The programs of a Kubernetes control plane: those in PATH, or else those of conda-forge, which micromamba fetches once. */
-import { rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
-import { cacheDirectory, makeOnce, run } from "../support/made-once.js";
+/** The programs of a Kubernetes control plane. */
 import { findProgram, type Missing, programVersion } from "../support/server-binary.js";
+import { condaTool } from "./conda.js";
 
-const release = "1.34.3";
 const names = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"] as const;
 export type KubernetesProgram = (typeof names)[number];
 
@@ -16,22 +13,10 @@ export interface KubernetesPrograms {
 
 export async function kubernetesPrograms(): Promise<KubernetesPrograms | Missing> {
   const absent = names.filter((name) => findProgram(name) === undefined);
-  if (absent.length === 0) return programsAt((name) => findProgram(name)!);
-  if (findProgram("micromamba") === undefined)
+  if (absent.length > 0 && findProgram("micromamba") === undefined)
     return { missing: `not in PATH: ${absent.join(", ")}, and micromamba, which would fetch them` };
-  const folder = join(cacheDirectory, `kubernetes-${release}-${process.arch}`);
-  // An environment of conda must not be renamed, so a file beside it says that it is complete.
-  await makeOnce(`${folder}.ready`, async () => {
-    await rm(folder, { recursive: true, force: true });
-    const from = ["--override-channels", "--channel=conda-forge", `kubernetes-server=${release}`];
-    await run("micromamba", ["create", "--yes", "--quiet", `--prefix=${folder}`, ...from], cacheDirectory);
-    await writeFile(`${folder}.ready`, "");
-  });
-  return programsAt((name) => join(folder, "bin", name));
-}
-
-function programsAt(pathOf: (name: KubernetesProgram) => string): KubernetesPrograms {
-  const paths = Object.fromEntries(names.map((name) => [name, pathOf(name)])) as KubernetesPrograms["paths"];
+  const paths = {} as Record<KubernetesProgram, string>;
+  for (const name of names) paths[name] = await condaTool(name);
   const version = programVersion(paths["kube-apiserver"], "--version", /^Kubernetes v(\S+)/);
   if (version === undefined) throw new Error(`${paths["kube-apiserver"]} --version failed`);
   return { paths, version };
