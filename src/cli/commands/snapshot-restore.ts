@@ -7,11 +7,15 @@ import { formatId } from "../../member/ids.js";
 import { parseLocation } from "../../replication/backups/choose-series.js";
 import { findState, type RestoreTarget } from "../../replication/backups/find-state.js";
 import { ReplayError, replayLog } from "../../replication/backups/replay-log.js";
+import {
+  type RestoredCluster,
+  type RestoreFlags,
+  restoreMember,
+} from "../../server/data-dir/restore-member.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 import { nodeClock } from "../../server/process/node-clock.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import type { CommandSpec } from "../command.js";
-import { type RestoredCluster, type RestoreFlags, restoreMember } from "../data-dir/restore-member.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../failure.js";
 import { log } from "../global-flags.js";
 import type { CliHost } from "../host.js";

@@ -1,4 +1,4 @@
-/** `snapshot save` and `snapshot restore` for a simulated cluster. The restore takes the steps of cli/data-dir/restore-member.ts. */
+/** `snapshot save` and `snapshot restore` for a simulated cluster. The restore takes the steps of server/data-dir/restore-member.ts. */
 import { concatBytes, emptyBytes } from "../../../src/base/bytes.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import type { QuorateClient } from "../../../src/client/client.js";

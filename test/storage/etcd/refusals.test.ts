@@ -4,9 +4,9 @@ import { cp, mkdir, readdir, readFile, stat, writeFile } from "node:fs/promises"
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { silentLogger } from "../../../src/base/logger.js";
-import { restoreMember } from "../../../src/cli/data-dir/restore-member.js";
 import { revisionKeyMemory, writeRevisionKey } from "../../../src/core/mvcc/revision-key.js";
 import { prepareDataDir } from "../../../src/server/data-dir/data-dir.js";
+import { restoreMember } from "../../../src/server/data-dir/restore-member.js";
 import { EtcdFile } from "../../../src/storage/etcd/etcd-file.js";
 import { run } from "../../cli/fake-host.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";

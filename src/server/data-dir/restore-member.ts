@@ -1,10 +1,10 @@
-/** Makes the data directory of a member from a snapshot, for `snapshot restore`. */
+/** Makes the data directory of a member from a snapshot, for `snapshot restore` and `--restore-from`. */
 
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdtemp, readdir, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { Revision } from "../../base/brand.js";
+import type { ClusterId, Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
 import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js";
@@ -13,14 +13,6 @@ import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { MemberIdentity } from "../../member/settings.js";
 import { encodeIdentity } from "../../member/start/log-identity.js";
-import { lookupAll } from "../../server/bootstrap/host-resolver.js";
-import { foundingOf, parseInitialCluster, verifyCluster } from "../../server/bootstrap/initial-cluster.js";
-import { isUnused, restoringFolder } from "../../server/data-dir/data-dir.js";
-import { keepEtcdOut } from "../../server/data-dir/etcd-guard.js";
-import { newDataId, writeLineage } from "../../server/data-dir/lineage-file.js";
-import { ConfigError } from "../../server/flags/config-error.js";
-import { parseServerUrls } from "../../server/flags/urls.js";
-import { nodeClock } from "../../server/process/node-clock.js";
 import { makeDirectory, renameDurably } from "../../storage/directory.js";
 import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
 import {
@@ -29,7 +21,15 @@ import {
   startTimeline,
 } from "../../storage/etcd/restore-store.js";
 import { createWal } from "../../storage/wal/open.js";
+import { lookupAll } from "../bootstrap/host-resolver.js";
+import { foundingOf, parseInitialCluster, verifyCluster } from "../bootstrap/initial-cluster.js";
+import { ConfigError } from "../flags/config-error.js";
+import { parseServerUrls } from "../flags/urls.js";
+import { nodeClock } from "../process/node-clock.js";
 import { withClosedStore } from "./closed-store.js";
+import { isUnused, restoringFolder } from "./data-dir.js";
+import { keepEtcdOut } from "./etcd-guard.js";
+import { newDataId, writeLineage } from "./lineage-file.js";
 
 /** The flags of `etcdutl snapshot restore`. */
 export interface RestoreFlags {
@@ -43,6 +43,9 @@ export interface RestoreFlags {
   /** Added to the revision. 0: the revision stays, with its history. */
   readonly revisionBump: number;
   readonly skipHashCheck: boolean;
+  /** Both for members that have agreed on their ids. */
+  readonly clusterId?: ClusterId;
+  readonly dataId?: string;
 }
 
 /** Adds what came after the snapshot. `begin`: where the log of the new member begins. */
@@ -80,7 +83,7 @@ export async function restoreMember(
       await addLater(opened, begin);
       return { ...begin, revision: decodeNumber(opened.getState(revisionKey), 1) };
     });
-    const dataId = newDataId();
+    const dataId = flags.dataId ?? newDataId();
     const backupId = backupIdOf(snapshotRecord, flags);
     const timeline = { id: `restored-${backupId}`, bump: flags.revisionBump };
     await withClosedStore(store, silentLogger, (opened) => startTimeline(opened, snapshotRecord, timeline));
@@ -111,7 +114,8 @@ async function clusterOf(flags: RestoreFlags): Promise<RestoredCluster> {
   await verifyCluster({ name, advertisePeerUrls, bootstrap }, cluster, resolveHost);
   const { founders, clusterId } = foundingOf(cluster, initialClusterToken);
   const members = founders.map((founder) => ({ ...founder, clientUrls: [], isLearner: false }));
-  return { memberId: members.find((member) => member.name === name)!.id, clusterId, members };
+  const memberId = members.find((member) => member.name === name)!.id;
+  return { memberId, clusterId: flags.clusterId ?? clusterId, members };
 }
 
 async function resolveHost(host: string): Promise<readonly string[]> {

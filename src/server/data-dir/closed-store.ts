@@ -6,9 +6,9 @@ import { fitShares, memoryShares } from "../../base/memory-shares.js";
 import { nextTurn } from "../../base/next-turn.js";
 import { ampleRoom } from "../../core/ports/disk-headroom.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
-import { nodeClock } from "../../server/process/node-clock.js";
 import { openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
+import { nodeClock } from "../process/node-clock.js";
 
 /** Creates the store if there is none. Errors as `openRevisionStore`. */
 export async function withClosedStore<Result>(
