@@ -59,5 +59,8 @@ export function peerAnswers(
     nextStore: ({ id, member }) => stores.sendSoon(id, member),
     vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.brokenLinks() }),
     clock: () => clock.nowMs(),
+    join: () => ({ kind: "wait", reason: "this member runs without --initial-cluster-state=auto" }),
+    confirmJoin: () => false,
+    sizeFile: () => 0,
   };
 }

@@ -8,6 +8,7 @@ import type { ReplicatedState } from "../core/member/replicated-state.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog, RecoveredLog } from "../core/ports/durable-log.js";
+import type { LifecyclePort } from "../core/ports/lifecycle.js";
 import type { PeerEvents } from "../core/ports/peer-transport.js";
 import type { RevisionStore } from "../core/ports/revision-store.js";
 import type { MemberPeers, Meters, Surroundings } from "./context.js";
@@ -68,6 +69,8 @@ export interface MemberPorts<Peers extends MemberPeers = MemberPeers> extends Su
   /** Asked if the log and the store are empty. Undefined: the member joins a cluster that exists. */
   readonly founders: (identity: MemberIdentity) => Promise<readonly Founder[] | undefined>;
   readonly peers: (identity: MemberIdentity, deps: PeerDeps) => Peers;
+  /** Only with --initial-cluster-state=auto. */
+  readonly lifecycle?: LifecyclePort | undefined;
   /** See AppliedFlags. */
   readonly hashPassword: (password: string) => string;
   readonly observer: MemberObserver;

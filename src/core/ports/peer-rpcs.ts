@@ -6,6 +6,7 @@
 import type { ClusterId, EpochMs, Index, LeaseId, MemberId, Revision } from "../../base/brand.js";
 import type { Vitals } from "../health/vitals.js";
 import type { RenewalOutcome } from "../lease/renewal.js";
+import type { JoinAnswer, JoinRequest } from "../lifecycle/join.js";
 import type { ChangedMembers, ChangeRefusal, MemberChange } from "../membership/change.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { Origin } from "../replication/identity.js";
@@ -29,6 +30,12 @@ export interface PeerRpcs {
   readonly vitals: Rpc<undefined, Vitals & { readonly brokenLinks: readonly MemberId[] }>;
   /** The time at the member. Its round trip is measured too. */
   readonly clock: Rpc<undefined, EpochMs>;
+  /** For the leader, from a process that wants to become a member. */
+  readonly join: Rpc<JoinRequest, JoinAnswer>;
+  /** The leader's callback: has the called process sent the join request with this nonce? */
+  readonly confirmJoin: Rpc<string, boolean>;
+  /** The number in the member's --cluster-size-file; 0 without a valid one. */
+  readonly sizeFile: Rpc<undefined, number>;
 }
 
 interface Rpc<Request, Answer> {

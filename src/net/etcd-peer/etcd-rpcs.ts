@@ -95,12 +95,11 @@ const rpcs: {
   },
   describe: async (_request, asking) => describeEtcd(asking, await versionsAt(asking)),
   knows: async (id, asking) => (await membersAt(asking)).members.some((member) => member.id === id),
-  nextStore: async () => {
-    throw storeError("NotCapable");
-  },
-  vitals: async () => {
-    throw storeError("NotCapable");
-  },
+  join: notCapable,
+  confirmJoin: notCapable,
+  sizeFile: notCapable,
+  nextStore: notCapable,
+  vitals: notCapable,
   clock: async (_request, asking) => {
     const answer = await get(etcdPaths.probing, asking);
     if (answer.status !== 200) throw refused(etcdPaths.probing, answer);
@@ -181,4 +180,8 @@ function send(
 
 function refused(path: string, { status, body }: Answer): Error {
   return new Error(`${path} answers with status ${status}: ${body.toString("utf8", 0, 200).trim()}`);
+}
+
+async function notCapable(): Promise<never> {
+  throw storeError("NotCapable");
 }

@@ -20,6 +20,7 @@ import type {
 } from "../../http2/generated-codec.js";
 import { type GeneratedMessage, generatedCodec } from "../../http2/generated-codec.js";
 import { type Asker, Refusal } from "./admission.js";
+import { joinForm } from "./join-codec.js";
 import { fromWireOrigin, toWireOrigin } from "./origin-codec.js";
 
 /** How an RPC and its answer stand in their messages. */
@@ -220,6 +221,21 @@ const forms: {
     fromRequest: () => undefined,
     toAnswer: (nowMs) => ({ nowMs: BigInt(Math.round(nowMs)) }),
     fromAnswer: ({ nowMs }) => Number(nowMs),
+  },
+  join: joinForm,
+  confirmJoin: {
+    asker: "anyone",
+    toRequest: (nonce) => ({ nonce }),
+    fromRequest: ({ nonce }) => nonce,
+    toAnswer: (isOwn) => ({ isOwn }),
+    fromAnswer: ({ isOwn }) => isOwn,
+  },
+  sizeFile: {
+    asker: "member",
+    toRequest: () => ({}),
+    fromRequest: () => undefined,
+    toAnswer: (size) => ({ size }),
+    fromAnswer: ({ size }) => size,
   },
 };
 

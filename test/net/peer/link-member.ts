@@ -330,6 +330,9 @@ export class Member {
         backups: this.backups,
       }),
       knows: (id) => this.members.has(id),
+      join: () => ({ kind: "notLeader", leaderUrls: [] }),
+      confirmJoin: () => false,
+      sizeFile: () => 0,
       nextStore: async () => false,
       vitals: () => ({
         brokenLinks: [3n],

@@ -1,0 +1,15 @@
+/** What a member needs around it to manage the membership (--initial-cluster-state=auto). */
+export interface LifecyclePort {
+  /** The names in --initial-cluster. */
+  readonly initialNames: readonly string[];
+  /** --initial-cluster-token. */
+  readonly token: string;
+  /** Sends `confirmJoin` to whichever process listens at a peer URL. Rejects if none answers. */
+  confirmJoinAt(url: string, nonce: string): Promise<boolean>;
+  /** The content of --cluster-size-file; undefined without that flag. Rejects if it cannot be read. */
+  readSizeFile(): Promise<string | undefined>;
+  /** Why a client could pass for a member at the peer port; undefined if none can. */
+  peerPortRisk(): Promise<string | undefined>;
+  /** Restarts this member once, as with --force-new-cluster. */
+  force(): void;
+}
