@@ -124,6 +124,21 @@ async function bundleServer() {
   });
 }
 
+/** The thread for buckets and encryption, which the commands use too. Each library is in files of its own, and is loaded on demand. */
+async function bundleBackupThread() {
+  await build({
+    ...common,
+    ...compact,
+    entryPoints: ["src/storage/backups/thread/backup-worker.ts"],
+    outdir: join(serverDirectory, "backups"),
+    format: "esm",
+    splitting: true,
+    // Only from the SDK's ES modules can the unused commands be dropped.
+    mainFields: ["module", "main"],
+    banner: withRequire,
+  });
+}
+
 /**
  * `quorate/server` and `quorate/testing` for `import`, and all modules of the package for `require`: programs of some test runners
  * can load no others. They run the server's bundle, and share one client.
@@ -200,6 +215,7 @@ async function bundleDashboard() {
 rmSync(directory, { recursive: true, force: true });
 await bundleCommands();
 await bundleServer();
+await bundleBackupThread();
 await bundleEmbedded();
 await bundleDashboard();
 writeFileSync(join(directory, "packages.json"), `${JSON.stringify([...packages].sort())}\n`);

@@ -1,0 +1,95 @@
+/**
+ * A stream between two threads, with back-pressure. The receiver acknowledges each item, and the sender stays at most a window ahead.
+ * Either side cancels by closing its port, which the exit of its thread does too.
+ */
+import type { MessagePort } from "node:worker_threads";
+
+/** Enough work for some turns of a busy member. */
+const windowItems = 8;
+/** Longer chunks are split. Below the size from which malloc maps new pages for each (bin/etcd). */
+const chunkBytesMax = 96 * 1024;
+
+/** An error loses its class between threads. */
+export interface SentError {
+  readonly name: string;
+  readonly message: string;
+}
+
+type Frame<Item> =
+  | { readonly kind: "item"; readonly item: Item }
+  | { readonly kind: "end" }
+  | { readonly kind: "error"; readonly error: SentError };
+
+/** The messages of a port. Only a pending `next` keeps the thread alive. */
+class Inbox<Message> {
+  isClosed = false;
+  private readonly messages: Message[] = [];
+  private wake = (): void => {};
+
+  constructor(private readonly port: MessagePort) {
+    port.on("message", (message: Message) => {
+      this.messages.push(message);
+      this.wake();
+    });
+    port.once("close", () => {
+      this.isClosed = true;
+      this.wake();
+    });
+    port.unref();
+  }
+
+  /** Undefined after the last message of a closed port. */
+  async next({ holdsThread }: { readonly holdsThread: boolean }): Promise<Message | undefined> {
+    if (this.messages.length === 0 && !this.isClosed) {
+      if (holdsThread) this.port.ref();
+      await new Promise<void>((resolve) => {
+        this.wake = resolve;
+      });
+      this.port.unref();
+    }
+    return this.messages.shift();
+  }
+}
+
+/** Never rejects: the receiver gets the error. Bytes are copied before the next item is taken, so the source may reuse its memory. */
+export async function sendStream(port: MessagePort, items: AsyncIterable<unknown>): Promise<void> {
+  const acknowledgements = new Inbox<true>(port);
+  const post = (frame: Frame<unknown>, moved: ArrayBuffer[] = []): void => port.postMessage(frame, moved);
+  let sent = 0;
+  try {
+    for await (const whole of items) {
+      for (const item of whole instanceof Uint8Array ? copiesOf(whole) : [whole]) {
+        post({ kind: "item", item }, item instanceof Uint8Array ? [item.buffer as ArrayBuffer] : []);
+        if (++sent >= windowItems) await acknowledgements.next({ holdsThread: false });
+        if (acknowledgements.isClosed) return;
+      }
+    }
+    post({ kind: "end" });
+  } catch (error) {
+    const { name, message } = error instanceof Error ? error : new Error(String(error));
+    post({ kind: "error", error: { name, message } });
+  }
+}
+
+function* copiesOf(bytes: Uint8Array): Generator<Uint8Array> {
+  for (let from = 0; from < bytes.length; from += chunkBytesMax)
+    yield new Uint8Array(bytes.subarray(from, from + chunkBytesMax));
+}
+
+/** `toError` gets undefined if the port was closed before the end of the stream. The caller closes the port. */
+export function receiveStream<Item>(
+  port: MessagePort,
+  toError: (sent: SentError | undefined) => unknown,
+): AsyncGenerator<Item> {
+  // A generator starts late, and would miss an early close.
+  const frames = new Inbox<Frame<Item>>(port);
+  return (async function* () {
+    for (;;) {
+      const frame = await frames.next({ holdsThread: true });
+      if (frame?.kind === "end") return;
+      if (frame?.kind !== "item") throw toError(frame?.error);
+      port.postMessage(true);
+      yield frame.item;
+    }
+  })();
+}

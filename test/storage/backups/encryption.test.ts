@@ -1,0 +1,153 @@
+import { randomBytes } from "node:crypto";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { inspect } from "node:util";
+import { afterAll, describe, expect, test } from "vitest";
+import { DamageError } from "../../../src/base/etcd/errors.js";
+import { decrypt, encrypt } from "../../../src/storage/backups/encryption/codec.js";
+import { BackupKeyError } from "../../../src/storage/backups/encryption/key-error.js";
+import { readIdentities, readRecipients } from "../../../src/storage/backups/encryption/key-files.js";
+import { backupThread } from "../../../src/storage/backups/thread/backup-thread.js";
+import { makeAgeKey } from "../../support/age-keys.js";
+import { makeTempDir } from "../../support/temp-dir.js";
+
+const directory = await makeTempDir("encryption");
+afterAll(() => Promise.all([directory.remove(), backupThread.stop()]));
+const [first, second] = [
+  await makeAgeKey(directory.path, "first"),
+  await makeAgeKey(directory.path, "second"),
+];
+const recipients = await readRecipients(first.recipientsFile);
+
+async function saved(content: string | Buffer): Promise<string> {
+  const file = join(directory.path, "keys.txt");
+  await writeFile(file, content);
+  return file;
+}
+
+const seal = (bytes: Buffer, to = recipients) => buffer(encrypt([bytes], to));
+const open = async (bytes: Buffer, file = first.identityFile) =>
+  buffer(decrypt([bytes], await readIdentities(file), "object"));
+
+describe("the codec", () => {
+  test.each([0, 1, 65_536, 2_000_000])("returns %i bytes unchanged", async (length) => {
+    const bytes = randomBytes(length);
+    expect((await open(await seal(bytes))).equals(bytes)).toBe(true);
+  });
+
+  test("compresses before it encrypts", async () => {
+    expect((await seal(Buffer.alloc(1_000_000))).length).toBeLessThan(10_000);
+  });
+
+  test("lets each recipient decrypt alone, and tries each identity", async () => {
+    const text = Buffer.from("text");
+    const forBoth = await seal(
+      text,
+      await readRecipients(await saved(`${first.publicKey}\n${second.publicKey}`)),
+    );
+    for (const { identityFile } of [first, second]) expect(await open(forBoth, identityFile)).toEqual(text);
+    expect(await open(await seal(text), await saved(`${second.privateKey}\n${first.privateKey}`))).toEqual(
+      text,
+    );
+  });
+
+  test("tells a wrong key from damage", async () => {
+    const sealed = await seal(randomBytes(200_000));
+    await expect(open(sealed, second.identityFile)).rejects.toThrow(BackupKeyError);
+    const payload = sealed.indexOf("\n", sealed.indexOf("\n--- ") + 1) + 1 + 16;
+    for (const length of [0, 30, payload - 1, payload, payload + 65_552, sealed.length - 1])
+      await expect(open(sealed.subarray(0, length))).rejects.toThrow(DamageError);
+    await expect(open(Buffer.concat([sealed, Buffer.of(0)]))).rejects.toThrow(DamageError);
+    sealed[100_000]! ^= 1;
+    await expect(open(sealed)).rejects.toThrow("object is truncated or corrupt");
+  });
+
+  test("passes on a failure of its input, which is neither damage nor the end", async () => {
+    const sealed = await seal(randomBytes(200_000));
+    const identities = await readIdentities(first.identityFile);
+    const failure = new Error("connection reset");
+    function* failing(length: number) {
+      yield sealed.subarray(0, length);
+      throw failure;
+    }
+    for (const length of [0, 100_000]) {
+      await expect(buffer(encrypt(failing(length), recipients))).rejects.toBe(failure);
+      await expect(buffer(decrypt(failing(length), identities, "object"))).rejects.toBe(failure);
+    }
+  });
+
+  test("lets the input reuse its memory", async () => {
+    const chunk = Buffer.alloc(1);
+    function* letters() {
+      for (const letter of "abc") yield chunk.fill(letter);
+    }
+    expect(String(await open(await buffer(encrypt(letters(), recipients))))).toBe("abc");
+  });
+
+  function endless() {
+    const state = { readBytes: 0, isClosed: false };
+    function* chunks() {
+      try {
+        for (; ; state.readBytes += 65_536) yield randomBytes(65_536);
+      } finally {
+        state.isClosed = true;
+      }
+    }
+    return { state, output: encrypt(chunks(), recipients) };
+  }
+
+  test("waits for a slow reader, and closes the input when the reader leaves", async () => {
+    const { state, output } = endless();
+    await output.next();
+    await seal(randomBytes(8_000_000));
+    expect(state.readBytes).toBeLessThan(4_000_000);
+    await output.return(undefined);
+    await expect.poll(() => state.isClosed).toBe(true);
+  });
+
+  test("fails when its thread dies, and starts another", async () => {
+    const { output } = endless();
+    await output.next();
+    await backupThread.stop();
+    await expect(buffer(output)).rejects.toThrow("the backup thread has exited");
+    expect(String(await open(await seal(Buffer.from("again"))))).toBe("again");
+  });
+});
+
+describe("a key file", () => {
+  test.each<[string, (key: string) => string | Buffer]>([
+    ["CRLF and comments", (key) => `# ours\r\n\r\n  ${key} # Ann\r\n`],
+    ["a byte-order mark", (key) => `\ufeff${key}`],
+    ["UTF-16", (key) => Buffer.from(`\ufeff${key}\r\n`, "utf16le")],
+  ])("may have %s", async (_, write) => {
+    expect(await readRecipients(await saved(write(first.publicKey)))).toEqual(recipients);
+    const identities = await readIdentities(await saved(write(first.privateKey)));
+    expect(identities.privateKeys()).toEqual([first.privateKey]);
+    expect(inspect(identities)).not.toContain(first.privateKey);
+  });
+
+  const zeroKey = "age1qqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq5cu47z";
+  test.each([
+    ["has no age public key", readRecipients, "# nobody\n"],
+    ["line 2: not a valid", readRecipients, `${first.publicKey}\n${second.publicKey.slice(0, -1)}`],
+    ["line 1: not a valid age public key", readRecipients, zeroKey],
+    ["it is a private key", readRecipients, first.privateKey],
+    ["SSH keys", readRecipients, "ssh-ed25519 AAAA"],
+    ["it is a public key", readIdentities, first.publicKey],
+    ["line 1: not a valid age private key", readIdentities, first.privateKey.slice(0, -1)],
+    ["the file is encrypted", readIdentities, "age-encryption.org/v1\n"],
+  ])("is refused without showing a secret: %s", async (text, read, content) => {
+    const error: unknown = await read(await saved(content)).catch((thrown: unknown) => thrown);
+    expect(error).toBeInstanceOf(BackupKeyError);
+    expect(String(error)).toContain(text);
+    expect(inspect(error).toUpperCase()).not.toContain(first.privateKey.slice(20, 40));
+  });
+
+  test("that is missing is named, unless its path is a key", async () => {
+    await expect(readRecipients("missing.txt")).rejects.toThrow("open missing.txt: no such file");
+    await expect(readIdentities(first.privateKey)).rejects.toThrow(
+      /^expected the path of a key file, but got a private key$/,
+    );
+  });
+});
