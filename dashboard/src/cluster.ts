@@ -19,6 +19,7 @@ interface JsonStatus {
   readonly dbSizeQuota?: string;
   readonly errors?: readonly string[];
   readonly troubles?: readonly object[];
+  readonly membership?: MemberStatus["membership"];
 }
 
 interface JsonMembers {
@@ -100,6 +101,7 @@ function viewOf(status: JsonStatus, id: string, release: string | undefined): Me
     usedBytes: Number(status.dbSizeInUse ?? 0),
     quotaBytes: Number(status.dbSizeQuota ?? 0),
     errors: status.errors ?? [],
+    membership: status.membership,
     troubles: status.troubles?.map((trouble) => newMessage(Trouble, { kind: kindOf(trouble) })) ?? [],
   };
 }

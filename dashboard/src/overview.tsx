@@ -1,5 +1,6 @@
 /** The first screen: what is wrong and what to do, the members, and their last hour. */
 import { type ClusterView, shownName } from "../../src/cli/top/cluster-view.js";
+import { automaticChanges } from "../../src/cli/top/membership.js";
 import { problemsOf } from "../../src/cli/top/problems.js";
 import { loadCluster } from "./cluster.js";
 import { loadHistory } from "./load.js";
@@ -28,6 +29,7 @@ function Cluster({ cluster }: { readonly cluster: ClusterView }) {
   const answering = members.filter(({ status }) => status !== undefined).map(({ id }) => id);
   const history = usePolled((signal) => loadHistory(members, signal), historyIntervalMs, [answering.join()]);
   const problems = problemsOf(cluster);
+  const changes = automaticChanges(members);
   const awaited = members.filter(({ isAwaited }) => isAwaited).map(shownName);
   return (
     <>
@@ -55,6 +57,18 @@ function Cluster({ cluster }: { readonly cluster: ClusterView }) {
         </Notice>
       )}
       <Members cluster={cluster} history={history.value} />
+      {changes.length > 0 && (
+        <Notice kind="quiet">
+          <dl class="problems">
+            <div>
+              <dt>Automatic changes</dt>
+              {changes.map((change) => (
+                <dd key={change}>{change}</dd>
+              ))}
+            </div>
+          </dl>
+        </Notice>
+      )}
       <LoadView members={members} history={history} />
     </>
   );

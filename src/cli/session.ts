@@ -20,6 +20,8 @@ export interface Session {
    * with the session.
    */
   client(endpoints?: readonly string[]): QuorateClient;
+  /** A client that does not log in, and the values of --user, for a call that carries them itself. */
+  withoutLogin(): { readonly client: QuorateClient; readonly credentials: UserAndPassword | undefined };
   /** Logs in as --user. Errors: CliFailure. */
   logIn(): Promise<void>;
   /** Starts the --command-timeout. The returned function gives the call options with the remaining time. */
@@ -50,27 +52,20 @@ export async function openSession(flags: FlagValues, host: CliHost): Promise<Ses
       throw error instanceof TlsError ? badArguments(error.message) : error;
     }
   };
-  /** By their endpoints, separated by spaces. */
+  const credentials = auth === undefined || "token" in auth ? undefined : auth;
   const clients = new Map<string, QuorateClient>();
   const commandTimeoutMs = flags.durationMs("command-timeout");
-  const clientOf = (own: readonly string[] = endpoints): QuorateClient => {
-    const name = own.join(" ");
+  const clientOf = (own: readonly string[] = endpoints, hasAuth = true): QuorateClient => {
+    const name = [hasAuth, ...own].join(" ");
     const existing = clients.get(name);
     if (existing !== undefined) return existing;
     if (own.length === 0) throw new CliFailure(ExitCode.BadConnection, "etcdclient: no available endpoints");
     const client = open({
       endpoints: own,
       balance: "ordered",
-      // Limit the time to connect only by the deadline of the call.
-      timeouts: {
-        dialMs: Number.POSITIVE_INFINITY,
-        callMs: commandTimeoutMs,
-        authMs: flags.durationMs("dial-timeout"),
-        keepaliveMs: flags.durationMs("keepalive-time"),
-        keepaliveTimeoutMs: flags.durationMs("keepalive-timeout"),
-      },
+      timeouts: timeoutsOf(flags),
       tls,
-      auth,
+      auth: hasAuth ? auth : undefined,
       sendBytesMax: positive(flags.int("max-request-bytes")),
       receiveBytesMax: positive(flags.int("max-recv-bytes")),
     });
@@ -81,9 +76,10 @@ export async function openSession(flags: FlagValues, host: CliHost): Promise<Ses
     endpoints,
     printer,
     tls,
-    client: clientOf,
+    client: (own) => clientOf(own),
+    withoutLogin: () => ({ client: clientOf(endpoints, credentials === undefined), credentials }),
     async logIn() {
-      if (auth === undefined || "token" in auth) return;
+      if (credentials === undefined) return;
       try {
         await clientOf().auth.logIn();
       } catch (error) {
@@ -99,6 +95,17 @@ export async function openSession(flags: FlagValues, host: CliHost): Promise<Ses
     async close() {
       for (const client of clients.values()) await client.close();
     },
+  };
+}
+
+function timeoutsOf(flags: FlagValues): ConnectOptions["timeouts"] {
+  return {
+    // Limit the time to connect only by the deadline of the call.
+    dialMs: Number.POSITIVE_INFINITY,
+    callMs: flags.durationMs("command-timeout"),
+    authMs: flags.durationMs("dial-timeout"),
+    keepaliveMs: flags.durationMs("keepalive-time"),
+    keepaliveTimeoutMs: flags.durationMs("keepalive-timeout"),
   };
 }
 

@@ -11,6 +11,7 @@ import {
   MemberUpdateRequest,
   MemberUpdateResponse,
 } from "../gen/etcdserver.js";
+import { MemberForceRequest, MemberScaleRequest } from "../gen/quorate.js";
 import type { Connection } from "./connection.js";
 import { clientMethod } from "./method.js";
 import { type NamedAddition, type NamedMembers, named, namedAddition, namedMembers } from "./names.js";
@@ -18,12 +19,8 @@ import type { CallOptions } from "./options.js";
 
 const service = "/etcdserverpb.Cluster";
 const addition = named(MemberAddResponse, namedAddition);
-const listMethod = clientMethod(
-  `${service}/MemberList`,
-  "read",
-  MemberListRequest,
-  named(MemberListResponse, namedMembers),
-);
+const list = named(MemberListResponse, namedMembers);
+const listMethod = clientMethod(`${service}/MemberList`, "read", MemberListRequest, list);
 const addMethod = clientMethod(`${service}/MemberAdd`, "write", MemberAddRequest, addition);
 const removeMethod = clientMethod(
   `${service}/MemberRemove`,
@@ -49,6 +46,8 @@ const ownService = "/quorate.v1.Cluster";
 const addPlannedMethod = clientMethod(`${ownService}/MemberAddPlanned`, "write", MemberAddRequest, addition);
 const replaceMethod = clientMethod(`${ownService}/MemberReplace`, "write", MemberUpdateRequest, addition);
 const repairMethod = clientMethod(`${ownService}/MemberRepair`, "write", MemberRemoveRequest, addition);
+const scaleMethod = clientMethod(`${ownService}/MemberScale`, "write", MemberScaleRequest, list);
+const forceMethod = clientMethod(`${ownService}/MemberForce`, "write", MemberForceRequest, list);
 
 /** Lists and changes the members. Available as `client.cluster`. */
 export class Cluster {
@@ -103,6 +102,26 @@ export class Cluster {
    */
   memberRemove(id: bigint, options: CallOptions = {}): Promise<NamedMembers<MemberRemoveResponse>> {
     return this.connection.unary(removeMethod, { ID: id }, options);
+  }
+
+  /**
+   * Sets the number of voters of a cluster with `--initial-cluster-state=auto`. Members join or leave after the response. Errors:
+   * FailedPrecondition for an even size, or one that would lose the quorum.
+   */
+  async memberScale(size: number, options: CallOptions = {}): Promise<NamedMembers<MemberListResponse>> {
+    return this.connection.unary(scaleMethod, { size }, options);
+  }
+
+  /**
+   * Makes the called member the only one of its self-managed cluster. Writes that only the others had are lost. A login needs a quorum, so
+   * pass `user` and `password` here, with a client that has no `auth`. Errors: FailedPrecondition if the member has a quorum or other data.
+   */
+  memberForce(
+    dataId: string,
+    options: CallOptions & { readonly user?: string; readonly password?: string } = {},
+  ): Promise<NamedMembers<MemberListResponse>> {
+    const { user = "", password = "" } = options;
+    return this.connection.unary(forceMethod, { dataId, user, password }, options);
   }
 
   /** Changes the URLs at which the other members reach a member. */

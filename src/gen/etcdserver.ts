@@ -9,7 +9,7 @@ import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
 import { Permission, UserAddOptions } from "./auth.js";
 import { Event, KeyValue } from "./kv.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest, DowngradeInfoSetRequest } from "./membership.js";
-import { Trouble } from "./trouble.js";
+import { MembershipReport, Trouble } from "./trouble.js";
 
 export const protobufPackage = "etcdserverpb";
 
@@ -433,6 +433,7 @@ export interface StatusResponse {
     | undefined;
   /** The last of `errors` are these in words, in the same order. Only the first can lack words: a degraded member that serves. */
   troubles: Trouble[];
+  membership?: MembershipReport | undefined;
 }
 
 export interface BackupInfo {
@@ -4571,6 +4572,7 @@ function createBaseStatusResponse(): StatusResponse {
     downgradeInfo: undefined,
     backup: undefined,
     troubles: [],
+    membership: undefined,
   };
 }
 
@@ -4641,6 +4643,9 @@ export const StatusResponse: MessageFns<StatusResponse> = {
     }
     for (const v of message.troubles) {
       Trouble.encode(v!, writer.uint32(8018).fork()).join();
+    }
+    if (message.membership !== undefined) {
+      MembershipReport.encode(message.membership, writer.uint32(8026).fork()).join();
     }
     return writer;
   },
@@ -4776,6 +4781,14 @@ export const StatusResponse: MessageFns<StatusResponse> = {
             }
 
             message.troubles.push(Trouble.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 1003: {
+            if (tag !== 8026) {
+              break;
+            }
+
+            message.membership = MembershipReport.decode(reader, reader.uint32());
             continue;
           }
         }

@@ -10,6 +10,7 @@ import {
   Member,
   MemberAddRequest,
   MemberAddResponse,
+  MemberListResponse,
   MemberRemoveRequest,
   MemberUpdateRequest,
   ResponseHeader,
@@ -28,6 +29,18 @@ export enum KeyListOrder {
   CHANGE = 2,
   HISTORY = 3,
   UNRECOGNIZED = -1,
+}
+
+export interface MemberScaleRequest {
+  size: number;
+}
+
+export interface MemberForceRequest {
+  /** Of the member's data directory. */
+  dataId: string;
+  /** A user with the role root, because nobody can log in without a quorum. Empty: the caller's certificate or token counts. */
+  user: string;
+  password: string;
 }
 
 export interface KeyListRequest {
@@ -700,6 +713,120 @@ export interface StandbyState {
   /** Sites that `standby forget` has named. Only release 0.3.0 reads it. */
   forgotten: FollowedCluster[];
 }
+
+function createBaseMemberScaleRequest(): MemberScaleRequest {
+  return { size: 0 };
+}
+
+export const MemberScaleRequest: MessageFns<MemberScaleRequest> = {
+  encode(message: MemberScaleRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.size !== 0) {
+      writer.uint32(8).uint32(message.size);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MemberScaleRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMemberScaleRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.size = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseMemberForceRequest(): MemberForceRequest {
+  return { dataId: "", user: "", password: "" };
+}
+
+export const MemberForceRequest: MessageFns<MemberForceRequest> = {
+  encode(message: MemberForceRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.dataId !== "") {
+      writer.uint32(10).string(message.dataId);
+    }
+    if (message.user !== "") {
+      writer.uint32(18).string(message.user);
+    }
+    if (message.password !== "") {
+      writer.uint32(26).string(message.password);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MemberForceRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMemberForceRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.dataId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.user = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.password = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
 
 function createBaseKeyListRequest(): KeyListRequest {
   return {
@@ -6233,6 +6360,24 @@ export const ClusterDefinition = {
       requestType: MemberRemoveRequest as typeof MemberRemoveRequest,
       requestStream: false,
       responseType: MemberAddResponse as typeof MemberAddResponse,
+      responseStream: false,
+      options: {},
+    },
+    /** Sets the number of voters of a self-managed cluster. */
+    memberScale: {
+      name: "MemberScale",
+      requestType: MemberScaleRequest as typeof MemberScaleRequest,
+      requestStream: false,
+      responseType: MemberListResponse as typeof MemberListResponse,
+      responseStream: false,
+      options: {},
+    },
+    /** Makes the called member the only one of its self-managed cluster, which has lost its quorum. */
+    memberForce: {
+      name: "MemberForce",
+      requestType: MemberForceRequest as typeof MemberForceRequest,
+      requestStream: false,
+      responseType: MemberListResponse as typeof MemberListResponse,
       responseStream: false,
       options: {},
     },

@@ -32,6 +32,7 @@ import { ApplyPause, withFailpoints } from "./failpoints.js";
 import { HealthMonitor } from "./health/health-monitor.js";
 import { MemberHealth } from "./health/member-health.js";
 import { LeaseRouter } from "./leases/lease-router.js";
+import { openLifecycle } from "./lifecycle/self-management.js";
 import { LocalAccess } from "./local-access.js";
 import { LocalKeys } from "./local-keys.js";
 import { LogBacklog } from "./log-backlog.js";
@@ -111,6 +112,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
   const changes = new MemberChanges(own, { ...context, decisions, leaders });
   const plans = new LearnerPlans(own, { ...context, decisions, requests });
+  const lifecycle = openLifecycle(own, { ...context, cluster, identity, decisions, requests });
   const versions = new ClusterVersions(own, { ...context, requests });
   const programs = new MemberPrograms(own, { ...context, requests });
   const publisher = new Publisher(own, { ...context, requests });
@@ -128,12 +130,12 @@ export async function assembleMember<Peers extends MemberPeers>(
   const backups = openBackups(loaded, ports, { ...context, keeper, requests, cluster, health, timelines });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, keeper, cluster, compactor, hashes, requests, backups });
-  const asked = { cluster, leases, decisions, hashes, backups, stores, monitor, identity };
+  const asked = { cluster, leases, decisions, hashes, backups, stores, monitor, identity, lifecycle };
 
   const parts = {
     ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
-    ...{ election, warnings, hashes, checks, backups, identity },
+    ...{ election, warnings, hashes, checks, backups, identity, lifecycle },
     answers: peerAnswers(own, { ...context, ...asked }),
   };
   observer.assembled(parts);
@@ -236,6 +238,7 @@ function startTimers(options: AssembleOptions & MemberIdentity, deps: TimedParts
     repeat(versionIntervalMs, () => versions.look(), deps).stop,
     repeat(options.downgradeCheckMs, () => versions.endDowngrade(), deps).stop,
     checks.start(),
+    deps.lifecycle.start(),
     autoCompact(options.autoCompaction, deps),
     keepQuotaAlarm(options, deps),
     () => stores.close(),

@@ -35,6 +35,7 @@ import type { PeerState } from "../core/ports/peer-transport.js";
 import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
+import type { MembershipReport } from "../gen/trouble.js";
 import type { DataKind } from "./context.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
@@ -289,6 +290,7 @@ export interface Member {
   readonly identity: IdentityChecks;
   readonly health: Health;
   readonly changes: Changes;
+  readonly lifecycle: Lifecycle;
   readonly versions: Versions;
   readonly upkeep: Upkeep;
   readonly access: Access;
@@ -308,4 +310,14 @@ export interface IdentityChecks {
   /** Calls `listener` with that error at a stop, and with undefined at its end. Call the result to unsubscribe. */
   onChange(listener: (error: Error | undefined) => void): () => void;
   conflicts(): readonly Conflict[];
+}
+
+/** Self-managed membership. Errors: FailedPrecondition with the reason, also without --initial-cluster-state=auto. */
+export interface Lifecycle {
+  /** Resolves when the log has the size. Members come and go later. */
+  scale(size: number, caller: Caller): Promise<void>;
+  /** Restarts this member as the only one of its cluster, if it has these data and no quorum. */
+  force(dataId: string): Promise<void>;
+  /** Undefined without that flag. */
+  report(): MembershipReport | undefined;
 }

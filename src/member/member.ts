@@ -28,6 +28,7 @@ import type {
   IdentityChecks,
   Keys,
   Leases,
+  Lifecycle,
   Member,
   Requests,
   Stores,
@@ -40,6 +41,7 @@ import type { Hashes } from "./corruption/hash.js";
 import type { Driver } from "./driver.js";
 import type { MemberHealth } from "./health/member-health.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
+import type { MemberLifecycle } from "./lifecycle/self-management.js";
 import type { LocalKeys } from "./local-keys.js";
 import type { RaftOutput } from "./raft-output.js";
 import type { MemberRequests } from "./requests/requests.js";
@@ -75,6 +77,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   /** Decides changes of the members while this one leads. */
   readonly decisions: ChangeDecisions;
   readonly changes: MemberChanges;
+  readonly lifecycle: MemberLifecycle;
   readonly versions: ClusterVersions;
   /** For the RPCs of other members. */
   readonly answers: PeerAnswers;
@@ -106,6 +109,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   readonly identity: IdentityChecks;
   readonly health: Health;
   readonly changes: Changes;
+  readonly lifecycle: Lifecycle;
   readonly versions: Versions;
   readonly upkeep: Upkeep;
   readonly access: Access;
@@ -131,6 +135,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.identity = parts.identity;
     this.health = parts.health;
     this.changes = parts.changes;
+    this.lifecycle = parts.lifecycle;
     this.versions = parts.versions;
     this.upkeep = upkeep;
     this.access = access;

@@ -10,6 +10,7 @@ import type { PartContext } from "./context.js";
 import type { Hashes } from "./corruption/hash.js";
 import type { HealthMonitor } from "./health/health-monitor.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
+import type { MemberLifecycle } from "./lifecycle/self-management.js";
 import type { Settings } from "./settings.js";
 import type { StoreSwitch } from "./switch-store.js";
 
@@ -25,6 +26,7 @@ export function peerAnswers(
     stores,
     monitor,
     identity,
+    lifecycle,
     clock,
   }: PartContext<"core" | "clock"> & {
     readonly cluster: ClusterControl;
@@ -35,6 +37,7 @@ export function peerAnswers(
     readonly stores: StoreSwitch;
     readonly monitor: HealthMonitor;
     readonly identity: ClusterIdentity;
+    readonly lifecycle: MemberLifecycle;
   },
 ): PeerAnswers {
   return {
@@ -59,8 +62,7 @@ export function peerAnswers(
     nextStore: ({ id, member }) => stores.sendSoon(id, member),
     vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.brokenLinks() }),
     clock: () => clock.nowMs(),
-    join: () => ({ kind: "wait", reason: "this member runs without --initial-cluster-state=auto" }),
+    ...lifecycle.answers,
     confirmJoin: () => false,
-    sizeFile: () => 0,
   };
 }

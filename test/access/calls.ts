@@ -202,6 +202,8 @@ export const samples: Readonly<Record<Exclude<MethodPath, PeerPath>, Sample>> = 
   "/quorate.v1.Cluster/MemberAddPlanned": { needs: "admin", request: newMember, isStopped: true },
   "/quorate.v1.Cluster/MemberReplace": { needs: "admin", request: unknownMember, fails: memberNotFound },
   "/quorate.v1.Cluster/MemberRepair": { needs: "admin", request: { ID: "1" }, fails: memberNotFound },
+  "/quorate.v1.Cluster/MemberScale": { needs: "admin", request: { size: 3 }, fails: /runs without/ },
+  "/quorate.v1.Cluster/MemberForce": { needs: "admin", request: { data_id: "1" }, fails: /runs without/ },
   "/quorate.v1.Keys/KeyList": { needs: "read", request: { prefix: key } },
   "/quorate.v1.Timelines/TimelineCheck": { needs: "name", request: {} },
   "/quorate.v1.Limits/LimitSet": {

@@ -3,14 +3,16 @@
 import { switchFlag, textFlag } from "../../base/go/flags.js";
 import { assignment } from "../../base/printed-text.js";
 import { pause } from "../../base/timers.js";
-import type { Member, MemberAddResponse, QuorateClient } from "../../client/index.js";
+import type { MemberAddResponse, QuorateClient } from "../../client/index.js";
 import { type CommandSpec, isSerializable, type Subcommand, subcommands } from "../command.js";
-import { badArguments, CliFailure, ExitCode, isTemporary } from "../failure.js";
+import { badArguments, CliFailure, ExitCode } from "../failure.js";
 import type { CliHost } from "../host.js";
 import { patiently, peerUrlProblem, startSettings, successorName } from "../member-steps.js";
 import { Progress } from "../progress.js";
 import type { Session } from "../session.js";
 import { findMember, memberArgument, readMember } from "./member-id.js";
+import { memberForceCommand, memberScaleCommand } from "./member-lifecycle.js";
+import { listedMembers, lookIntervalMs } from "./member-list.js";
 
 const memberListCommand: Subcommand = {
   use: "list",
@@ -114,8 +116,6 @@ old member, which is removed in the same step.`,
   },
 };
 
-const lookIntervalMs = 500;
-
 const memberRepairCommand: Subcommand = {
   use: `repair ${memberArgument} [options]`,
   summary: "Rebuilds a member with wrong or damaged data (not in etcd)",
@@ -155,7 +155,7 @@ async function untilRebuilt(id: bigint, { client, session, host }: Watched): Pro
   let own: QuorateClient | undefined;
   let isWaiting = false;
   for (; ; await pause(lookIntervalMs)) {
-    const members = await listed(client, session);
+    const members = await listedMembers(client, session);
     if (members === undefined) continue;
     const member = members.find(({ ID }) => ID === id);
     if (member === undefined) throw new CliFailure(ExitCode.Error, `${name} was removed`);
@@ -181,16 +181,6 @@ async function checkNotForeign(id: bigint, client: QuorateClient, session: Sessi
   for (const { kind } of status?.troubles ?? [])
     if (kind?.$case === "foreign" && kind.value.member === id.toString(16))
       throw new CliFailure(ExitCode.Error, `${kind.value.text}. ${kind.value.advice}`);
-}
-
-/** Undefined if the cluster has no leader at the moment. */
-async function listed(client: QuorateClient, session: Session): Promise<readonly Member[] | undefined> {
-  try {
-    return (await client.cluster.memberList(session.startClock()())).members;
-  } catch (error) {
-    if (isTemporary(error)) return undefined;
-    throw error;
-  }
 }
 
 async function showReceived(
@@ -247,5 +237,7 @@ export const memberCommand: CommandSpec = {
     memberRepairCommand,
     memberUpdateCommand,
     memberPromoteCommand,
+    memberScaleCommand,
+    memberForceCommand,
   ),
 };

@@ -9,6 +9,7 @@ import type { Session } from "../session.js";
 import { checklistAdvice } from "../top/checklist-advice.js";
 import type { Problem } from "../top/cluster-view.js";
 import { ClusterReader } from "../top/load-cluster.js";
+import { automaticChanges } from "../top/membership.js";
 import { plainTable, problemText } from "../top/plain-table.js";
 import { problemsOf } from "../top/problems.js";
 import { showTop } from "../top/show.js";
@@ -66,17 +67,20 @@ It also gives advice if auto-compaction, backups or TLS are missing, or if a mem
       interrupted.throwIfAborted();
       const view = await reader.read(interrupted);
       const [problems, advice] = [problemsOf(view).map(escaped), checklistAdvice(view.members).map(escaped)];
+      const changes = automaticChanges(view.members).map((change) => escapeControls(change));
       const rows = [
         ...problems.map((problem) => [problem.text, problem.advice]),
+        ...changes.map((change) => [`Automatic change: ${change}`, ""]),
         ...advice.map((item) => [`For production: ${item.text}`, item.advice]),
       ];
-      if (session.printer.format === "simple") host.out(problemText(view) + adviceText(advice));
+      if (session.printer.format === "simple")
+        host.out(problemText(view) + changesText(changes) + adviceText(advice));
       else
         session.printer.print({
           kind: "rows",
           header: ["problem", "advice"],
           rows,
-          data: { problems, advice },
+          data: { problems, advice, ...(changes.length > 0 && { changes }) },
         });
     } catch (error) {
       if (!interrupted.aborted) throw new CliFailure(ExitCode.Error, failureText(error));
@@ -86,6 +90,10 @@ It also gives advice if auto-compaction, backups or TLS are missing, or if a mem
 
 function escaped({ text, advice }: Problem): Problem {
   return { text: escapeControls(text), advice: escapeControls(advice) };
+}
+
+function changesText(changes: readonly string[]): string {
+  return changes.length === 0 ? "" : `\nAutomatic changes:\n${changes.map((line) => `- ${line}\n`).join("")}`;
 }
 
 /** Only the lines of problems begin with "!", so that scripts can count them. */
@@ -100,7 +108,8 @@ async function logIn(session: Session): Promise<void> {
     await session.logIn();
   } catch (error) {
     if (!(error instanceof CliFailure && error.message.includes("deadline exceeded"))) throw error;
-    const advice = "To log in, a majority of the members must run. A client certificate works without one";
+    const advice =
+      "To log in, a majority of the members must run. A client certificate works without one, and the log of each member says what it waits for";
     throw new CliFailure(error.exitCode, `${error.message}. ${advice}`);
   }
 }

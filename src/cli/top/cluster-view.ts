@@ -1,5 +1,5 @@
 /** How a cluster does, for `quorate top` and the first screen of the dashboard. Pure: the dashboard runs it in a browser. */
-import type { Trouble } from "../../gen/trouble.js";
+import type { MembershipReport, Trouble } from "../../gen/trouble.js";
 
 export interface MemberView {
   readonly id: string;
@@ -70,6 +70,8 @@ export interface MemberStatus {
   readonly errors: readonly string[];
   /** What the last of `errors` mean. */
   readonly troubles: readonly Trouble[];
+  /** Only in a self-managed cluster. The JSON API leaves out empty lists. */
+  readonly membership?: Partial<MembershipReport> | undefined;
 }
 
 export interface Alarm {

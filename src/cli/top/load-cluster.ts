@@ -220,5 +220,6 @@ function statusOf(status: StatusResponse, id: bigint): MemberStatus {
     quotaBytes: Number(status.dbSizeQuota),
     errors: status.errors,
     troubles: status.troubles,
+    membership: status.membership,
   };
 }

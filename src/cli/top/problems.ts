@@ -17,6 +17,7 @@ import {
   silentProblem,
   toleranceOf,
 } from "./link-problems.js";
+import { membershipProblems } from "./membership.js";
 import { isApart, isConflict, troubleProblems } from "./trouble-problems.js";
 
 /** A member this far behind does not catch up by itself under load. */
@@ -70,6 +71,7 @@ export function problemsOf(view: ClusterView): readonly Problem[] {
       });
   }
   if (!isLed(members) && !members.some(({ isAwaited }) => isAwaited)) problems.push(noLeaderProblem(members));
+  problems.push(...membershipProblems(members));
   problems.push(...silent.map((member) => silentProblem(member, members)), ...linkProblems(members));
   problems.push(...toleranceProblems(members));
   for (const { name, status } of members) {

@@ -245,6 +245,8 @@ export class Applier {
         this.deps.membership.setDowngradeTarget(enabled ? ver : undefined);
         return { kind: "done" };
       }
+      case RequestField.Lifecycle:
+        return { kind: "lifecycle", change: this.deps.membership.applyLifecycle(body) };
       case RequestField.V2:
       case RequestField.DowngradeVersionTest:
         return { kind: "done" };

@@ -1,6 +1,7 @@
 /** The result of an applied entry. It answers the request that waits at the member that proposed the entry. */
 import type { LeaseId, Revision } from "../../base/brand.js";
 import type { Permission } from "../../gen/auth.js";
+import type { AutomaticChange } from "../../gen/lifecycle.js";
 import type { DeleteRangeResult, PutResult, TxnResult } from "../mvcc/results.js";
 import type { AlarmRecord } from "./alarms.js";
 import type { RequestField } from "./raft-request.js";
@@ -25,6 +26,8 @@ export type ApplyResult =
   /** Names of users or roles. */
   | { readonly kind: "names"; readonly names: readonly string[] }
   | { readonly kind: "permissions"; readonly permissions: readonly Permission[] }
+  /** `change`: what the leader is about to do, if the entry says that. */
+  | { readonly kind: "lifecycle"; readonly change: AutomaticChange | undefined }
   /** Applied, with nothing to return (member attributes, cluster version, lease checkpoints). */
   | { readonly kind: "done" };
 
@@ -42,6 +45,7 @@ interface ResultKinds {
   readonly [RequestField.AuthUserList]: "names";
   readonly [RequestField.AuthRoleList]: "names";
   readonly [RequestField.AuthRoleGet]: "permissions";
+  readonly [RequestField.Lifecycle]: "lifecycle";
 }
 
 export type ResultOf<Field extends RequestField> = Extract<

@@ -41,3 +41,7 @@ export function isEarlier(other: ClusterDirectory, own: { clusterId: ClusterId; 
   const sinceMs = other.origin?.sinceMs ?? 0;
   return sinceMs === own.sinceMs ? other.clusterId === own.clusterId : sinceMs < own.sinceMs;
 }
+
+export function sharesUrl(one: MemberRecord, other: Pick<MemberRecord, "peerUrls">): boolean {
+  return one.peerUrls.some((url) => other.peerUrls.includes(url));
+}

@@ -10,6 +10,8 @@ import type { Index, MemberId } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { StateRecords } from "../../base/state-records.js";
+import { type AutomaticChange, LifecycleEntry, LifecycleRecord } from "../../gen/lifecycle.js";
+import { recordAfter } from "../lifecycle/record.js";
 import {
   decodeEtcdSince,
   decodeMember,
@@ -27,6 +29,7 @@ export const clusterVersionKey = "cluster/version";
 /** The version that a downgrade leads to. Absent: there is none. */
 export const downgradeKey = "cluster/downgrade";
 export const featureVersionKey = "cluster/level";
+export const lifecycleKey = "cluster/lifecycle";
 
 /** Of the first release that says it. A log without a record has this one. */
 export const firstFeatureVersion = 1;
@@ -58,6 +61,7 @@ export class Membership {
   private version: string | undefined;
   private downgrade: string | undefined;
   private ownFeatureVersion = firstFeatureVersion;
+  private managed: LifecycleRecord | undefined;
 
   constructor(private readonly deps: { readonly records: StateRecords }) {
     for (const [, bytes] of deps.records.listState(memberPrefix)) {
@@ -79,6 +83,8 @@ export class Membership {
     this.version = textOf(clusterVersionKey);
     this.downgrade = textOf(downgradeKey);
     this.ownFeatureVersion = Number(textOf(featureVersionKey) ?? firstFeatureVersion);
+    const managed = deps.records.getState(lifecycleKey);
+    this.managed = managed && LifecycleRecord.decode(managed);
   }
 
   /** In ascending order of id, as etcd lists them. */
@@ -126,6 +132,11 @@ export class Membership {
   /** The feature version that a member needs for what the log has had so far (apply/own-requests.ts). */
   get featureVersion(): number {
     return this.ownFeatureVersion;
+  }
+
+  /** Undefined until the log has an entry of self-managed membership. */
+  get lifecycle(): LifecycleRecord | undefined {
+    return this.managed;
   }
 
   /** Throws the same StoreError as etcd: MemberExist (also for a removed id), PeerURLExist. */
@@ -224,6 +235,14 @@ export class Membership {
   setDowngradeTarget(target: string | undefined): void {
     this.downgrade = target;
     this.deps.records.setState(downgradeKey, target === undefined ? undefined : utf8Bytes(target));
+  }
+
+  /** Applies a `LifecycleEntry`. Returns the change that it announces. */
+  applyLifecycle(body: Uint8Array): AutomaticChange | undefined {
+    const entry = LifecycleEntry.decode(body);
+    this.managed = recordAfter(this.managed, entry, this.members());
+    this.deps.records.setState(lifecycleKey, LifecycleRecord.encode(this.managed).finish());
+    return entry.step?.$case === "change" ? entry.step.value : undefined;
   }
 
   /** An entry of this feature version is applied. */

@@ -6,8 +6,11 @@ import { isStoreError, StoreError } from "../../base/etcd/errors.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { type ChangedKeys, changedKeys } from "../../core/apply/request-keys.js";
 import { type Caller, type Identity, ownServer } from "../../core/auth/caller.js";
+import { memberChangeOf } from "../../core/lifecycle/leader-steps.js";
+import { changeText } from "../../core/lifecycle/record.js";
 import type { Effects } from "../../core/member/events.js";
 import type { MethodPath } from "../../gen/descriptors.js";
+import type { AutomaticChange } from "../../gen/lifecycle.js";
 import type { CallContext } from "../../http2/rpc.js";
 import { formatId } from "../../member/ids.js";
 import type { Refused } from "../../net/api/auth/caller-check.js";
@@ -79,6 +82,17 @@ export class Audit {
     });
   }
 
+  /** The leader of a self-managed cluster begins a change. `call` names the RPC with which an operator would make it. */
+  changesMembers(change: AutomaticChange): void {
+    const { name, member: ID, peerUrls: peerURLs } = change;
+    this.put({
+      time: this.deps.timestamp(),
+      way: "inside",
+      call: callOf(change),
+      about: { ...namesIn({ name, ID, peerURLs }), change: changeText(change) },
+    });
+  }
+
   private write({ row, request, call, identity, change, leaseGranted, error }: CallToLog): void {
     // A change that succeeded is the most frequent line, and needs no second look at the request.
     const named = change === undefined || this.logsReads ? row.keys?.(request) : undefined;
@@ -120,6 +134,13 @@ export class Audit {
   private put(fields: LineFields): void {
     this.deps.sink.write(lineText(fields));
   }
+}
+
+function callOf(change: AutomaticChange): MethodPath {
+  const kind = memberChangeOf(change)?.kind;
+  if (kind === "add") return "/quorate.v1.Cluster/MemberAddPlanned";
+  if (kind === "repair") return "/quorate.v1.Cluster/MemberRepair";
+  return kind === "remove" ? "/etcdserverpb.Cluster/MemberRemove" : "/quorate.v1.Cluster/MemberScale";
 }
 
 function userOf(identity: Identity): string | undefined {
@@ -212,11 +233,13 @@ export function auditedMethod(method: ServiceMethod, audit: Audit): ServiceMetho
   );
 }
 
-/** Logs the keys that a turn of the leader deleted because their lease ended. No client asks for that, so no service sees it. */
-export function logEndedLeases(audit: Audit, effects: Effects): void {
+/** Logs what a turn of the leader did unasked, so that no service saw it: expired leases, and automatic changes of the members. */
+export function logOwnChanges(audit: Audit, effects: Effects): void {
   for (const { id, field, outcome } of effects.applied) {
+    if (outcome instanceof StoreError) continue;
+    if (outcome.kind === "lifecycle" && outcome.change !== undefined) audit.changesMembers(outcome.change);
     // Requests of clients have an id.
-    if (id !== 0n || outcome instanceof StoreError || outcome.kind !== "leaseRevoke") continue;
+    if (id !== 0n || outcome.kind !== "leaseRevoke") continue;
     // The result names the keys.
     const change = changedKeys(field, emptyBytes, outcome);
     const by = { identity: ownServer.identity, lease: outcome.id };

@@ -8,7 +8,7 @@ import { turnOf } from "../../net/api/long-work.js";
 import { type ServiceMethod, unary } from "../../net/api/service.js";
 import type { Extension, MemberExtensionContext } from "../../server/extension.js";
 import { choiceFlag, flag } from "../../server/flags/flag-spec.js";
-import { auditedMethod, logEndedLeases } from "./audit.js";
+import { auditedMethod, logOwnChanges } from "./audit.js";
 import { searchAuditLog } from "./audit-reader.js";
 import { auditMetrics, openAudit } from "./audit-writer.js";
 import { AuditedRequests } from "./audited-requests.js";
@@ -55,7 +55,7 @@ export const audit: Extension = {
         wrapMethod: (method) => auditedMethod(method, log),
         // Every member applies the end of a lease, and one line is enough.
         turned: (effects, state) => {
-          if (state().isLeader) logEndedLeases(log, effects);
+          if (state().isLeader) logOwnChanges(log, effects);
         },
       };
     };

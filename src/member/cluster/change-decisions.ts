@@ -147,8 +147,21 @@ export class ChangeDecisions {
 
   /** Errors: Unhealthy if the voters would not reach each other after the change. */
   async checkLinks(change: VoterChange): Promise<void> {
+    if (this.isStrict(change)) await this.requireLinks(change);
+  }
+
+  /** The strict checks, whatever the flags say. Errors: MemberNotEnoughStarted, Unhealthy, TooManyLearners. */
+  async checkAutomatic(change: MemberChange): Promise<void> {
+    await this.requireLinks(change);
+    checkStrictly(change, this.view());
+    if (change.kind === "remove") return;
+    const leaver = change.kind === "repair" ? change.id : undefined;
+    this.deps.core.state.membership.checkLearners(this.options.learnersMax, leaver);
+  }
+
+  private async requireLinks(change: VoterChange): Promise<void> {
     const { core, cluster } = this.deps;
-    if (!this.isStrict(change) || !dependsOnLinks(change)) return;
+    if (!dependsOnLinks(change)) return;
     const running = await cluster.surveyLinks();
     if (splitsQuorum(change, core.state.membership.members(), running)) throw storeError("Unhealthy");
   }

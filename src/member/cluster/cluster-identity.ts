@@ -21,6 +21,7 @@ import {
   isEarlier,
   type Kinship,
   kinshipOf,
+  sharesUrl,
 } from "../../core/identity/origin.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { ClusterDirectory, MemberOrigin } from "../../core/ports/peer-rpcs.js";
@@ -242,10 +243,6 @@ export class ClusterIdentity implements IdentityChecks {
 function stopsFor(own: MemberRecord, { members, origin }: ClusterDirectory): readonly Conflict[] {
   const listed = members.find((member) => sharesUrl(member, own));
   return listed && origin?.survivors.includes(listed.id) ? [survivorConflict(listed, members, origin)] : [];
-}
-
-function sharesUrl(one: MemberRecord, other: MemberRecord): boolean {
-  return one.peerUrls.some((url) => other.peerUrls.includes(url));
 }
 
 function votersIn(members: readonly MemberRecord[]): number {

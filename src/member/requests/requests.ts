@@ -4,7 +4,7 @@
  */
 
 import { assert } from "../../base/assert.js";
-import type { RequestId, Term } from "../../base/brand.js";
+import type { MemberId, RequestId, Term } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { notBegunError, StoreError, storeError } from "../../base/etcd/errors.js";
 import { Later } from "../../base/later.js";
@@ -119,10 +119,12 @@ export class MemberRequests implements Requests {
     });
   }
 
+  /** `featureVersions`: what is known of members that have no link now. */
   propose<Field extends RequestField>(
     field: Field,
     body: Uint8Array,
     caller: Caller,
+    featureVersions?: ReadonlyMap<MemberId, number>,
   ): Later<ResultOf<Field>> {
     const { core } = this.deps;
     const own = ownRequest(field);
@@ -133,7 +135,7 @@ export class MemberRequests implements Requests {
       requireFeatureVersion(
         own.featureVersion,
         core.state.membership,
-        (id) => this.deps.peers.about(id).featureVersion,
+        (id) => this.deps.peers.about(id).featureVersion ?? featureVersions?.get(id),
         own.subject,
       );
     }

@@ -21,7 +21,7 @@ export interface FoundingLog extends LogAppend {
   readonly hardState: HardState;
 }
 
-const foundingTerm = 1;
+export const foundingTerm = 1;
 
 export function foundingLog(founders: readonly Founder[]): FoundingLog {
   const sorted = [...founders].sort((a, b) => (a.id < b.id ? -1 : 1));

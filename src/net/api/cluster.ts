@@ -36,7 +36,7 @@ export function clusterMethods(member: Member): readonly ServiceMethod[] {
       logged: "refusals",
       handle: async (request, caller) => {
         if (request.linearizable) await member.requests.linearize(caller);
-        return answer(member, member.cluster.members());
+        return membersAnswer(member, member.cluster.members());
       },
     }),
     unary(ClusterDefinition, "memberAdd", {
@@ -127,15 +127,15 @@ async function add(member: Member, wanted: Addition, caller: Caller): Promise<Me
   const { id, members } = await member.changes.change(wanted, caller);
   const isLearner = wanted.kind === "repair" || wanted.isLearner;
   const added = { ID: id, name: "", peerURLs: [...wanted.peerUrls], clientURLs: [], isLearner };
-  return { ...answer(member, members), member: added };
+  return { ...membersAnswer(member, members), member: added };
 }
 
 async function change(member: Member, wanted: MemberChange, caller: Caller): Promise<Answer> {
-  return answer(member, (await member.changes.change(wanted, caller)).members);
+  return membersAnswer(member, (await member.changes.change(wanted, caller)).members);
 }
 
 /** As in etcd, the headers of this service have no revision. */
-function answer(member: Member, members: readonly MemberRecord[]): Answer {
+export function membersAnswer(member: Member, members: readonly MemberRecord[]): Answer {
   return { header: generatedHeader(member, 0), members: members.map(wireMember) };
 }
 

@@ -115,6 +115,7 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
     },
     backup: backup === undefined ? undefined : { ageSeconds: BigInt(backup.ageSeconds ?? -1) },
     troubles,
+    membership: member.lifecycle.report(),
   };
   return withTroubles(response, kinds);
 }

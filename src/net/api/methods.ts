@@ -9,6 +9,7 @@ import { electionMethods } from "./election.js";
 import { grpcHealthMethods, type ServingDeps, ServingStatus } from "./grpc-health.js";
 import { type KvDeps, type KvOptions, kvMethods } from "./kv.js";
 import { type LeaseOptions, leaseMethods } from "./lease.js";
+import { lifecycleMethods } from "./lifecycle.js";
 import { lockMethods } from "./lock.js";
 import { maintenanceMethods } from "./maintenance.js";
 import type { ServiceMethod } from "./service.js";
@@ -36,6 +37,7 @@ export function apiMethods(
     ...lockMethods(member, options),
     ...electionMethods(member, options),
     ...clusterMethods(member),
+    ...lifecycleMethods({ ...deps, member }),
     ...timelineMethods(member),
     ...maintenanceMethods(member, {
       serverVersion: etcdVersion,

@@ -11,6 +11,7 @@ import { requiresCertificates } from "./tls.js";
 
 /** Warns if the peer port admits clients. Returns a function that says why, or undefined: the CA bundles can change at any time. */
 export function watchPeerExposure(config: ServerConfig, log: Logger): () => Promise<string | undefined> {
+  if (!checksClients(config)) return async () => undefined;
   const files = exposureOf(config);
   let reason: string | undefined;
   // The listener that uses a file reports that it cannot be read.
@@ -27,17 +28,28 @@ export function watchPeerExposure(config: ServerConfig, log: Logger): () => Prom
   return () => files.read().catch(() => undefined);
 }
 
+/** The same question where clients have only passwords. A CA bundle that cannot be read is a risk too. */
+export function peerPortRisk(config: ServerConfig): () => Promise<string | undefined> {
+  const files = exposureOf(config);
+  return () => files.read().catch((error: Error) => `its CA is unknown: ${error.message}`);
+}
+
+function checksClients({ listenClientUrls, listenClientHttpUrls, clientTls }: ServerConfig): boolean {
+  return [...listenClientUrls, ...listenClientHttpUrls].some(usesTls) && requiresCertificates(clientTls);
+}
+
 function exposureOf(config: ServerConfig): WatchedFiles<string | undefined> {
   const endMs = Number.POSITIVE_INFINITY;
   const always = (value: string | undefined) => new WatchedFiles([], () => ({ value, endMs }));
   const { clientTls, peerTls } = config;
   // File permissions protect a unix socket.
   const urls = config.listenPeerUrls.filter((url) => !isUnix(url));
-  const servesTls = [...config.listenClientUrls, ...config.listenClientHttpUrls].some(usesTls);
-  if (urls.length === 0 || !servesTls || !requiresCertificates(clientTls)) return always(undefined);
+  if (urls.length === 0) return always(undefined);
   if (!urls.every(usesTls)) return always("it serves without TLS");
   if (!requiresCertificates(peerTls)) return always("it requires no certificate");
   if (peerTls.allowedCommonNames.length + peerTls.allowedHostnames.length > 0) return always(undefined);
+  if (!checksClients(config))
+    return always(peerTls.trustedCaFile === "" ? "it trusts the CAs of the system" : undefined);
   const paths = [clientTls.trustedCaFile, peerTls.trustedCaFile].filter((path) => path !== "");
   return new WatchedFiles(paths, (files) => {
     const casOf = ({ trustedCaFile }: TlsConfig): readonly X509Certificate[] =>

@@ -20,6 +20,7 @@ import {
   clusterVersionKey,
   downgradeKey,
   featureVersionKey,
+  lifecycleKey,
   memberPrefix,
   planPrefix,
   removedPrefix,
@@ -103,7 +104,8 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
     case finishedCompactionKey:
       return metaPair(metaKeys.finishedCompaction, compactionValue(value));
     case featureVersionKey:
-      // A restored cluster has a log of its own.
+    case lifecycleKey:
+      // A restored cluster has members and a log of its own.
       return undefined;
     case replicationKey:
       return { bucket: "quorateStandby", key: utf8Bytes("state"), value };

@@ -294,6 +294,6 @@ test("the state keeps the level that a member needs for the log, so that no olde
   state.apply(RequestField.UsageLimitSet, emptyBytes);
   expect(state.membership.featureVersion).toBe(firstFeatureVersion);
   // The entry counts although it is refused here.
-  state.apply(RequestField.Site, emptyBytes);
+  state.apply(RequestField.Lifecycle, emptyBytes);
   expect(new Membership({ records: state.records }).featureVersion).toBe(ownFeatureVersion);
 });

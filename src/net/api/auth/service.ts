@@ -254,7 +254,8 @@ function roleMethods(logged: Logged, { member }: AuthDeps): readonly ServiceMeth
   ];
 }
 
-function authenticateMethod({ member, passwords, tokens, logger }: AuthDeps): ServiceMethod {
+function authenticateMethod(deps: AuthDeps): ServiceMethod {
+  const { member, tokens, logger } = deps;
   return unary(AuthDefinition, "authenticate", {
     json: ["auth/authenticate"],
     needs: { voter: true, caller: "nothing" },
@@ -264,7 +265,7 @@ function authenticateMethod({ member, passwords, tokens, logger }: AuthDeps): Se
       while (true) {
         // A user that was just added through another member can log in here.
         await member.requests.linearize(caller);
-        const checkedRevision = await checkPassword(name, password, call);
+        const checkedRevision = await checkPassword({ name, password }, call, deps);
         const body = InternalAuthenticateRequest.encode({
           name,
           password: "",
@@ -281,24 +282,28 @@ function authenticateMethod({ member, passwords, tokens, logger }: AuthDeps): Se
       }
     },
   });
+}
 
-  /** Returns the auth revision of the password. An unknown user and a wrong password look and last the same. */
-  async function checkPassword(name: string, password: string, call: CallContext): Promise<number> {
-    const { auth } = member.access;
-    if (!auth.enabled) throw storeError("AuthNotEnabled");
-    const { revision } = auth;
-    const user = auth.user(name);
-    if (user?.noPassword) {
-      throw noPasswordHash();
-    }
-    const hashOf = (found: User | undefined) => found && utf8Text(found.passwordHash);
-    const logIn = { user: name, password, hash: hashOf(user), decoy: hashOf(auth.user(rootName)) };
-    if (!(await passwords.matches(logIn, call))) {
-      logger.info(logCaller, "invalid password", { "user-name": name });
-      throw storeError("AuthFailed");
-    }
-    return revision;
+/** Returns the auth revision of the password. An unknown user and a wrong password look and last the same. */
+export async function checkPassword(
+  { name, password }: { readonly name: string; readonly password: string },
+  call: CallContext,
+  { member, passwords, logger }: AuthDeps,
+): Promise<number> {
+  const { auth } = member.access;
+  if (!auth.enabled) throw storeError("AuthNotEnabled");
+  const { revision } = auth;
+  const user = auth.user(name);
+  if (user?.noPassword) {
+    throw noPasswordHash();
   }
+  const hashOf = (found: User | undefined) => found && utf8Text(found.passwordHash);
+  const logIn = { user: name, password, hash: hashOf(user), decoy: hashOf(auth.user(rootName)) };
+  if (!(await passwords.matches(logIn, call))) {
+    logger.info(logCaller, "invalid password", { "user-name": name });
+    throw storeError("AuthFailed");
+  }
+  return revision;
 }
 
 /** Names a token in the log without giving it away. */

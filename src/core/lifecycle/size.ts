@@ -1,0 +1,77 @@
+/** The size of a self-managed cluster: which members count, which of them stay, and which sizes are refused. */
+import type { MemberId } from "../../base/brand.js";
+import { quorumOf } from "../../base/quorum.js";
+import type { LifecycleRecord } from "../../gen/lifecycle.js";
+import type { LearnerPlan, MemberRecord } from "../membership/member-record.js";
+
+export interface ManagedCluster {
+  readonly members: readonly MemberRecord[];
+  readonly plans: ReadonlyMap<MemberId, LearnerPlan>;
+  readonly record: LifecycleRecord;
+  /** The names in --initial-cluster. */
+  readonly initialNames: readonly string[];
+  readonly nowMs: number;
+  readonly isReachable: (id: MemberId) => boolean;
+}
+
+/** True for the learner that a leader has added by itself. */
+export function isAutomatic(member: MemberRecord, cluster: ManagedCluster): boolean {
+  return cluster.plans.get(member.id)?.replaces === 0n && joinedAs(member, cluster) !== undefined;
+}
+
+/** Also for a member that has not published its name yet. */
+export function nameOf(member: MemberRecord, cluster: ManagedCluster): string {
+  return member.name || (joinedAs(member, cluster) ?? `the member at ${member.peerUrls.join()}`);
+}
+
+function joinedAs({ peerUrls }: MemberRecord, { record }: ManagedCluster): string | undefined {
+  return record.lastJoin?.peerUrls.join() === peerUrls.join() ? record.lastJoin.name : undefined;
+}
+
+/** The voters and the automatic learner, in the natural order of their names. The first `size` of them stay. */
+export function countedMembers(cluster: ManagedCluster): readonly MemberRecord[] {
+  return cluster.members
+    .filter((member) => !member.isLearner || isAutomatic(member, cluster))
+    .sort((a, b) => compareNaturally(nameOf(a, cluster), nameOf(b, cluster)));
+}
+
+/** "m2" comes before "m10", in every locale. */
+function compareNaturally(a: string, b: string): number {
+  const width = Math.max(a.length, b.length);
+  const padded = (name: string): string => name.replace(/\d+/g, (digits) => digits.padStart(width, "0"));
+  return Number(padded(a) > padded(b)) - Number(padded(a) < padded(b));
+}
+
+/** Why the cluster cannot have this size now; undefined if it can. */
+export function sizeRefusal(size: number, cluster: ManagedCluster): string | undefined {
+  if (size < 1) return "the size must be at least 1";
+  if (size % 2 === 0)
+    return `the size must be odd: ${size} members tolerate no more failures than ${size - 1}`;
+  const kept = countedMembers(cluster).slice(0, size);
+  const laterCount = Math.max(laterAmong(kept, cluster), size - cluster.initialNames.length);
+  return laterQuorumRefusal(laterCount, size) ?? lostQuorumRefusal(kept, cluster);
+}
+
+/** How many of them are no initial members. */
+export function laterAmong(members: readonly MemberRecord[], cluster: ManagedCluster): number {
+  return members.filter((member) => !cluster.initialNames.includes(nameOf(member, cluster))).length;
+}
+
+export function laterQuorumRefusal(laterCount: number, size: number): string | undefined {
+  if (laterCount < quorumOf(size)) return undefined;
+  return (
+    `${laterCount} of ${size} members would be a quorum without any member of --initial-cluster, which could then ` +
+    "bootstrap a second cluster; list more members there"
+  );
+}
+
+export function lostQuorumRefusal(
+  kept: readonly MemberRecord[],
+  cluster: ManagedCluster,
+): string | undefined {
+  const down = kept.filter(({ id }) => !cluster.isReachable(id));
+  const isShrinking = kept.length < countedMembers(cluster).length;
+  if (!isShrinking || kept.length - down.length >= quorumOf(kept.length)) return undefined;
+  const names = down.map((member) => nameOf(member, cluster)).join(", ");
+  return `the remaining members would have no quorum; start ${names} first`;
+}

@@ -1,0 +1,106 @@
+/**
+ * Reads and writes what the log says about self-managed membership. Each automatic change is logged before it is made. So it is in the
+ * audit log, and is refused while a member runs etcd or an older release.
+ */
+import type { MemberId } from "../../base/brand.js";
+import { isStoreError, StoreError, storeError } from "../../base/etcd/errors.js";
+import { ownFeatureVersion } from "../../core/apply/own-requests.js";
+import { RequestField } from "../../core/apply/raft-request.js";
+import type { Caller } from "../../core/auth/caller.js";
+import { memberChangeOf } from "../../core/lifecycle/leader-steps.js";
+import { changeText, firstRecord } from "../../core/lifecycle/record.js";
+import type { ManagedCluster } from "../../core/lifecycle/size.js";
+import type { LifecyclePort } from "../../core/ports/lifecycle.js";
+import { type AutomaticChange, LifecycleEntry } from "../../gen/lifecycle.js";
+import type { ChangeDecisions } from "../cluster/change-decisions.js";
+import type { ClusterControl } from "../cluster/cluster-control.js";
+import type { ClusterIdentity } from "../cluster/cluster-identity.js";
+import type { PartContext } from "../context.js";
+import type { MemberRequests } from "../requests/requests.js";
+import type { Settings, Timers } from "../settings.js";
+
+export type LifecycleOptions = Settings<"clusterId" | "memberId" | "name" | "requestTimeoutMs"> & Timers;
+
+export interface LifecycleDeps extends PartContext<"core" | "peers" | "clock" | "logger" | "fail"> {
+  readonly port: LifecyclePort;
+  readonly cluster: ClusterControl;
+  readonly identity: ClusterIdentity;
+  readonly decisions: ChangeDecisions;
+  readonly requests: MemberRequests;
+}
+
+export const logCaller = "member/lifecycle";
+
+export class ManagedLog {
+  /** As last seen: the members that are to be replaced or removed have no link. */
+  private readonly featureVersions = new Map<MemberId, number>();
+
+  constructor(private readonly deps: LifecycleDeps) {}
+
+  view(): ManagedCluster {
+    const { core, port, peers, clock } = this.deps;
+    const { membership, confState } = core.state;
+    const { initialNames } = port;
+    const size = Math.max(initialNames.length, confState.voters.length);
+    return {
+      members: membership.members(),
+      plans: membership.plans,
+      record: membership.lifecycle ?? firstRecord(size, initialNames.length),
+      initialNames,
+      nowMs: clock.nowMs(),
+      isReachable: (id) => peers.about(id).isActive,
+    };
+  }
+
+  noteReleases(): void {
+    const { cluster } = this.deps;
+    for (const { id } of cluster.members()) {
+      const { featureVersion } = cluster.about(id);
+      if (featureVersion !== undefined) this.featureVersions.set(id, featureVersion);
+    }
+  }
+
+  /** The process at this member's URL has asked to join, which no older release does. */
+  noteJoiner(id: MemberId): void {
+    this.featureVersions.set(id, ownFeatureVersion);
+  }
+
+  /** Errors: those of `propose`. */
+  async write(step: LifecycleEntry["step"], caller: Caller): Promise<void> {
+    const { size: firstSize, fileSize: firstFileSize } = this.view().record;
+    const body = LifecycleEntry.encode({ firstSize, firstFileSize, step }).finish();
+    this.noteReleases();
+    await this.deps.requests.propose(RequestField.Lifecycle, body, caller, this.featureVersions);
+  }
+
+  /** Calls `act` with the newest state, between other changes of the members. Errors: NotLeader, and those of `inTurn`. */
+  asLeader<Result>(timeoutMs: number, act: (caller: Caller) => Promise<Result>): Promise<Result> {
+    const { decisions, requests, identity, core } = this.deps;
+    return decisions.inTurn(timeoutMs, async (caller) => {
+      await requests.linearize(caller);
+      if (core.raft.state.role !== "leader") throw storeError("NotLeader");
+      identity.checkServing();
+      return act(caller);
+    });
+  }
+
+  /** Only within `asLeader`. Errors: NotLeader, and those of `decideNext`. */
+  async carryOut(automatic: AutomaticChange, caller: Caller): Promise<void> {
+    const { decisions, logger } = this.deps;
+    const change = memberChangeOf(automatic);
+    if (change !== undefined) await decisions.checkAutomatic(change);
+    await this.write({ $case: "change", value: automatic }, caller);
+    logger.info(logCaller, "changing the membership automatically", { change: changeText(automatic) });
+    if (change === undefined) return;
+    const decision = await decisions.decideNext({ change, isRepeated: false }, caller);
+    if (decision === "notLeader") throw storeError("NotLeader");
+  }
+}
+
+/** Why a step has failed, for an operator. Throws an error that is no StoreError. */
+export function failureReason(error: unknown): string {
+  if (!(error instanceof StoreError)) throw error;
+  const text = error.message.replace(/^etcdserver: /, "");
+  if (isStoreError(error, "Unhealthy")) return "too few voters have been connected to each other for 5 s";
+  return isStoreError(error, "TooManyLearners") ? `${text}; see --max-learners` : text;
+}
