@@ -3,7 +3,7 @@
 import type { FlagValues } from "../base/go/flags.js";
 import { silentLogger } from "../base/logger.js";
 import { pause } from "../base/timers.js";
-import type { AuthOptions, CallOptions, ConnectOptions, QuorateClient, TlsOptions } from "../client/index.js";
+import type { CallOptions, ConnectOptions, QuorateClient, TlsOptions } from "../client/index.js";
 import type { UserAndPassword } from "./ask-password.js";
 import { badArguments, CliFailure, ExitCode, failureText, isTemporary } from "./failure.js";
 import { applyEnvironment, environmentName, globalFlags } from "./global-flags.js";
@@ -185,7 +185,10 @@ async function readTlsFiles(
   }
 }
 
-async function readAuth(flags: FlagValues, host: CliHost): Promise<AuthOptions | undefined> {
+async function readAuth(
+  flags: FlagValues,
+  host: CliHost,
+): Promise<UserAndPassword | { readonly token: string } | undefined> {
   const token = flags.string("auth-jwt-token");
   if (token !== "") return { token };
   const wanted = await readUser(flags, host);

@@ -32,7 +32,7 @@ import { ApplyPause, withFailpoints } from "./failpoints.js";
 import { HealthMonitor } from "./health/health-monitor.js";
 import { MemberHealth } from "./health/member-health.js";
 import { LeaseRouter } from "./leases/lease-router.js";
-import { openLifecycle } from "./lifecycle/self-management.js";
+import { openLifecycle } from "./lifecycle/open-lifecycle.js";
 import { LocalAccess } from "./local-access.js";
 import { LocalKeys } from "./local-keys.js";
 import { LogBacklog } from "./log-backlog.js";

@@ -22,12 +22,10 @@ export class Joins {
   ) {}
 
   async answer(asked: JoinRequest): Promise<JoinAnswer> {
-    const { core, cluster, clock } = this.deps;
-    const { clusterId, memberId, requestTimeoutMs } = this.options;
-    if (asked.clusterId !== clusterId)
-      return { kind: "wait", reason: `another cluster has answered: ${formatId(clusterId)}` };
-    if (cluster.leader !== memberId)
-      return { kind: "notLeader", leaderUrls: core.state.membership.member(cluster.leader)?.peerUrls ?? [] };
+    const { clock } = this.deps;
+    const { requestTimeoutMs } = this.options;
+    const redirected = redirection(asked, this.options, this.deps);
+    if (redirected !== undefined) return redirected;
     const request = validated(asked);
     if (request === undefined) return { kind: "wait", reason: "its name or its peer URLs are invalid" };
     if (this.inProgress >= joinersMax) return { kind: "wait", reason: "too many processes ask to join" };
@@ -68,9 +66,19 @@ export class Joins {
     const schemes = core.state.membership.member(this.options.memberId)?.peerUrls.map(schemeOf) ?? [];
     if (!peerUrls.every((url) => schemes.includes(schemeOf(url))))
       return `its peer URLs must have the leader's scheme, ${schemes.join(" or ")}`;
+    // An operator may have added it. Otherwise no client may choose where the leader connects.
+    const isListed = core.state.membership
+      .members()
+      .some((member) => member.peerUrls.join() === peerUrls.join());
+    return isListed ? undefined : this.certificateRefusal();
+  }
+
+  /** A joiner gets all data, so it is root. */
+  private async certificateRefusal(): Promise<string | undefined> {
+    const { core, port } = this.deps;
     const risk = core.state.auth.enabled ? await port.peerPortRisk() : undefined;
     if (risk === undefined) return undefined;
-    return `with authentication on, automatic joins need a peer certificate that no client can have; the leader's peer port admits clients: ${risk}`;
+    return `with authentication on, automatic joins need a peer certificate that no client can have; the leader's peer port admits clients: ${risk}; "member repair" and "member add" work without one`;
   }
 
   /** Returns why the peer URLs are not shown to lead to the process that asks. */
@@ -87,19 +95,34 @@ export class Joins {
 
   private async admit(request: JoinRequest, caller: Caller): Promise<JoinAnswer> {
     const { core, log } = this.deps;
-    // A new leader may only now have applied the entry that switches authentication on.
-    const reason = await this.refusalOf(request);
-    if (reason !== undefined) return { kind: "wait", reason };
+    const reason = await this.certificateRefusal();
     while (core.raft.state.role === "leader") {
       const { progress } = core.raft.state.tracker;
       const step = joinStep(request, log.view(), (id) => (progress.get(id)?.match ?? 0) > 0);
-      if (step.kind === "change") await log.carryOut(step.change, caller);
-      else if (step.kind === "grant")
+      if (step.kind === "change") {
+        if (reason !== undefined) return { kind: "wait", reason };
+        await log.carryOut(step.change, caller);
+      } else if (step.kind === "grant") {
+        // An operator has added it, which must also work beside older releases.
+        if (core.state.membership.lifecycle === undefined) return { ...step, kind: "admitted" };
         await log.write({ $case: "grant", value: { member: step.memberId, nonce: request.nonce } }, caller);
-      else return step;
+      } else return step;
     }
     return { kind: "notLeader", leaderUrls: [] };
   }
+}
+
+/** Undefined at the leader of the cluster that the process has chosen. */
+export function redirection(
+  asked: JoinRequest,
+  { clusterId, memberId }: LifecycleOptions,
+  { core, cluster }: Pick<LifecycleDeps, "core" | "cluster">,
+): JoinAnswer | undefined {
+  if (asked.clusterId !== clusterId)
+    return { kind: "wait", reason: `another cluster has answered: ${formatId(clusterId)}` };
+  if (cluster.leader !== memberId)
+    return { kind: "notLeader", leaderUrls: core.state.membership.member(cluster.leader)?.peerUrls ?? [] };
+  return undefined;
 }
 
 /** With the peer URLs as they are stored. */

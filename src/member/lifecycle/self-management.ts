@@ -23,24 +23,7 @@ export interface MemberLifecycle extends Lifecycle {
   start(): () => void;
 }
 
-const withoutAuto = "runs without --initial-cluster-state=auto";
-
-const manualMembership: MemberLifecycle = {
-  answers: { join: () => ({ kind: "wait", reason: `a member ${withoutAuto}` }), sizeFile: () => 0 },
-  start: () => () => {},
-  report: () => undefined,
-  scale: () => Promise.reject(refusal(`this member ${withoutAuto}; use "member add" and "member remove"`)),
-  force: () => Promise.reject(refusal(`this member ${withoutAuto}; restart it with --force-new-cluster`)),
-};
-
-export function openLifecycle(
-  options: LifecycleOptions,
-  deps: Omit<LifecycleDeps, "port"> & { readonly lifecycle?: LifecycleDeps["port"] | undefined },
-): MemberLifecycle {
-  return deps.lifecycle ? new SelfManagement(options, { ...deps, port: deps.lifecycle }) : manualMembership;
-}
-
-class SelfManagement implements MemberLifecycle {
+export class SelfManagement implements MemberLifecycle {
   readonly answers: MemberLifecycle["answers"] = {
     join: (request) => this.joins.answer(request),
     sizeFile: () => this.file.size,
@@ -158,6 +141,6 @@ class SelfManagement implements MemberLifecycle {
   }
 }
 
-function refusal(reason: string): StoreError {
+export function refusal(reason: string): StoreError {
   return new StoreError({ code: "Other", status: "FailedPrecondition", text: `etcdserver: ${reason}` });
 }
