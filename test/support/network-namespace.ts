@@ -4,12 +4,19 @@
  */
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
 import { runToEnd, TestProcess } from "./child-process.js";
 
 /** The reason why this machine cannot create a network namespace; undefined if it can. */
 export function missingNetworks(): string | undefined {
   const { status } = spawnSync("unshare", ["-rnm", "ip", "link", "set", "lo", "up"]);
   return status === 0 ? undefined : "unshare cannot create a network namespace";
+}
+
+export function hasOnlyLoopback(): boolean {
+  return Object.values(networkInterfaces())
+    .flat()
+    .every((address) => address?.internal);
 }
 
 export interface NetworkOptions {

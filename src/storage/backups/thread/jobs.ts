@@ -8,7 +8,30 @@ export type AgeJob =
   /** Yields the position of each key that cannot be used. */
   | { readonly kind: "findUnusable"; readonly keyKind: KeyKind; readonly keys: readonly string[] };
 
-export type Job = { readonly age: AgeJob };
+export type S3Job =
+  /** Reads the settings, and makes no request. */
+  | { readonly kind: "check" }
+  | { readonly kind: "put"; readonly key: string; readonly sizeBytesMax: number }
+  | { readonly kind: "get"; readonly key: string }
+  /** Yields pages of `ListedKey`, without the keys in deeper folders. */
+  | { readonly kind: "list"; readonly prefix: string; readonly after: string | undefined }
+  | { readonly kind: "delete"; readonly keys: readonly string[] }
+  /** Yields each `Upload` that is neither complete nor aborted. */
+  | { readonly kind: "listUploads" }
+  | { readonly kind: "abortUpload"; readonly upload: Upload };
+
+export interface ListedKey {
+  readonly key: string;
+  readonly sizeBytes: number;
+}
+
+/** A multipart upload. */
+export interface Upload {
+  readonly key: string;
+  readonly id: string;
+}
+
+export type Job = { readonly age: AgeJob } | { readonly s3: S3Job; readonly bucket: string };
 
 export interface JobMessage {
   readonly job: Job;
