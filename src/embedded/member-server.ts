@@ -2,7 +2,7 @@
 import { EventEmitter } from "node:events";
 import { type Logger, silentLogger } from "../base/logger.js";
 import { type ConnectOptions, connect, type QuorateClient } from "../client/index.js";
-import { embedMember, type RunningServer } from "../server/embed.js";
+import { type EmbeddedServer, embedMember } from "../server/embed.js";
 import { flagTexts, withAdvertisedUrls } from "./flag-texts.js";
 import { held, quietClock } from "./quiet-clock.js";
 import type { ServerFlags } from "./server-flags.js";
@@ -20,13 +20,13 @@ export interface Alarm {
 }
 
 export interface ServerEvents {
-  /** The member serves clients. */
+  /** The member serves clients. Emitted again after it has rebuilt itself, or was forced. */
   ready: [];
   /** Another member leads, or none (undefined). */
   leader: [memberId: bigint | undefined];
   /** All alarms that are raised now, after a change. */
   alarm: [alarms: readonly Alarm[]];
-  /** The member was removed from its cluster. It has stopped, and its data is of no more use. */
+  /** The member was removed from its cluster. It has stopped, and its data is of no more use. A self-managed one waits for a place instead. */
   removed: [];
   /** The member cannot continue, for example because its disk failed. It has stopped. Without a listener this ends the program. */
   error: [error: Error];
@@ -38,11 +38,12 @@ export interface ServerEvents {
  * loop for longer than half of `electionTimeout`.
  */
 export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDisposable {
-  private server: RunningServer | undefined;
-  private opening: Promise<RunningServer> | undefined;
+  private server: EmbeddedServer | undefined;
+  private opening: Promise<EmbeddedServer> | undefined;
   private stopping: Promise<void> | undefined;
   private leader: bigint | undefined;
   private alarms = "";
+  private readonly giveUp = new AbortController();
 
   constructor(private readonly options: ServerOptions) {
     super();
@@ -69,20 +70,41 @@ export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDi
       reach: (ordinary) => ordinary,
       alone: false,
       guardsHeap: true,
+      stopSignal: this.giveUp.signal,
     });
     // After a failure, for example a port in use, the program may try again.
     this.opening.catch(() => {
       this.opening = undefined;
     });
-    const server = await this.opening;
+    await this.serve(await this.opening);
+    return this;
+  }
+
+  /** Resolves when `server` serves, or the member that has replaced it. */
+  private async serve(server: EmbeddedServer): Promise<void> {
     this.server = server;
-    void server.failed.then((error) => this.end(() => this.emit("error", error)));
-    void server.removed.then(() => this.end(() => this.emit("removed")));
-    await server.ready;
+    const next = this.followEnd(server);
+    next.catch(() => {}); // Handled below, unless the start fails first.
+    const isReplaced = server.ended.then((end) => restarts(end) || server.ready.then(() => false));
+    if (await Promise.race([isReplaced, server.ready.then(() => false)])) return next;
+    next.catch((error: Error) => this.stopping ?? this.end(() => this.emit("error", error)));
     this.refuseAfterStop();
     this.noticeChanges();
     this.emit("ready");
-    return this;
+  }
+
+  /** Rejects if a restart fails. */
+  private async followEnd(server: EmbeddedServer): Promise<void> {
+    const end = await server.ended;
+    if (!restarts(end)) {
+      void this.end(() => (end.kind === "failed" ? this.emit("error", end.error) : this.emit("removed")));
+      return;
+    }
+    this.refuseAfterStop();
+    this.server = undefined;
+    this.noticeLeader(undefined);
+    this.opening = server.restart(end);
+    await this.serve(await this.opening);
   }
 
   /** Where clients reach the member. */
@@ -115,6 +137,7 @@ export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDi
   }
 
   private async close(): Promise<void> {
+    this.giveUp.abort(new Error("the server was stopped"));
     // The caller of `start` gets the error of a member that cannot be opened.
     const server = await this.opening?.catch(() => undefined);
     await server?.stop();
@@ -129,20 +152,27 @@ export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDi
     report();
   }
 
+  private noticeLeader(leader: bigint | undefined): void {
+    if (leader === this.leader) return;
+    this.leader = leader;
+    this.emit("leader", leader);
+  }
+
   private noticeChanges(): void {
     const { member } = this.server ?? {};
     if (member === undefined) return;
-    const leader = member.cluster.leader || undefined;
-    if (leader !== this.leader) {
-      this.leader = leader;
-      this.emit("leader", leader);
-    }
+    this.noticeLeader(member.cluster.leader || undefined);
     const alarms = member.upkeep.alarms();
     const text = alarms.map(({ memberId, alarm }) => `${memberId} ${alarm}`).join();
     if (text === this.alarms) return;
     this.alarms = text;
     this.emit("alarm", alarms);
   }
+}
+
+/** After `member repair`, the program decides whether to start again. */
+function restarts(end: Awaited<EmbeddedServer["ended"]>) {
+  return end.kind === "forced" || end.kind === "unusable";
 }
 
 /** Starts a member and resolves when it serves. */

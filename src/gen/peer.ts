@@ -139,6 +139,31 @@ export interface NextStoreResponse {
   isSent: boolean;
 }
 
+export interface WaitingRequest {
+}
+
+export interface WaitingResponse {
+  name: string;
+  token: string;
+  initialCluster: string;
+  dataId: string;
+  hasData: boolean;
+  state?: InitialState | undefined;
+  agreement?: Agreement | undefined;
+}
+
+export interface InitialState {
+  obstacle: string;
+  backup: string;
+  revisionBump: bigint;
+}
+
+export interface Agreement {
+  dataIds: string[];
+  backup: string;
+  revisionBump: bigint;
+}
+
 export interface CallerKeyRequest {
 }
 
@@ -249,6 +274,7 @@ export interface MembersResponse {
   /** The last store that has replaced another one there. See Standby.switchedTo. */
   switchedTo: string;
   origin?: Origin | undefined;
+  removed: bigint[];
 }
 
 export interface BackupReport {
@@ -1365,6 +1391,303 @@ export const NextStoreResponse: MessageFns<NextStoreResponse> = {
   },
 };
 
+function createBaseWaitingRequest(): WaitingRequest {
+  return {};
+}
+
+export const WaitingRequest: MessageFns<WaitingRequest> = {
+  encode(_: WaitingRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WaitingRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWaitingRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseWaitingResponse(): WaitingResponse {
+  return {
+    name: "",
+    token: "",
+    initialCluster: "",
+    dataId: "",
+    hasData: false,
+    state: undefined,
+    agreement: undefined,
+  };
+}
+
+export const WaitingResponse: MessageFns<WaitingResponse> = {
+  encode(message: WaitingResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.token !== "") {
+      writer.uint32(18).string(message.token);
+    }
+    if (message.initialCluster !== "") {
+      writer.uint32(26).string(message.initialCluster);
+    }
+    if (message.dataId !== "") {
+      writer.uint32(34).string(message.dataId);
+    }
+    if (message.hasData !== false) {
+      writer.uint32(40).bool(message.hasData);
+    }
+    if (message.state !== undefined) {
+      InitialState.encode(message.state, writer.uint32(50).fork()).join();
+    }
+    if (message.agreement !== undefined) {
+      Agreement.encode(message.agreement, writer.uint32(58).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): WaitingResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWaitingResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.token = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.initialCluster = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.dataId = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.hasData = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.state = InitialState.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.agreement = Agreement.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseInitialState(): InitialState {
+  return { obstacle: "", backup: "", revisionBump: 0n };
+}
+
+export const InitialState: MessageFns<InitialState> = {
+  encode(message: InitialState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.obstacle !== "") {
+      writer.uint32(10).string(message.obstacle);
+    }
+    if (message.backup !== "") {
+      writer.uint32(18).string(message.backup);
+    }
+    if (message.revisionBump !== 0n) {
+      if (BigInt.asIntN(64, message.revisionBump) !== message.revisionBump) {
+        throw new globalThis.Error("value provided for field message.revisionBump of type int64 too large");
+      }
+      writer.uint32(24).int64(message.revisionBump);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): InitialState {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseInitialState();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.obstacle = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.backup = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.revisionBump = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseAgreement(): Agreement {
+  return { dataIds: [], backup: "", revisionBump: 0n };
+}
+
+export const Agreement: MessageFns<Agreement> = {
+  encode(message: Agreement, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.dataIds) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.backup !== "") {
+      writer.uint32(18).string(message.backup);
+    }
+    if (message.revisionBump !== 0n) {
+      if (BigInt.asIntN(64, message.revisionBump) !== message.revisionBump) {
+        throw new globalThis.Error("value provided for field message.revisionBump of type int64 too large");
+      }
+      writer.uint32(24).int64(message.revisionBump);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Agreement {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAgreement();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.dataIds.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.backup = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.revisionBump = reader.int64() as bigint;
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseCallerKeyRequest(): CallerKeyRequest {
   return {};
 }
@@ -2317,6 +2640,7 @@ function createBaseMembersResponse(): MembersResponse {
     isSettled: false,
     switchedTo: "",
     origin: undefined,
+    removed: [],
   };
 }
 
@@ -2348,6 +2672,16 @@ export const MembersResponse: MessageFns<MembersResponse> = {
     }
     if (message.origin !== undefined) {
       Origin.encode(message.origin, writer.uint32(82).fork()).join();
+    }
+    if (message.removed.length !== 0) {
+      writer.uint32(122).fork();
+      for (const v of message.removed) {
+        if (BigInt.asUintN(64, v) !== v) {
+          throw new globalThis.Error("a value provided in array field removed of type uint64 is too large");
+        }
+        writer.uint64(v);
+      }
+      writer.join();
     }
     return writer;
   },
@@ -2428,6 +2762,24 @@ export const MembersResponse: MessageFns<MembersResponse> = {
 
             message.origin = Origin.decode(reader, reader.uint32());
             continue;
+          }
+          case 15: {
+            if (tag === 120) {
+              message.removed.push(reader.uint64() as bigint);
+
+              continue;
+            }
+
+            if (tag === 122) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.removed.push(reader.uint64() as bigint);
+              }
+
+              continue;
+            }
+
+            break;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {
@@ -2661,6 +3013,15 @@ export const PeersDefinition = {
       requestType: NextStoreRequest as typeof NextStoreRequest,
       requestStream: false,
       responseType: NextStoreResponse as typeof NextStoreResponse,
+      responseStream: false,
+      options: {},
+    },
+    /** Only a process that is no member yet serves it (src/core/lifecycle/waiting.ts). */
+    waiting: {
+      name: "Waiting",
+      requestType: WaitingRequest as typeof WaitingRequest,
+      requestStream: false,
+      responseType: WaitingResponse as typeof WaitingResponse,
       responseStream: false,
       options: {},
     },

@@ -29,6 +29,11 @@ export function clusterIdOf(memberIds: readonly MemberId[]): ClusterId {
   return firstEightBytes(bytes);
 }
 
+/** The id of a self-managed cluster. It is as random as the data ids in the agreement of its initial members. */
+export function agreedClusterId(agreement: string): ClusterId {
+  return firstEightBytes(Buffer.from(agreement));
+}
+
 /** Formats an id for log lines and responses: lower-case hexadecimal without leading zeros. */
 export function formatId(id: bigint): string {
   return id.toString(16);

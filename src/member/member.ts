@@ -214,8 +214,12 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     parts.driver.stop();
     await parts.output.finished();
     await parts.snapshots.discardAll();
-    await parts.keeper.close();
-    await parts.peers.close();
-    await log.close();
+    try {
+      await parts.keeper.close();
+    } finally {
+      // The process may outlive a damaged store.
+      await parts.peers.close();
+      await log.close();
+    }
   }
 }

@@ -51,6 +51,7 @@ export function peerAnswers(
         clusterId,
         clusterVersion: membership.clusterVersion,
         members: membership.members(),
+        removed: membership.removedIds(),
         release: offeredVersion(clusterVersion, membership),
         isSettled: core.state.replication.isSettled,
         switchedTo: core.state.replication.switchedTo,

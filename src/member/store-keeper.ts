@@ -226,11 +226,12 @@ export class StoreKeeper {
   /** Flushes everything that the log has, to stable storage, and closes the store. */
   async close(): Promise<void> {
     this.closed = true;
-    await this.flush().catch((error: unknown) => {
-      // The log has failed, and the next start applies again what it has.
-      if (!isStoreError(error, "Stopped")) throw error;
-    });
-    await this.current.close();
+    await this.flush()
+      .catch((error: unknown) => {
+        // The log has failed, and the next start applies again what it has.
+        if (!isStoreError(error, "Stopped")) throw error;
+      })
+      .finally(() => this.current.close());
   }
 
   private checkStore(): void {

@@ -3,11 +3,10 @@ import type { Logger } from "../base/logger.js";
 import { nextTurn } from "../base/next-turn.js";
 import { assembleMember } from "../member/assemble.js";
 import type { RunningMember } from "../member/member.js";
-import type { MemberIdentity } from "../member/settings.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import type { RevisionStoreDeps } from "../storage/leveldb/store-deps.js";
-import { Bootstrap } from "./bootstrap/bootstrap.js";
+import { Bootstrap, type NewIdentity } from "./bootstrap/bootstrap.js";
 import { type KnownCluster, membersInStore, withAdvice } from "./data-dir/damage-advice.js";
 import { writesSaver } from "./data-dir/diverged-writes-file.js";
 import { checkLearners, checkSameMember, checkVersion } from "./data-dir/founding.js";
@@ -28,7 +27,9 @@ const headroomCheckMs = 500;
 /** What all steps of a start use. */
 export type Common = Omit<MemberPortsDeps, "applyObserver" | "bootstrap" | "dialers"> &
   Pick<ExtensionContext, "clock" | "measured"> & {
-    readonly comesAs: MemberIdentity | undefined;
+    readonly comesAs: NewIdentity | undefined;
+    /** Makes the process start this member again, once, with --force-new-cluster. */
+    readonly restartForced: () => void;
     readonly addresses: KnownAddresses;
   };
 

@@ -278,6 +278,6 @@ function etcdGate(
   };
 }
 
-function connectionOptions({ grpc, listenClientHttpUrls }: ServerConfig) {
+export function connectionOptions({ grpc, listenClientHttpUrls }: ServerConfig) {
   return { ...grpc, limitsPingsOverTls: listenClientHttpUrls.length > 0 };
 }

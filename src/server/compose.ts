@@ -14,11 +14,12 @@ import type { Clock } from "../core/ports/clock.js";
 import type { Member } from "../member/contract.js";
 import { formatId } from "../member/ids.js";
 import type { RunningMember } from "../member/member.js";
-import { type MemberIdentity, stretched } from "../member/settings.js";
+import { stretched } from "../member/settings.js";
 import { replayLog } from "../member/start/replay.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
+import type { NewIdentity } from "./bootstrap/bootstrap.js";
 import type { Successor } from "./bootstrap/successor.js";
 import { type Common, checkData, knownTo, openMember } from "./compose-member.js";
 import { openRouting, type Routing } from "./compose-routing.js";
@@ -34,6 +35,7 @@ import { isUnix, parseServerUrl, withPort } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import { KnownAddresses } from "./network/known-addresses.js";
 import { Listeners } from "./network/listeners.js";
+import type { PeerDialers } from "./network/peer-connector.js";
 import { OpenedParts } from "./opened-parts.js";
 import { prepareResources } from "./process/resources.js";
 import { safeguardsOf } from "./safeguards.js";
@@ -53,6 +55,8 @@ export interface RunningServer {
    * member. Otherwise it never resolves.
    */
   readonly removed: Promise<Successor | undefined>;
+  /** Resolves if an operator has asked for a restart with --force-new-cluster. */
+  readonly forced: Promise<void>;
   /** Closes everything at once. To the other members and the clients it looks like a crash. */
   abort(): Promise<void>;
   /** Ignores clients and other members until `resume`. The timers stop only if the clock of the host does. */
@@ -61,6 +65,7 @@ export interface RunningServer {
   /** The URLs of the open client ports. For port 0, they have the port that the system chose. */
   readonly clientUrls: readonly string[];
   readonly member: RunningMember<PeerLinks<EtcdLink>>;
+  readonly dialers: PeerDialers;
 }
 
 /**
@@ -83,7 +88,7 @@ export async function startServer(
   config: ServerConfig,
   host: Host,
   logger: Logger,
-  comesAs?: MemberIdentity,
+  comesAs?: NewIdentity,
 ): Promise<RunningServer> {
   fitShares(containerBytes());
   prepareResources(logger);
@@ -106,11 +111,13 @@ async function openAll(
   const { clock } = host;
   const failure = new Later<unknown>();
   const removal = new Later<void>();
+  const forcing = new Later<void>();
   const registry = new MetricRegistry();
   showFeatures(registry, config.features);
   const requestTimes = new LoggedRequestTimes({ slowMs: config.warningUnaryRequestMs }, { registry, logger });
   const fail = (error: unknown): void => failure.resolve(error);
   const removed = (): void => removal.resolve();
+  const restartForced = (): void => forcing.resolve();
   const mapError = damageStops(errorMapper(logger), fail);
   const instances: ExtensionInstance[] = [];
   const context = {
@@ -131,7 +138,7 @@ async function openAll(
   const tokensOf = readTokenConfig(config.auth.token, context);
   for (const open of config.extensions) instances.push(opened.add(await open(context)));
   const addresses = new KnownAddresses(config, { log: logger });
-  const common = { ...context, host, comesAs, requestTimes, removed, instances, addresses };
+  const common = { ...context, host, comesAs, requestTimes, removed, restartForced, instances, addresses };
   const calls = { registry, withDurations: config.metrics === "extensive" };
   // Their ports open last. They close after the member, because its last answers are errors for the requests that it gave up.
   const { holdsProcess } = host;
@@ -191,6 +198,7 @@ async function openAll(
   return {
     ready,
     failed,
+    forced: forcing.then(),
     removed: removal.then(() => {
       listeners.drainClients({ graceMs: servedMsMax }).catch(fail);
       // No write can reach the log from here any more. Other members take those that come now.
@@ -212,6 +220,7 @@ async function openAll(
     resume: () => listeners.resume(),
     clientUrls,
     member,
+    dialers,
   };
 }
 

@@ -8,7 +8,7 @@ import { ownServer } from "../core/auth/caller.js";
 import * as pb from "../gen/etcdserver.js";
 import type { Member } from "../member/contract.js";
 import { endAlarm } from "../member/upkeep/alarm-request.js";
-import { type RunningServer, startServer } from "./compose.js";
+import type { RunningServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
 import { extensions } from "./extensions.js";
 import { ConfigError } from "./flags/config-error.js";
@@ -16,6 +16,7 @@ import { loadConfig } from "./flags/load-config.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { Host } from "./host.js";
 import { DataAdmission } from "./process/data-admission.js";
+import { endOf, type MemberEnd, type Restart, startMember, stopFor } from "./restarts.js";
 import { withAutoTls } from "./tls/auto-tls.js";
 
 export type { RunningServer } from "./compose.js";
@@ -26,20 +27,35 @@ interface EmbedDeps extends Pick<Host, "clock" | "holdsProcess" | "turned" | "re
   readonly alone: boolean;
   /** Refuses requests that add data when the heap of the program is nearly full. */
   readonly guardsHeap: boolean;
+  /** Ends the wait of a self-managed member for its place. */
+  readonly stopSignal?: AbortSignal;
+}
+
+export interface EmbeddedServer extends RunningServer {
+  /** Resolves when this member has to be stopped. */
+  readonly ended: Promise<MemberEnd>;
+  /** Stops this member, and starts the next one. */
+  restart(restart: Restart): Promise<EmbeddedServer>;
 }
 
 /** `flags` by their names on the command line, without dashes. Rejects with ConfigError and as `startServer` does. */
 export async function embedMember(
   flags: Readonly<Record<string, string>>,
   deps: EmbedDeps,
-): Promise<RunningServer> {
+): Promise<EmbeddedServer> {
   const { logger } = deps;
   const config = await configOf(flags, logger);
   prepareDataDir(config.dataDir, logger);
   const listenPeerUrls = deps.alone ? [] : config.listenPeerUrls;
   const heap = deps.guardsHeap ? new DataAdmission("program", logger) : undefined;
-  const host = { ...deps, heap, stopSignal: new AbortController().signal };
-  return startServer(withAutoTls({ ...config, listenPeerUrls }, logger), host, logger);
+  const host = { ...deps, heap, stopSignal: deps.stopSignal ?? new AbortController().signal };
+  const started = withAutoTls({ ...config, listenPeerUrls }, logger);
+  const start = async (after: Restart | undefined): Promise<EmbeddedServer> => {
+    const server = await startMember(started, host, logger, after);
+    const restart = (next: Restart) => stopFor(next, server).then(() => start(next));
+    return { ...server, ended: endOf(server, config), restart };
+  };
+  return start(undefined);
 }
 
 async function configOf(flags: Readonly<Record<string, string>>, logger: Logger): Promise<ServerConfig> {

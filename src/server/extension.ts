@@ -24,6 +24,7 @@ import type { Endpoint } from "../net/api/http/health.js";
 import type { RoutingPolicy } from "../net/api/routing/policy.js";
 import type { ServiceMethod } from "../net/api/service.js";
 import type { SlowRequests } from "../net/api/slow-requests.js";
+import type { StoredBackups } from "./data-dir/stored-backups.js";
 import type { Environment } from "./flags/environment.js";
 import type { FlagGroup } from "./flags/flag-spec.js";
 import type { FlagValues } from "./flags/flag-values.js";
@@ -37,6 +38,8 @@ export interface Extension {
   readonly prepareProcess?: (environment: Environment, log: Logger) => Promise<unknown>;
   /** Reads its settings. Errors: ConfigError. */
   readonly configure: (values: FlagValues) => OpenExtension;
+  /** For a process that has no member yet. One extension at most has it. */
+  readonly storedBackups?: (values: FlagValues) => StoredBackups;
 }
 
 /** Errors: ConfigError, and those of the system. The member then does not start. */

@@ -2,7 +2,6 @@
 
 import { exactEnvironment } from "../base/argument-bytes.js";
 import { measureAgainstContainer } from "../base/container-memory.js";
-import { DamageError } from "../base/etcd/errors.js";
 import { quorateCommit } from "../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../base/etcd/version.js";
 import { shadowedMessage } from "../base/go/flags.js";
@@ -11,12 +10,9 @@ import { setOptimization } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { letHeapDouble, letThreadsSizeYoungGeneration } from "../base/runtime/heap-growth.js";
 import { shownArguments } from "../base/shown-arguments.js";
-import type { MemberIdentity } from "../member/settings.js";
 import { CpuWait } from "../storage/wal/cpu-wait.js";
-import { type RunningServer, startServer } from "./compose.js";
+import type { RunningServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
-import { successorOfDamaged } from "./data-dir/removal.js";
-import { setDataAside } from "./data-dir/set-aside.js";
 import { extensions } from "./extensions.js";
 import { DiscoveryError } from "./flags/config-error.js";
 import { FlagTable } from "./flags/flag-table.js";
@@ -37,6 +33,7 @@ import { raisePriority } from "./process/priority.js";
 import { describeStartFailure, ExitStatus, guardProcess, ProcessLife } from "./process/process-life.js";
 import { notifySystemd } from "./process/systemd.js";
 import { architectureName, versionText } from "./process/version-text.js";
+import { endOf, isReadyBefore, type Restart, startMember, stopFor } from "./restarts.js";
 import { withAutoTls } from "./tls/auto-tls.js";
 
 // Most requests and entries have a few hundred bytes. With a larger pool, fewer allocations are needed.
@@ -102,12 +99,14 @@ async function runMember(
     startEarlyOptimization(setOptimization, new CpuWait());
     letHeapDouble();
     letThreadsSizeYoungGeneration();
-    let successor: MemberIdentity | undefined;
+    let restart: Restart | undefined;
     do {
-      server = await startAs(successor, config, host, log);
+      logStart(log, config, prepareDataDir(config.dataDir, log) === "member");
+      server = await startMember(withAutoTls(config, log), host, log, restart);
       life.serve(server);
-      successor = await serveUntilRemoved(server, config, life, log);
-    } while (successor !== undefined);
+      restart = await serveUntilEnd(server, config, life, log);
+      server = undefined;
+    } while (restart !== undefined);
   } catch (error) {
     if (life.stopping) life.finish();
     const message = error instanceof DiscoveryError ? "discovery failed" : "failed to start";
@@ -115,49 +114,24 @@ async function runMember(
   }
 }
 
-/** Starts the member. With `successor`, it starts without data, in place of a removed member. */
-async function startAs(
-  successor: MemberIdentity | undefined,
-  config: ServerConfig,
-  host: Host,
-  log: LogWriter,
-): Promise<RunningServer> {
-  const dirType = prepareDataDir(config.dataDir, log);
-  logStart(log, config, dirType === "member");
-  const started = withAutoTls(config, log);
-  try {
-    return await startServer(started, host, log, successor);
-  } catch (error) {
-    if (!(error instanceof DamageError)) throw error;
-    const repaired = await successorOfDamaged(started, host, log);
-    if (repaired === undefined) throw error;
-    log.warn("server/main", "the data are damaged, and the cluster has a new member in place of this one", {
-      error: error.message,
-    });
-    await setDataAside(started, repaired.oldData, log);
-    return startServer(started, host, log, repaired.identity);
-  }
-}
-
-/**
- * Resolves when the member was removed from the cluster. If it shall come back, its data is set aside and the result is
- * its new identity; otherwise undefined.
- */
-async function serveUntilRemoved(
+/** Resolves when the member has been stopped for a restart; with undefined if the process ends. */
+async function serveUntilEnd(
   server: RunningServer,
   config: ServerConfig,
   life: ProcessLife,
   log: LogWriter,
-): Promise<MemberIdentity | undefined> {
-  void server.failed.then((error) => life.fail("member failed", error));
-  const isReady = server.ready.then(() => announce(config, life, log));
-  await Promise.race([isReady, server.removed]);
-  const successor = await server.removed;
-  if (successor === undefined) life.leave();
-  if (successor === undefined || !(await life.pause())) return undefined;
-  await setDataAside(config, successor.oldData, log);
-  return successor.identity;
+): Promise<Restart | undefined> {
+  const ending = endOf(server, config);
+  if (await isReadyBefore(ending, server)) void announce(config, life, log);
+  const end = await ending;
+  if (end.kind === "failed") return life.fail("member failed", end.error);
+  if (end.kind !== "removed") return (await life.pause(() => stopFor(end, server))) ? end : undefined;
+  life.leave();
+  return undefined;
 }
+
+/** Only the first member of a process notifies: that closes the socket, whose descriptor a file may get. */
+let notified: Promise<void> | undefined;
 
 async function announce(config: ServerConfig, life: ProcessLife, log: LogWriter): Promise<void> {
   if (life.stopping) return;
@@ -165,7 +139,8 @@ async function announce(config: ServerConfig, life: ProcessLife, log: LogWriter)
     "listen-client-urls": urlTexts(config.listenClientUrls),
   });
   logServing(log, config);
-  await notifySystemd(process.env, log);
+  notified ??= notifySystemd(process.env, log);
+  await notified;
 }
 
 /** The host of a member that has a process to itself. */
@@ -249,7 +224,7 @@ function logStart(log: LogWriter, config: ServerConfig, initialized: boolean): v
     "force-new-cluster": member.forceNewCluster,
   });
   // As in etcd, the member starts. A wrong path would look like the loss of all data.
-  if (member.forceNewCluster && !initialized) {
+  if (member.forceNewCluster && !initialized && config.bootstrap.state !== "auto") {
     log.warn(
       "server/main",
       "--force-new-cluster finds no data in this directory; starting a new and empty cluster",

@@ -239,7 +239,7 @@ export const samples: Readonly<Record<Exclude<MethodPath, PeerPath>, Sample>> = 
 };
 
 /** The peer port knows no users. "member": the caller must name this cluster. A new member asks for that name. */
-export const peerCalls: Readonly<Record<PeerPath, "member" | "whoever connects">> = {
+export const peerCalls: Readonly<Record<PeerPath, "member" | "whoever connects" | "not at a member">> = {
   "/quorate.peer.v1.Peers/Raft": "member",
   "/quorate.peer.v1.Peers/Image": "member",
   "/quorate.peer.v1.Peers/Relay": "member",
@@ -249,6 +249,7 @@ export const peerCalls: Readonly<Record<PeerPath, "member" | "whoever connects">
   "/quorate.peer.v1.Peers/ChangeMembers": "member",
   "/quorate.peer.v1.Peers/Hash": "member",
   "/quorate.peer.v1.Peers/Describe": "whoever connects",
+  "/quorate.peer.v1.Peers/Waiting": "not at a member",
   "/quorate.peer.v1.Peers/Knows": "member",
   "/quorate.peer.v1.Peers/Clock": "member",
   "/quorate.peer.v1.Peers/Vitals": "member",

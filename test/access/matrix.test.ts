@@ -69,9 +69,10 @@ function verdictOn(path: MethodPath, way: Way, { credentials }: Caller): Verdict
   const isForwardable = row !== undefined && (isRouted(row) || path === greetingPath);
   if (way.protocol === "forwarded gRPC" && !isForwardable) return { hears: unknownMethod };
   if (path in peerCalls) {
-    if (way.port !== "peer") return { hears: unknownMethod };
+    const asker = peerCalls[path as keyof typeof peerCalls];
+    if (way.port !== "peer" || asker === "not at a member") return { hears: unknownMethod };
     return {
-      hears: peerCalls[path as keyof typeof peerCalls] === "member" ? "cluster ID mismatch" : response,
+      hears: asker === "member" ? "cluster ID mismatch" : response,
     };
   }
   // Such a call uses no name, so a standby's false one is no reason to refuse it.

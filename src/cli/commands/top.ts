@@ -8,11 +8,12 @@ import { badArguments, CliFailure, ExitCode, failureText } from "../failure.js";
 import type { Session } from "../session.js";
 import { checklistAdvice } from "../top/checklist-advice.js";
 import type { Problem } from "../top/cluster-view.js";
-import { ClusterReader } from "../top/load-cluster.js";
+import { ClusterReader, type TopView } from "../top/load-cluster.js";
 import { automaticChanges } from "../top/membership.js";
 import { plainTable, problemText } from "../top/plain-table.js";
 import { problemsOf } from "../top/problems.js";
 import { showTop } from "../top/show.js";
+import { waitingProblems } from "../top/waiting-problems.js";
 
 const intervalSeconds = 2;
 const intervalMsMin = 200;
@@ -58,23 +59,18 @@ It also gives advice if auto-compaction, backups or TLS are missing, or if a mem
   reportsLogIn: true,
   async run({ host, session: open }) {
     const session = await open();
-    await logIn(session);
-    const reader = new ClusterReader(session.endpoints, (endpoints) => session.client(endpoints));
     const interrupted = host.untilInterrupted();
     try {
-      await reader.read(interrupted);
-      await pause(measuredMs, interrupted);
-      interrupted.throwIfAborted();
-      const view = await reader.read(interrupted);
-      const [problems, advice] = [problemsOf(view).map(escaped), checklistAdvice(view.members).map(escaped)];
-      const changes = automaticChanges(view.members).map((change) => escapeControls(change));
+      const found = await diagnose(session, interrupted);
+      const [problems, advice] = [found.problems.map(escaped), checklistAdvice(found.members).map(escaped)];
+      const changes = automaticChanges(found.members).map((change) => escapeControls(change));
       const rows = [
         ...problems.map((problem) => [problem.text, problem.advice]),
         ...changes.map((change) => [`Automatic change: ${change}`, ""]),
         ...advice.map((item) => [`For production: ${item.text}`, item.advice]),
       ];
       if (session.printer.format === "simple")
-        host.out(problemText(view) + changesText(changes) + adviceText(advice));
+        host.out(problemText(found.problems) + changesText(changes) + adviceText(advice));
       else
         session.printer.print({
           kind: "rows",
@@ -83,10 +79,37 @@ It also gives advice if auto-compaction, backups or TLS are missing, or if a mem
           data: { problems, advice, ...(changes.length > 0 && { changes }) },
         });
     } catch (error) {
-      if (!interrupted.aborted) throw new CliFailure(ExitCode.Error, failureText(error));
+      if (interrupted.aborted) return;
+      throw error instanceof CliFailure ? error : new CliFailure(ExitCode.Error, failureText(error));
     }
   },
 };
+
+async function diagnose(
+  session: Session,
+  signal: AbortSignal,
+): Promise<Pick<TopView, "members"> & { readonly problems: readonly Problem[] }> {
+  const reader = new ClusterReader(session.endpoints, (endpoints) => session.client(endpoints));
+  let first: TopView;
+  try {
+    await logIn(session);
+    first = await reader.read(signal);
+  } catch (error) {
+    const problems = await waitingProblems(session, session.endpoints, { timeoutMs: measuredMs, signal });
+    if (problems.length === 0) throw error;
+    return { problems, members: [] };
+  }
+  const answering = first.members.flatMap(({ status, urls }) => (status === undefined ? [] : urls));
+  const all = [...session.endpoints, ...first.members.flatMap(({ urls }) => urls)];
+  const others = all.filter((url) => !answering.includes(url));
+  const [waiting] = await Promise.all([
+    waitingProblems(session, others, { timeoutMs: measuredMs, signal }),
+    pause(measuredMs, signal),
+  ]);
+  signal.throwIfAborted();
+  const view = await reader.read(signal);
+  return { problems: [...waiting, ...problemsOf(view)], members: view.members };
+}
 
 function escaped({ text, advice }: Problem): Problem {
   return { text: escapeControls(text), advice: escapeControls(advice) };

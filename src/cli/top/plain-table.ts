@@ -1,6 +1,7 @@
 /** `top` for scripts: the members as one table, and what is wrong. */
 import { escapeControls } from "../../base/printed-text.js";
 import { drawTable } from "../printers/table.js";
+import type { Problem } from "./cluster-view.js";
 import { type Column, columns, roleOf } from "./columns.js";
 import { safe } from "./lines.js";
 import type { TopMember, TopView } from "./load-cluster.js";
@@ -16,15 +17,15 @@ export function plainTable(view: TopView): string {
     ...firstTitles.map((title) => firstCell(title, member, view)),
     ...later.map((column) => safe(column.text(member, view))),
   ]);
-  return `${drawTable({ header, rows })}Revision ${view.revision}\n\n${problemText(view)}`;
+  return `${drawTable({ header, rows })}Revision ${view.revision}\n\n${problemText(problemsOf(view))}`;
 }
 
 /** What is wrong and what to do, for people. */
-export function problemText(view: TopView): string {
-  const problems = problemsOf(view).map(
+export function problemText(problems: readonly Problem[]): string {
+  const lines = problems.map(
     ({ text, advice }) => `! ${escapeControls(text)}\n  ${escapeControls(advice)}\n`,
   );
-  return problems.join("") || "All members answer. Nothing is wrong.\n";
+  return lines.join("") || "All members answer. Nothing is wrong.\n";
 }
 
 function firstCell(title: (typeof firstTitles)[number], member: TopMember, view: TopView): string {

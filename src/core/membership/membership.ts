@@ -96,6 +96,10 @@ export class Membership {
     return this.byId.get(id);
   }
 
+  removedIds(): readonly MemberId[] {
+    return [...this.removed];
+  }
+
   isRemoved(id: MemberId): boolean {
     return this.removed.has(id);
   }

@@ -113,6 +113,8 @@ export interface ClusterDirectory {
   /** Undefined until the members have agreed on one. */
   readonly clusterVersion: string | undefined;
   readonly members: readonly MemberRecord[];
+  /** The former members. Absent for etcd, and for release 0.3. */
+  readonly removed?: readonly MemberId[] | undefined;
   /** The cluster version that the answering member can work at: "3.7.0". */
   readonly release: string;
   /** See `Replication.isSettled`. */

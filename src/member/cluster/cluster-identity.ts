@@ -113,6 +113,14 @@ export class ClusterIdentity implements IdentityChecks {
     else if (kinship === "foreign") this.noteForeign(peer, answer);
   }
 
+  /** The same for the answer of a process that need not be a peer. */
+  readRemoval(answer: ClusterDirectory): void {
+    const { clusterId, memberId } = this.options;
+    if (this.isClosed || answer.clusterId !== clusterId || !answer.removed?.includes(memberId)) return;
+    const kinship = kinshipOf(answer.origin, this.origin);
+    if (kinship === "own" || kinship === "forced" || this.yieldsTo(answer)) this.deps.removed();
+  }
+
   close(): void {
     this.isClosed = true;
   }

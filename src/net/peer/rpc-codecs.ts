@@ -153,8 +153,9 @@ const forms: {
     asker: "anyone",
     toRequest: () => ({}),
     fromRequest: () => undefined,
-    toAnswer: ({ clusterVersion = "", members, backups, origin, ...same }) => ({
+    toAnswer: ({ clusterVersion = "", members, removed = [], backups, origin, ...same }) => ({
       ...same,
+      removed: [...removed],
       origin: origin && toWireOrigin(origin),
       clusterVersion,
       members: members.map(toStoredMember),
@@ -164,8 +165,9 @@ const forms: {
         archivedIndex: BigInt(backups.archivedIndex),
       },
     }),
-    fromAnswer: ({ clusterVersion, members, backups, origin, ...same }) => ({
+    fromAnswer: ({ clusterVersion, members, removed, backups, origin, ...same }) => ({
       ...same,
+      removed: removed.length > 0 ? removed : undefined,
       origin: origin && fromWireOrigin(origin),
       clusterVersion: clusterVersion === "" ? undefined : clusterVersion,
       members: members.map(fromStoredMember),

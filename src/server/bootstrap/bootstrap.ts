@@ -16,12 +16,12 @@ import { ConfigError, DiscoveryError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import type { PeerDialers } from "../network/peer-connector.js";
 import { patientResolver } from "./host-resolver.js";
-import { foundingOf } from "./initial-cluster.js";
+import { foundingOf, parseInitialCluster } from "./initial-cluster.js";
 import { type AskDirectory, askAll, identityOfEmpty, joinCluster, otherUrls } from "./join.js";
 import { findInitialCluster } from "./resolve.js";
 import { findSuccessor, type Predecessor, type Successor } from "./successor.js";
 
-export interface BootstrapDeps extends PeerDialers {
+export interface BootstrapDeps extends Omit<PeerDialers, "connectAt"> {
   /** Ends the wait for host names that are not known yet. */
   readonly stopSignal: AbortSignal;
   readonly logger: Logger;
@@ -36,7 +36,13 @@ interface Founding extends MemberIdentity {
 /** Time for the others to say that this member has been there before, ms; etcd's. They may not have started yet. */
 const knownTimeoutMs = 1_000;
 /** Time for one member of a running cluster to answer a new one, ms; etcd's. */
-const joinTimeoutMs = 10_000;
+export const joinTimeoutMs = 10_000;
+
+/** Who a member without a log is. `dataId`: if it has told the others one. */
+export type NewIdentity = MemberIdentity & { readonly dataId?: string };
+
+/** A self-managed member has no log, and must wait for its place (auto/start-managed.ts). */
+export class NoIdentity extends Error {}
 
 export class Bootstrap {
   private founding: Promise<Founding> | undefined;
@@ -45,12 +51,13 @@ export class Bootstrap {
     private readonly config: ServerConfig,
     private readonly deps: BootstrapDeps,
     /** The member as which a removed one comes back (successor.ts). */
-    private readonly comesAs?: MemberIdentity,
+    private readonly comesAs?: NewIdentity,
   ) {}
 
-  /** Which member of which cluster this is, for a member without a log. Throws DiscoveryError. */
-  async identity(): Promise<MemberIdentity> {
+  /** Which member of which cluster this is, for a member without a log. Throws DiscoveryError or NoIdentity. */
+  async identity(): Promise<NewIdentity> {
     if (this.comesAs !== undefined) return this.comesAs;
+    if (this.config.bootstrap.state === "auto") throw new NoIdentity();
     try {
       if (this.config.bootstrap.state === "existing") return await this.join();
       const { memberId, clusterId, otherUrls } = await this.found();
@@ -90,7 +97,13 @@ export class Bootstrap {
    * be wrong, because this is not the first start.
    */
   async founders(own: MemberIdentity): Promise<readonly Founder[] | undefined> {
-    if (this.config.bootstrap.state === "existing") return undefined;
+    const { state, initialCluster, token } = this.config.bootstrap;
+    if (state === "existing") return undefined;
+    if (state === "auto") {
+      // The cluster id is random, but only initial members have ids that derive from the flags.
+      const { founders } = foundingOf(parseInitialCluster(initialCluster), token);
+      return founders.some(({ id }) => id === own.memberId) ? founders : undefined;
+    }
     try {
       const { clusterId, memberId, founders } = await this.found();
       return clusterId === own.clusterId && memberId === own.memberId ? founders : undefined;

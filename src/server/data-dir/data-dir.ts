@@ -9,6 +9,7 @@ import { join } from "node:path";
 import type { Logger } from "../../base/logger.js";
 import { directoryMode, makeDirectory } from "../../storage/directory.js";
 import { ConfigError } from "../flags/config-error.js";
+import { agreementFile } from "./agreement-file.js";
 import { givenUpFolder } from "./diverged-writes-file.js";
 import { refuseEtcdData } from "./etcd-guard.js";
 import { keptPrefix } from "./set-aside.js";
@@ -30,6 +31,11 @@ export function isUnused(directory: string): boolean {
   }
 }
 
+export function removeUnfinishedRestores(dataDir: string): void {
+  for (const name of readdirSync(dataDir))
+    if (name.startsWith(restoringFolder)) rmSync(join(dataDir, name), { recursive: true });
+}
+
 /** "member": the directory has data of this program. "empty": this is the first start. */
 export type DataDirState = "empty" | "member";
 
@@ -39,9 +45,11 @@ export type DataDirState = "empty" | "member";
  */
 export function prepareDataDir(dataDir: string, log: Logger): DataDirState {
   touchPrivateDir(dataDir, log);
+  // The member repeats an agreed restore by itself.
+  if (existsSync(join(dataDir, agreementFile))) removeUnfinishedRestores(dataDir);
   const names = readdirSync(dataDir).sort();
   for (const name of names) {
-    if (name.startsWith(keptPrefix)) continue;
+    if (name.startsWith(keptPrefix) || name.startsWith(agreementFile)) continue;
     if (["member", "member.replaced", givenUpFolder, "fixtures", folderOfVolume].includes(name)) continue;
     log.warn("server/data-dir", "found invalid file under data directory", {
       filename: name,

@@ -38,7 +38,7 @@ export function checkSameMember(
   }
   // The flags of the first start stay right when members come and go, and so do those with which a member joined.
   const { token, state } = config.bootstrap;
-  if (foundingOf(cluster, token).clusterId === identity.clusterId || state === "existing") return;
+  if (foundingOf(cluster, token).clusterId === identity.clusterId || state !== "new") return;
   const known = members.flatMap(({ peerUrls }) => peerUrls);
   const isKnown = isOneOf(loggedUrls(known));
   const unknown = [...cluster.values()].flat().filter((url) => !isKnown(url));

@@ -22,7 +22,8 @@ export function writeLineage({ memberDir }: MemberLocation, record: LineageRecor
   replaceFileNow(join(memberDir, "lineage"), contentOf(record));
 }
 
-function contentOf(record: LineageRecord): string {
+/** One line of JSON after its checksum. */
+export function contentOf(record: object): string {
   const text = JSON.stringify(record);
   return `${checksumOf(text)} ${text}\n`;
 }
@@ -56,9 +57,9 @@ export class LineageFile implements MemberLocation {
 }
 
 /** The lineage of a member without a log, which is about to get one. A start that was interrupted has written it already. */
-export function newLineage(location: LineageFile, nowMs: number): Acquaintances {
+export function newLineage(location: LineageFile, nowMs: number, dataId = newDataId()): Acquaintances {
   const record = readLineage(location) ?? {
-    dataId: newDataId(),
+    dataId,
     backupId: undefined,
     inLog: true,
     known: {},
@@ -107,7 +108,11 @@ export function intactLineage(memberDir: string): LineageRecord | undefined {
 }
 
 function readLineage({ memberDir }: MemberLocation): LineageRecord | undefined {
-  const path = join(memberDir, "lineage");
+  return readRecord(join(memberDir, "lineage"));
+}
+
+/** Reads what `contentOf` has made. Undefined without a file. Errors: DamageError. */
+export function readRecord<Content>(path: string): Content | undefined {
   if (!existsSync(path)) return undefined;
   const [, checksum, text] = /^(\w+) (.*)\n$/.exec(readFileSync(path, "utf8")) ?? [];
   if (text === undefined || checksum !== checksumOf(text)) throw new DamageError(`${path} is damaged`);

@@ -21,6 +21,7 @@ import type { WalDeps } from "../../storage/wal/wal.js";
 import type { Bootstrap } from "../bootstrap/bootstrap.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
+import { storeAgreement } from "./agreement-file.js";
 import { clusterInLog, withAdvice } from "./damage-advice.js";
 import { keepEtcdOut } from "./etcd-guard.js";
 import { existingLineage, type LineageFile, newLineage } from "./lineage-file.js";
@@ -62,9 +63,15 @@ export async function openStorage(
   const open = () => headroom.lend(() => openRevisionStore(storeDir, memoryShares, storeDeps));
   await discardNamedData(config, { logger: storeDeps.logger, checkUnused: () => checkUnused(open) });
   const opening = open();
-  const log = openOrCreateLog(config, opening, { ...deps, wal }).catch((error: unknown) => {
-    throw asRefusal(config.walDir, error);
-  });
+  const log = openOrCreateLog(config, opening, { ...deps, wal })
+    .then(async (opened) => {
+      // With its agreement, a member that has voted and then lost its log would begin again under the same id.
+      await storeAgreement(config, undefined);
+      return opened;
+    })
+    .catch((error: unknown) => {
+      throw asRefusal(config.walDir, error);
+    });
   // If the store fails to open, nobody awaits the log. Its error must not become an unhandled rejection.
   log.catch(() => {});
   try {
@@ -113,13 +120,16 @@ async function openOrCreateLog(
     const acquaintances = existingLineage(lineage, { walDir: config.walDir, loggedId });
     return { ...opened, identity, acquaintances };
   }
-  if ((await fromIndex) > 0) {
-    throw new ConfigError(
+  const usualWalDir = join(config.dataDir, "member", "wal");
+  // The store of a young member is still empty.
+  if ((await fromIndex) > 0 || (await walExists(usualWalDir))) {
+    const isLost = config.bootstrap.state === "auto" && config.walDir === usualWalDir;
+    throw new (isLost ? DamageError : ConfigError)(
       `${config.dataDir} has a store, but there is no Raft log in ${config.walDir}; set --wal-dir to the directory used before`,
     );
   }
-  const identity = await bootstrap.identity();
-  const acquaintances = newLineage(lineage, clock.nowMs());
+  const { dataId, ...identity } = await bootstrap.identity();
+  const acquaintances = newLineage(lineage, clock.nowMs(), dataId);
   const metadata = encodeIdentity(identity, acquaintances.dataId);
   return { ...(await createWal(config.walDir, { metadata, segmentBytes }, wal)), identity, acquaintances };
 }

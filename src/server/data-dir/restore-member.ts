@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { mkdtemp, readdir, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
-import type { ClusterId, Revision } from "../../base/brand.js";
+import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
 import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js";
@@ -30,23 +30,9 @@ import { withClosedStore } from "./closed-store.js";
 import { isUnused, restoringFolder } from "./data-dir.js";
 import { keepEtcdOut } from "./etcd-guard.js";
 import { newDataId, writeLineage } from "./lineage-file.js";
+import type { RestoreFlags } from "./stored-backups.js";
 
-/** The flags of `etcdutl snapshot restore`. */
-export interface RestoreFlags {
-  readonly name: string;
-  readonly dataDir: string;
-  /** Undefined: in the data directory. */
-  readonly walDir: string | undefined;
-  readonly initialCluster: string;
-  readonly initialClusterToken: string;
-  readonly advertisePeerUrls: readonly string[];
-  /** Added to the revision. 0: the revision stays, with its history. */
-  readonly revisionBump: number;
-  readonly skipHashCheck: boolean;
-  /** Both for members that have agreed on their ids. */
-  readonly clusterId?: ClusterId;
-  readonly dataId?: string;
-}
+export type { RestoreFlags };
 
 /** Adds what came after the snapshot. `begin`: where the log of the new member begins. */
 export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<void>;

@@ -54,6 +54,21 @@ export async function setDataAside(
   }
 }
 
+/** Removes a member directory that has no entry of a leader, and no backup. */
+export function removeEmptyMember(config: DataDirs): Promise<void> {
+  return removeAll(config, "");
+}
+
+/** The ids by which `--discard-data` names the data that were set aside. */
+export function idsAside(config: DataDirs): readonly string[] {
+  return [keptIdsOf(config), lineageOf(config, replaced)?.dataId ?? []].flat();
+}
+
+function keptIdsOf({ dataDir }: DataDirs): readonly string[] {
+  const names = readdirSync(dataDir).filter((name) => name.startsWith(keptPrefix));
+  return names.map((name) => name.slice(keptPrefix.length));
+}
+
 interface SuccessorDeps {
   readonly isVoter: () => boolean;
   readonly origin: () => Origin;
@@ -89,9 +104,8 @@ export async function discardNamedData(
   config: DataDirs & Pick<ServerConfig, "discardData">,
   { logger, checkUnused }: { readonly logger: Logger; readonly checkUnused: () => Promise<void> },
 ): Promise<void> {
-  const { dataDir, discardData } = config;
-  const names = readdirSync(dataDir).filter((name) => name.startsWith(keptPrefix));
-  const keptIds = names.map((name) => name.slice(keptPrefix.length));
+  const { discardData } = config;
+  const keptIds = keptIdsOf(config);
   for (const id of keptIds) if (!discardData.includes(id)) logKept(config, id, logger);
   if (discardData.length === 0) return;
   const named = [

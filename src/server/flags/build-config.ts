@@ -82,7 +82,10 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     bootstrap: {
       /** "name=url,name=url" (bootstrap/initial-cluster.ts). "" if DNS or a discovery service lists the members. */
       initialCluster: initialCluster(values, name, advertisePeerUrls),
-      state: values.text("initial-cluster-state") === "new" ? ("new" as const) : ("existing" as const),
+      state: clusterState(values),
+      serviceUrls: values.urls("peer-service-url"),
+      sizeFile: values.text("cluster-size-file"),
+      restoreFrom: values.text("restore-from"),
       token: values.text("discovery-token") || values.text("initial-cluster-token"),
       discoverySrv: values.text("discovery-srv"),
       discoverySrvName: values.text("discovery-srv-name"),
@@ -114,6 +117,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     untestedEtcd: values.bool("allow-untested-etcd"),
     /** How to open each extension, with its settings. */
     extensions: context.extensions.map((extension) => opener(extension, values)),
+    backups: context.extensions.find(({ storedBackups }) => storedBackups)?.storedBackups?.(values),
     /** A compaction sleeps `sleepMs` each time that it has read `revisions` more. */
     compactionPace: {
       revisions: values.positive("compaction-batch-limit"),
@@ -125,6 +129,15 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
     warningApplyMs: values.number("warning-apply-duration"),
     warningUnaryRequestMs: values.positive("warning-unary-request-duration"),
   };
+}
+
+function clusterState(values: FlagValues): "new" | "existing" | "auto" {
+  const state = values.text("initial-cluster-state");
+  if (state === "auto") return state;
+  const needsAuto = ["restore-from", "cluster-size-file"].filter((name) => values.text(name) !== "");
+  if (values.urls("peer-service-url").length > 0) needsAuto.push("peer-service-url");
+  if (needsAuto.length > 0) throw new ConfigError(`--${needsAuto[0]} needs --initial-cluster-state=auto`);
+  return state === "new" ? state : "existing";
 }
 
 /** Without an interval or without a timeout, clients are not pinged. */

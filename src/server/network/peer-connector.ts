@@ -24,6 +24,8 @@ import { PeerHandshakes } from "./peer-handshakes.js";
 /** How this member reaches the others: with gRPC, and those that do not speak it with requests of HTTP/1.1. */
 export interface PeerDialers {
   readonly connect: ConnectPeer;
+  /** Dials `address` instead of the host of `url`. The certificate must still be valid for that host. */
+  readonly connectAt: (url: string, address: string, timeoutMs: number) => ReturnType<ConnectPeer>;
   readonly openRequest: OpenRequest;
   /** The verified certificate of the server at `url`, as of the last `connect` that reached it. */
   readonly certificateAt: (url: string) => X509Certificate | undefined;
@@ -45,6 +47,7 @@ export function peerDialers(
     localAddress: memberLocalAddress(config, deps.logger),
     addresses: deps.addresses,
     connectMsMax: connectMs + config.electionMs,
+    handshakeMsMax,
   };
   const { trustedCaFile, autoTls } = config.peerTls;
   // Reading the CAs of the system blocks, and later their disk may hang.
@@ -52,6 +55,14 @@ export function peerDialers(
   const certificates = new Map<string, X509Certificate>();
   return {
     connect: peerConnector(route, host, certificates),
+    connectAt: (url, address, timeoutMs) => {
+      const addresses = { lookup: async () => [address], reached: () => {} };
+      return peerConnector(
+        { ...route, addresses, handshakeMsMax: timeoutMs },
+        host,
+        new Map(),
+      )(url, timeoutMs);
+    },
     openRequest: peerRequester(route, host),
     certificateAt: (url) => certificates.get(url),
     ownCertificate: route.tlsTo.certificate,
@@ -62,8 +73,9 @@ export function peerDialers(
 interface Route {
   readonly tlsTo: DialTls;
   readonly localAddress: string | undefined;
-  readonly addresses: KnownAddresses;
+  readonly addresses: Pick<KnownAddresses, "lookup" | "reached">;
   readonly connectMsMax: number;
+  readonly handshakeMsMax: number;
 }
 
 /** A machine must take the connection within this time and an election timeout, ms; etcd's. Its program may take longer to answer. */
@@ -73,7 +85,7 @@ const handshakeMsMax = 600_000;
 
 /** Connects to the gRPC service of a member, and keeps its certificate in `certificates`, by URL. */
 function peerConnector(
-  { tlsTo, localAddress, addresses, connectMsMax }: Route,
+  { tlsTo, localAddress, addresses, connectMsMax, handshakeMsMax }: Route,
   { holdsProcess, reach }: Pick<Host, "holdsProcess" | "reach">,
   certificates: Map<string, X509Certificate>,
 ): ConnectPeer {

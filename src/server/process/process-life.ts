@@ -57,11 +57,10 @@ export class ProcessLife {
    * Stops the member, and lets the process continue without one until the next `serve`. Resolves with false if a signal came
    * meanwhile: the process then ends.
    */
-  async pause(): Promise<boolean> {
-    const { server } = this;
-    if (this.stopping || server === undefined) return false;
+  async pause(stopServer: () => Promise<void>): Promise<boolean> {
+    if (this.stopping || this.server === undefined) return false;
     this.server = undefined;
-    await server.stop();
+    await stopServer();
     if (this.stopping) this.finish();
     return true;
   }

@@ -17,9 +17,27 @@ export const clusteringFlags: FlagGroup = {
     ),
     choiceFlag(
       "initial-cluster-state",
-      ["new", "existing"],
+      ["new", "existing", "auto"],
       "new",
-      "new: form a cluster; existing: join one. Ignored if the member has data.",
+      "new: form a cluster; existing: join one; both are ignored if the member has data. auto (not in etcd): self-managed membership.",
+    ),
+    flag(
+      "peer-service-url",
+      "urls",
+      "",
+      "With the state auto: a peer URL whose host name resolves to all members. Not in etcd.",
+    ),
+    flag(
+      "cluster-size-file",
+      "string",
+      "",
+      "With the state auto: file with the wanted number of members. Not in etcd.",
+    ),
+    flag(
+      "restore-from",
+      "string",
+      "",
+      "With the state auto: backup directory or URL to restore if all members are empty. Not in etcd.",
     ),
     flag(
       "initial-cluster-token",

@@ -1,0 +1,69 @@
+/** What a process tells and hears while it is no working member (--initial-cluster-state=auto). */
+import type { ClusterId } from "../../base/brand.js";
+import type { ClusterDirectory } from "../ports/peer-rpcs.js";
+import type { Origin } from "../replication/identity.js";
+
+/** Data on which no member can run. */
+export interface OldData {
+  readonly kind: "removed" | "damaged" | "rolledBack";
+  /** Each is undefined if it cannot be read. */
+  readonly clusterId: ClusterId | undefined;
+  readonly origin: Origin | undefined;
+  readonly dataId: string | undefined;
+}
+
+/** The state with which a process would begin a new cluster. */
+export interface InitialState {
+  /** Why it must begin none; "" if it may. */
+  readonly obstacle: string;
+  /** Identifies the state to restore; "" for an empty store. */
+  readonly backup: string;
+  readonly revisionBump: number;
+}
+
+export const emptyState: InitialState = { obstacle: "", backup: "", revisionBump: 0 };
+
+/** All that the initial members must have in common. The cluster id is its hash. */
+export interface Agreement extends Omit<InitialState, "obstacle"> {
+  /** In the order of the initial members. */
+  readonly dataIds: readonly string[];
+}
+
+export function agreementText({ dataIds, backup, revisionBump }: Agreement): string {
+  return JSON.stringify([dataIds, backup, revisionBump]);
+}
+
+export interface WaitingProcess {
+  readonly name: string;
+  readonly token: string;
+  /** Its --initial-cluster, sorted. */
+  readonly initialCluster: string;
+  /** Random: of the data directory that it is going to create. */
+  readonly dataId: string;
+  readonly hasData: boolean;
+  /** Undefined until it has found all initial members empty. */
+  readonly state: InitialState | undefined;
+  /** Told only once it is on disk. */
+  readonly agreement: Agreement | undefined;
+}
+
+export type PeerAnswer =
+  | { readonly kind: "waiting"; readonly process: WaitingProcess }
+  | { readonly kind: "member"; readonly directory: ClusterDirectory };
+
+/** A peer URL of an initial member, or one address of --peer-service-url. */
+export interface PeerAddress {
+  readonly url: string;
+  readonly address?: string;
+}
+
+export type Heard = (PeerAnswer | { readonly kind: "silent"; readonly error: string }) & {
+  readonly at: PeerAddress;
+  /** Of the initial member that belongs there. Undefined for an address of the service. */
+  readonly name: string | undefined;
+};
+
+export interface WaitReason {
+  readonly text: string;
+  readonly advice: string;
+}

@@ -1,0 +1,65 @@
+/** Asks everybody whom the flags of a self-managed member name. */
+import type { Heard, PeerAddress, PeerAnswer } from "../../core/lifecycle/waiting.js";
+import type { Clock } from "../../core/ports/clock.js";
+import type { RunningMember } from "../member.js";
+import { stretched, type Timers } from "../settings.js";
+import type { Founder } from "./bootstrap.js";
+
+export interface SurveyOptions extends Timers {
+  /** The initial members, sorted by name. */
+  readonly founders: readonly Founder[];
+  readonly serviceUrls: readonly string[];
+}
+
+/** Each rejects if it gets no answer in time. */
+export interface SurveyPorts {
+  readonly ask: (at: PeerAddress) => Promise<PeerAnswer>;
+  readonly addressesOf: (serviceUrl: string) => Promise<readonly string[]>;
+}
+
+/** Between two rounds. A process that starts at a peer URL need not call, so there is no event to wait for. */
+export const surveyIntervalMs = 1_000;
+
+/** One answer for each initial member, and for each address of the service. Never rejects. */
+export async function survey(options: SurveyOptions, ports: SurveyPorts): Promise<readonly Heard[]> {
+  const hear = (name: string | undefined, ways: readonly PeerAddress[]): Promise<Heard> =>
+    Promise.any(ways.map(async (at) => ({ ...(await ports.ask(at)), at, name }))).catch(
+      ({ errors }: AggregateError) => silence(name, ways[0]!, errors[0]),
+    );
+  const initial = options.founders.map(({ name, peerUrls }) =>
+    hear(
+      name,
+      peerUrls.map((url) => ({ url })),
+    ),
+  );
+  const others = options.serviceUrls.map((url) =>
+    ports.addressesOf(url).then(
+      (addresses) => Promise.all(addresses.map((address) => hear(undefined, [{ url, address }]))),
+      (error: Error) => silence(undefined, { url }, error),
+    ),
+  );
+  return (await Promise.all([...initial, ...others])).flat();
+}
+
+function silence(name: string | undefined, at: PeerAddress, error: Error): Heard {
+  return { kind: "silent", name, at, error: error.message || error.name };
+}
+
+/**
+ * A member hears of its removal from the peers in its log. A learner whose log is still empty has none, and those of an old volume may be
+ * gone. So until its first leader has made it ready, it also asks those in its flags. Call the result to end that.
+ */
+export function watchForRemoval(
+  { parts }: Pick<RunningMember, "parts">,
+  options: SurveyOptions,
+  ports: SurveyPorts & { readonly clock: Clock },
+): () => void {
+  let isAsking = false;
+  return ports.clock.every(stretched(surveyIntervalMs, options), async () => {
+    if (isAsking) return;
+    isAsking = true;
+    for (const heard of await survey(options, ports))
+      if (heard.kind === "member") parts.identity.readRemoval(heard.directory);
+    isAsking = false;
+  });
+}

@@ -1,0 +1,64 @@
+/** The peer service of a process that is no member yet (core/lifecycle/waiting.ts), and its caller. */
+import { emptyBytes } from "../../base/bytes.js";
+import { limits } from "../../base/limits.js";
+import type { PeerAnswer, WaitingProcess } from "../../core/lifecycle/waiting.js";
+import { PeersDefinition, WaitingResponse } from "../../gen/peer.js";
+import type { GrpcChannel } from "../../http2/client.js";
+import { pathOf } from "../../http2/generated-codec.js";
+import type { RpcMethod, UnaryMethod } from "../../http2/rpc.js";
+import type { PlaceFinder } from "../../member/start/find-place.js";
+import { type Asking, askThrough } from "./ask.js";
+import { speaksOtherProtocol } from "./refusal-status.js";
+import { rpcCodecs } from "./rpc-codecs.js";
+
+const waitingPath = pathOf(PeersDefinition, "waiting");
+
+export function waitingMethods(finder: Pick<PlaceFinder, "process" | "confirmJoin">): readonly RpcMethod[] {
+  const { decodeRequest, encodeAnswer } = rpcCodecs.confirmJoin;
+  return [
+    method(waitingPath, () => encode(finder.process)),
+    method(pathOf(PeersDefinition, "confirmJoin"), (bytes) => {
+      const nonce = decodeRequest(bytes);
+      return encodeAnswer(finder.confirmJoin(nonce), nonce);
+    }),
+  ];
+}
+
+/** Finds out whether a waiting process or a member is at the other end. Rejects as `askThrough` does. */
+export async function askProcess(channel: Pick<GrpcChannel, "unary">, asking: Asking): Promise<PeerAnswer> {
+  try {
+    return { kind: "waiting", process: decode(await channel.unary(waitingPath, emptyBytes, asking)) };
+  } catch (error) {
+    if (!speaksOtherProtocol(error)) throw error;
+    return { kind: "member", directory: await askThrough(channel, "describe", undefined, asking) };
+  }
+}
+
+function method(
+  path: string,
+  handle: (bytes: Uint8Array) => Uint8Array,
+): UnaryMethod<Uint8Array, Uint8Array> {
+  const same = (bytes: Uint8Array): Uint8Array => bytes;
+  return { kind: "unary", path, decode: same, encode: same, requestBytesMax: limits.peerRpcBytesMax, handle };
+}
+
+function encode({ state, agreement, ...same }: WaitingProcess): Uint8Array {
+  return WaitingResponse.encode({
+    ...same,
+    state: state && { ...state, revisionBump: BigInt(state.revisionBump) },
+    agreement: agreement && {
+      dataIds: [...agreement.dataIds],
+      backup: agreement.backup,
+      revisionBump: BigInt(agreement.revisionBump),
+    },
+  }).finish();
+}
+
+function decode(bytes: Uint8Array): WaitingProcess {
+  const { state, agreement, ...same } = WaitingResponse.decode(bytes);
+  return {
+    ...same,
+    state: state && { ...state, revisionBump: Number(state.revisionBump) },
+    agreement: agreement && { ...agreement, revisionBump: Number(agreement.revisionBump) },
+  };
+}

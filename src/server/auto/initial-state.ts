@@ -1,0 +1,56 @@
+/** With what a self-managed cluster begins: nothing, or the newest state of --restore-from. */
+
+import { join } from "node:path";
+import type { Logger } from "../../base/logger.js";
+import { discardAdvice } from "../../core/identity/conflicts.js";
+import { emptyState } from "../../core/lifecycle/waiting.js";
+import type { Clock } from "../../core/ports/clock.js";
+import { firstUnusedRevision } from "../../core/replication/first-revision.js";
+import type { PlacePorts } from "../../member/start/find-place.js";
+import { idsAside } from "../data-dir/set-aside.js";
+import type { ServerConfig } from "../flags/server-config.js";
+import { urlTexts } from "../flags/urls.js";
+
+export function initialState(
+  config: ServerConfig,
+  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+): Pick<PlacePorts, "readState" | "restore"> {
+  const { name, dataDir, walDir, bootstrap } = config;
+  const newest = async () => {
+    if (config.backups === undefined) throw new Error("this program was built without backups");
+    return config.backups.newest(bootstrap.restoreFrom, logger);
+  };
+  return {
+    readState: async () => {
+      if (bootstrap.restoreFrom === "") return { ...emptyState, obstacle: await earlierData(config) };
+      const { id, revision, timeMs } = await newest();
+      const nowMs = clock.nowMs();
+      // As after a failover: clients may have seen revisions that were not archived.
+      const first = firstUnusedRevision({ revision, ageMs: Math.max(0, nowMs - timeMs) }, nowMs);
+      return { obstacle: "", backup: id, revisionBump: first - revision };
+    },
+    restore: async ({ backup, revisionBump }, { clusterId, dataId }) => {
+      const found = await newest();
+      if (found.id !== backup) throw new Error(`the newest state is now ${found.id}, not ${backup}`);
+      await found.restore({
+        name,
+        dataDir,
+        walDir: walDir === join(dataDir, "member", "wal") ? undefined : walDir,
+        initialCluster: bootstrap.initialCluster,
+        initialClusterToken: bootstrap.token,
+        advertisePeerUrls: urlTexts(config.advertisePeerUrls),
+        revisionBump,
+        skipHashCheck: false,
+        clusterId,
+        dataId,
+      });
+    },
+  };
+}
+
+/** An empty cluster must not come up ready in place of one that had data. "" without a sign of such a one. */
+async function earlierData(config: ServerConfig): Promise<string> {
+  if (await config.backups?.exist()) return "--backup-dir has backups";
+  const ids = idsAside(config).join();
+  return ids && `old data were set aside (to delete them, ${discardAdvice(config.name, ids)})`;
+}

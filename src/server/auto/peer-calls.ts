@@ -1,0 +1,69 @@
+/** How a self-managed member calls the processes that its flags name. */
+import { isStoreError } from "../../base/etcd/errors.js";
+import type { PeerAddress } from "../../core/lifecycle/waiting.js";
+import type { GrpcChannel } from "../../http2/client.js";
+import { stretched } from "../../member/settings.js";
+import type { PlacePorts } from "../../member/start/find-place.js";
+import type { SurveyOptions, SurveyPorts } from "../../member/start/survey.js";
+import { type Asking, askThrough } from "../../net/peer/ask.js";
+import { askProcess } from "../../net/peer/waiting.js";
+import { joinTimeoutMs } from "../bootstrap/bootstrap.js";
+import { lookupAll } from "../bootstrap/host-resolver.js";
+import { foundingOf, parseInitialCluster, verifyUnique } from "../bootstrap/initial-cluster.js";
+import { findSuccessor } from "../bootstrap/successor.js";
+import { ConfigError } from "../flags/config-error.js";
+import type { ServerConfig } from "../flags/server-config.js";
+import { parseServerUrl, urlTexts } from "../flags/urls.js";
+import type { PeerDialers } from "../network/peer-connector.js";
+
+/** A silent process delays each round by this. */
+const answerMsMax = 2_000;
+
+/** Errors: ConfigError. */
+export function surveyOptions({ bootstrap, member }: ServerConfig): SurveyOptions {
+  const cluster = parseInitialCluster(bootstrap.initialCluster);
+  if (cluster.size === 0)
+    throw new ConfigError(
+      "--initial-cluster-state=auto needs --initial-cluster, and works without discovery",
+    );
+  verifyUnique(cluster, "initial");
+  const { founders } = foundingOf(cluster, bootstrap.token);
+  const { heartbeatMs, electionTicks } = member;
+  return { founders, serviceUrls: urlTexts(bootstrap.serviceUrls), heartbeatMs, electionTicks };
+}
+
+export function peerCalls(
+  config: ServerConfig,
+  dialers: PeerDialers,
+): SurveyPorts & Pick<PlacePorts, "join"> {
+  const call = async <Answer>(
+    { url, address }: PeerAddress,
+    defaultMs: number,
+    use: (channel: GrpcChannel, asking: Asking) => Promise<Answer>,
+  ): Promise<Answer> => {
+    const timeoutMs = stretched(defaultMs, config.member);
+    const channel = await (address
+      ? dialers.connectAt(url, address, timeoutMs)
+      : dialers.connect(url, timeoutMs));
+    return use(channel, { timeoutMs, metadata: {} }).finally(() => channel.close());
+  };
+  return {
+    ask: (at) => call(at, answerMsMax, askProcess),
+    addressesOf: (url) => lookupAll(parseServerUrl(url).host),
+    join: (at, request) =>
+      call(at, joinTimeoutMs, async (channel, asking) => {
+        try {
+          return await askThrough(channel, "join", request, asking);
+        } catch (error) {
+          if (!isStoreError(error, "NotCapable")) throw error;
+        }
+        const directory = await askThrough(channel, "describe", undefined, asking);
+        const own = { clusterId: request.clusterId, memberId: 0n };
+        const peerUrls = config.advertisePeerUrls;
+        const repaired = findSuccessor({ peerUrls, own, data: "empty", isDamaged: false }, [directory]);
+        if (repaired !== undefined) return { kind: "admitted", memberId: repaired.identity.memberId };
+        const reason = `${at.address ?? at.url} runs an older release, so it takes "quorate member repair"`;
+        return { kind: "wait", reason };
+      }),
+  };
+}

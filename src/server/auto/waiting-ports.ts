@@ -1,0 +1,74 @@
+/** The ports of a process that is no member yet. It is alive and not ready, and tells each caller why. */
+import { waitingText } from "../../base/etcd/waiting-text.js";
+import { limits } from "../../base/limits.js";
+import type { Logger } from "../../base/logger.js";
+import { GrpcService, type ServedMethod } from "../../http2/grpc-service.js";
+import { respondError, respondText, targetOf } from "../../http2/respond.js";
+import { type BidiMethod, type CallContext, type RpcMethod, RpcStatus, StatusCode } from "../../http2/rpc.js";
+import type { HttpHandler } from "../../http2/server-contract.js";
+import type { PlaceFinder } from "../../member/start/find-place.js";
+import { withAccessControl } from "../../net/api/http/access-control.js";
+import { noConnection, repeatsUnaryCalls } from "../../net/api/routing/clients.js";
+import { waitingMethods } from "../../net/peer/waiting.js";
+import { connectionOptions } from "../compose-services.js";
+import { errorMapper } from "../error-mapper.js";
+import type { ServerConfig } from "../flags/server-config.js";
+import type { Listeners } from "../network/listeners.js";
+
+/** Rejects as `Listeners.open` does. */
+export async function openWaitingPorts(
+  config: ServerConfig,
+  finder: PlaceFinder,
+  { listeners, logger }: { readonly listeners: Listeners; readonly logger: Logger },
+): Promise<void> {
+  const reason = (): string => waitingText(finder.reason);
+  const refusal = (call: CallContext): RpcStatus =>
+    repeatsUnaryCalls(call) ? noConnection : new RpcStatus(StatusCode.Unavailable, reason());
+  const common = { ...connectionOptions(config), http: probes(reason) };
+  await listeners.open(config.listenPeerUrls, config.peerTls, {
+    ...common,
+    endpoint: "peer",
+    keepaliveMinTimeMs: 0,
+    service: new RefusingService(waitingMethods(finder), refusal, logger),
+  });
+  const client = {
+    ...common,
+    endpoint: "client",
+    service: new RefusingService([], refusal, logger),
+  } as const;
+  const http = withAccessControl(common.http, { ...config.http, ownOrigins: undefined }, logger);
+  for (const urls of [config.listenClientUrls, config.listenClientHttpUrls])
+    await listeners.open(urls, config.clientTls, { ...client, http });
+  await listeners.open(config.listenMetricsUrls, config.clientTls, client);
+}
+
+function probes(reason: () => string): HttpHandler {
+  return (request, response) => {
+    const [, endpoint] = targetOf(request).path.split("/");
+    if (endpoint === "livez") respondText(response, 200, "ok\n");
+    else if (endpoint === "health")
+      respondError(response, 503, JSON.stringify({ health: "false", reason: reason() }));
+    else respondError(response, 503, reason());
+  };
+}
+
+const anyPath = "/any/Method";
+
+/** Never answers Unimplemented: a member would take this process for etcd, and a client would not try its next endpoint. */
+class RefusingService extends GrpcService {
+  constructor(methods: readonly RpcMethod[], refusal: (call: CallContext) => RpcStatus, logger: Logger) {
+    const refuse: BidiMethod<Uint8Array, Uint8Array> = {
+      kind: "bidi",
+      path: anyPath,
+      decode: (bytes) => bytes,
+      encode: (bytes) => bytes,
+      handle: (_requests, call) => Promise.reject(refusal(call)),
+    };
+    const mapError = errorMapper(logger);
+    super({ methods: [...methods, refuse], mapError, receiveBytesMax: limits.peerFrameBytesMax }, undefined);
+  }
+
+  override find(path: string): ServedMethod | undefined {
+    return super.find(path) ?? super.find(anyPath);
+  }
+}

@@ -1,0 +1,37 @@
+/** What a self-managed bootstrap needs of the backups. */
+import type { ClusterId, EpochMs, Revision } from "../../base/brand.js";
+import type { Logger } from "../../base/logger.js";
+
+/** Both reject if the backups cannot be read. */
+export interface StoredBackups {
+  /** True if --backup-dir has any. */
+  exist(): Promise<boolean>;
+  /** Also rejects if `location` has no state to restore, or those of several clusters. */
+  newest(location: string, logger: Logger): Promise<RestorableState>;
+}
+
+export interface RestorableState {
+  /** Equal at all members that would restore the same. */
+  readonly id: string;
+  readonly revision: Revision;
+  readonly timeMs: EpochMs;
+  restore(flags: RestoreFlags): Promise<unknown>;
+}
+
+/** The flags of `etcdutl snapshot restore`. */
+export interface RestoreFlags {
+  readonly name: string;
+  readonly dataDir: string;
+  /** Undefined: in the data directory. */
+  readonly walDir: string | undefined;
+  readonly initialCluster: string;
+  readonly initialClusterToken: string;
+  readonly advertisePeerUrls: readonly string[];
+  /** Added to the revision. 0: the revision stays, with its history. */
+  readonly revisionBump: number;
+  readonly skipHashCheck: boolean;
+  /** Both for members that have agreed on their ids. */
+  readonly clusterId?: ClusterId;
+  readonly dataId?: string;
+}
+

@@ -1,0 +1,142 @@
+/** Real processes with --initial-cluster-state=auto. Their flags never change, and nobody runs a command to repair them. */
+import { cp, readdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { connect } from "../../src/client/index.js";
+import { runToEnd } from "../support/child-process.js";
+import { clientUrl, planCluster, type RunningMember, startMember } from "../support/cluster.js";
+import { httpGet, readClient } from "../support/http-get.js";
+import { patienceMs } from "../support/patience.js";
+import { freePorts } from "../support/ports.js";
+import { repositoryRoot, requireOurBinary } from "../support/server-binary.js";
+
+const binary = requireOurBinary();
+const all = [0, 1, 2];
+
+async function planned(withTls = false) {
+  const { members, directory, tls } = await planCluster(3, { withTls });
+  const running: RunningMember[] = [];
+  const pems = tls && readClient(tls);
+  const clients = members.map((member) =>
+    connect({
+      endpoints: [clientUrl(member)],
+      timeouts: { callMs: patienceMs },
+      tls: pems && { caPem: pems.ca, certPem: pems.cert, keyPem: pems.key },
+    }),
+  );
+  onTestFinished(async () => {
+    await Promise.all([...clients.map((one) => one.close()), ...running.map((one) => one.process.kill())]);
+    await directory.remove();
+  });
+  const dataDir = (at: number) => members[at]!.dataDir;
+  return {
+    members,
+    running,
+    clients,
+    dataDir,
+    path: (name: string) => join(directory.path, name),
+    start(at: number, ...flags: string[]) {
+      const extraArgs = ["--initial-cluster-state=auto", ...flags];
+      running[at] = startMember(binary, members[at]!, { members, extraArgs });
+      return running[at];
+    },
+    async wipe(at: number) {
+      await running[at]!.process.kill();
+      await rm(dataDir(at), { recursive: true });
+    },
+    ready: () => Promise.all(running.map((member) => member.ready())),
+    header: async (at: number) => (await clients[at]!.maintenance.status()).header!,
+    value: async (at: number) => (await clients[at]!.kv.get("key")).kvs[0]?.value.toString(),
+    kept: async (at: number) =>
+      (await readdir(dataDir(at))).filter((name) => name.startsWith("member.kept-")),
+  };
+}
+
+function logged({ process }: RunningMember, text: string) {
+  return process.stderr.waitFor(text, (line) => line.includes(text));
+}
+
+function quorate({ endpoint }: RunningMember, ...args: string[]) {
+  return runToEnd(join(repositoryRoot, "bin/quorate"), [...args, `--endpoints=${endpoint}`]);
+}
+
+test("a majority waits for the last member and says so; a member with another token is named", async () => {
+  const cluster = await planned();
+  const metrics = `http://127.0.0.1:${(await freePorts(1))[0]}`;
+  const first = cluster.start(0, `--listen-metrics-urls=${metrics}`);
+  cluster.start(1);
+  await logged(first, "m1 waits: no answer from m3");
+  for (const url of [metrics, first.url("")]) {
+    expect((await httpGet(`${url}/livez`)).status).toBe(200);
+    expect(await httpGet(`${url}/readyz`)).toMatchObject({
+      status: 503,
+      body: expect.stringContaining("m3"),
+    });
+  }
+  const why = await quorate(first, "why", "--user=root:secret");
+  expect(why).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^! m1 waits: no answer from .*\n {2}A silent/),
+  });
+
+  const wrong = cluster.start(2, "--initial-cluster-token=other");
+  await logged(first, "m3 has another --initial-cluster-token");
+  expect(await wrong.stop()).toEqual({ code: null, signal: "SIGTERM" });
+  cluster.start(2);
+  await cluster.ready();
+  // With the agreement, a member that loses its log could vote again.
+  for (const at of all) expect(await readdir(cluster.dataDir(at))).toEqual(["member"]);
+});
+
+test("with TLS, a rolled-back volume, a lost one and that of a replaced member are rebuilt", async () => {
+  const cluster = await planned(true);
+  const service = `--peer-service-url=https://localhost:${cluster.members[0]!.peerPort}`;
+  const listen = (at: number) => `--listen-peer-urls=https://localhost:${cluster.members[at]!.peerPort}`;
+  const start = (at: number) => cluster.start(at, service, listen(at));
+  all.forEach(start);
+  await cluster.ready();
+  const { leader, header } = await cluster.clients[0]!.maintenance.status();
+  const at = leader === header!.memberId ? 1 : 0;
+  const ids = new Set([(await cluster.header(at)).memberId]);
+  await cluster.running[at]!.stop();
+  await cp(cluster.dataDir(at), cluster.path("old"), { recursive: true });
+  await start(at).ready();
+  await cluster.clients[at]!.kv.put("key", "first");
+  await cluster.clients[at]!.kv.put("key", "last");
+  await cluster.running[at]!.stop();
+
+  for (const volume of ["old", undefined, "old"]) {
+    await cluster.wipe(at);
+    if (volume) await cp(cluster.path(volume), cluster.dataDir(at), { recursive: true });
+    await start(at).ready();
+    expect(await cluster.value(at)).toBe("last");
+    const { memberId } = await cluster.header(at);
+    // Only the leader that had the lost acknowledgements can notice a rollback.
+    if (ids.has(memberId))
+      expect((await cluster.clients[at]!.maintenance.status()).raftTerm).toBeGreaterThan(header!.raftTerm);
+    else expect(await cluster.kept(at)).toHaveLength(volume ? 1 : 0);
+    ids.add(memberId);
+  }
+  expect(ids.size).toBeGreaterThanOrEqual(3);
+});
+
+test("after a rolling switch to auto, damaged data are untouched without a leader, and rebuilt with one", async () => {
+  const cluster = await planned();
+  for (const at of all) cluster.start(at, "--initial-cluster-state=new");
+  await cluster.ready();
+  await cluster.clients[0]!.kv.put("key", "value");
+  const before = await cluster.header(0);
+  for (const at of all) {
+    await cluster.running[at]!.stop();
+    await cluster.start(at).ready();
+  }
+  expect(await cluster.header(0)).toMatchObject({ clusterId: before.clusterId, memberId: before.memberId });
+
+  await Promise.all([0, 1].map((at) => cluster.running[at]!.stop()));
+  await writeFile(join(cluster.dataDir(0), "member/store/active"), "damaged");
+  await logged(cluster.start(0), "its data are damaged, and there are data at m3, but no leader answers");
+  expect(await readdir(cluster.dataDir(0))).toEqual(["member"]);
+  cluster.start(1);
+  await cluster.ready();
+  expect(await cluster.value(0)).toBe("value");
+});
