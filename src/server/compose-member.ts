@@ -15,6 +15,7 @@ import { compactionRest, openHeadroom, openStorage } from "./data-dir/open-stora
 import { nextStores } from "./data-dir/snapshot-receiver.js";
 import type { ExtensionContext } from "./extension.js";
 import type { ServerConfig } from "./flags/server-config.js";
+import { lifecyclePort } from "./lifecycle-port.js";
 import { type MemberPortsDeps, memberPorts } from "./member-ports.js";
 import type { KnownAddresses } from "./network/known-addresses.js";
 import { type PeerDialers, peerDialers } from "./network/peer-connector.js";
@@ -63,7 +64,8 @@ export async function openMember(config: ServerConfig, deps: Common): Promise<Op
     },
     { ...deps, dialers, bootstrap, applyObserver: observer },
   );
-  const member = await assembleMember(config.member, ports).catch((error: unknown) => {
+  const lifecycle = lifecyclePort(config, { ...deps, dialers });
+  const member = await assembleMember(config.member, { ...ports, lifecycle }).catch((error: unknown) => {
     throw withAdvice(error, { members: membersInStore(storage.store), own: undefined });
   });
   await headroom.prepare();

@@ -68,7 +68,7 @@ const ownFields = {
   Place: 20_002,
   /** The same, for what c430cf51 does not know. */
   Site: 20_003,
-  /** Of self-managed membership (core/lifecycle/record.ts). */
+  /** Of self-managed membership (core/membership/lifecycle-record.ts). */
   Lifecycle: 20_004,
 } as const;
 

@@ -11,7 +11,7 @@ import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type AutomaticChange, LifecycleEntry, LifecycleRecord } from "../../gen/lifecycle.js";
-import { recordAfter } from "../lifecycle/record.js";
+import { recordAfter } from "./lifecycle-record.js";
 import {
   decodeEtcdSince,
   decodeMember,

@@ -7,8 +7,8 @@ import {
   type UpkeepStep,
   upkeepSteps,
 } from "../../core/lifecycle/leader-steps.js";
-import { changeText } from "../../core/lifecycle/record.js";
 import { isAutomatic, type ManagedCluster } from "../../core/lifecycle/size.js";
+import { changeText } from "../../core/membership/lifecycle-record.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import { foundingTerm } from "../start/bootstrap.js";
 import { failureReason, type LifecycleDeps, type LifecycleOptions, type ManagedLog } from "./managed-log.js";

@@ -9,8 +9,8 @@ import {
   type UpkeepStep,
   upkeepSteps,
 } from "../../../src/core/lifecycle/leader-steps.js";
-import { changeText, firstRecord, recordAfter } from "../../../src/core/lifecycle/record.js";
 import { type ManagedCluster, sizeRefusal } from "../../../src/core/lifecycle/size.js";
+import { changeText, firstRecord, recordAfter } from "../../../src/core/membership/lifecycle-record.js";
 import type { LearnerPlan, MemberRecord } from "../../../src/core/membership/member-record.js";
 import type { LifecycleEntry } from "../../../src/gen/lifecycle.js";
 

@@ -5,7 +5,7 @@ import {
   type LifecycleEntry,
   type LifecycleRecord,
 } from "../../gen/lifecycle.js";
-import type { MemberRecord } from "../membership/member-record.js";
+import type { MemberRecord } from "./member-record.js";
 
 /** Part of the effect of a log entry, so it never changes. */
 const changesKept = 10;
