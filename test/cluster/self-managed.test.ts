@@ -1,64 +1,12 @@
 /** Real processes with --initial-cluster-state=auto. Their flags never change, and nobody runs a command to repair them. */
-import { cp, readdir, rm, writeFile } from "node:fs/promises";
+import { cp, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
-import { connect } from "../../src/client/index.js";
-import { runToEnd } from "../support/child-process.js";
-import { clientUrl, planCluster, type RunningMember, startMember } from "../support/cluster.js";
-import { httpGet, readClient } from "../support/http-get.js";
-import { patienceMs } from "../support/patience.js";
+import { expect, test } from "vitest";
+import { httpGet } from "../support/http-get.js";
 import { freePorts } from "../support/ports.js";
-import { repositoryRoot, requireOurBinary } from "../support/server-binary.js";
+import { logged, planned, quorate } from "./self-managed.js";
 
-const binary = requireOurBinary();
 const all = [0, 1, 2];
-
-async function planned(withTls = false) {
-  const { members, directory, tls } = await planCluster(3, { withTls });
-  const running: RunningMember[] = [];
-  const pems = tls && readClient(tls);
-  const clients = members.map((member) =>
-    connect({
-      endpoints: [clientUrl(member)],
-      timeouts: { callMs: patienceMs },
-      tls: pems && { caPem: pems.ca, certPem: pems.cert, keyPem: pems.key },
-    }),
-  );
-  onTestFinished(async () => {
-    await Promise.all([...clients.map((one) => one.close()), ...running.map((one) => one.process.kill())]);
-    await directory.remove();
-  });
-  const dataDir = (at: number) => members[at]!.dataDir;
-  return {
-    members,
-    running,
-    clients,
-    dataDir,
-    path: (name: string) => join(directory.path, name),
-    start(at: number, ...flags: string[]) {
-      const extraArgs = ["--initial-cluster-state=auto", ...flags];
-      running[at] = startMember(binary, members[at]!, { members, extraArgs });
-      return running[at];
-    },
-    async wipe(at: number) {
-      await running[at]!.process.kill();
-      await rm(dataDir(at), { recursive: true });
-    },
-    ready: () => Promise.all(running.map((member) => member.ready())),
-    header: async (at: number) => (await clients[at]!.maintenance.status()).header!,
-    value: async (at: number) => (await clients[at]!.kv.get("key")).kvs[0]?.value.toString(),
-    kept: async (at: number) =>
-      (await readdir(dataDir(at))).filter((name) => name.startsWith("member.kept-")),
-  };
-}
-
-function logged({ process }: RunningMember, text: string) {
-  return process.stderr.waitFor(text, (line) => line.includes(text));
-}
-
-function quorate({ endpoint }: RunningMember, ...args: string[]) {
-  return runToEnd(join(repositoryRoot, "bin/quorate"), [...args, `--endpoints=${endpoint}`]);
-}
 
 test("a majority waits for the last member and says so; a member with another token is named", async () => {
   const cluster = await planned();
