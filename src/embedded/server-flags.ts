@@ -47,8 +47,14 @@ export interface ServerFlags {
   readonly initialAdvertisePeerUrls?: string | readonly string[] | undefined;
   /** Members of a new cluster: name=url,name=url. Default: default=http://localhost:2380 */
   readonly initialCluster?: string | undefined;
-  /** new: form a cluster; existing: join one. Ignored if the member has data. Default: new */
-  readonly initialClusterState?: "new" | "existing" | undefined;
+  /** new: form a cluster; existing: join one; both are ignored if the member has data. auto (not in etcd): self-managed membership. Default: new */
+  readonly initialClusterState?: "new" | "existing" | "auto" | undefined;
+  /** With the state auto: a peer URL whose host name resolves to all members. Not in etcd. */
+  readonly peerServiceUrl?: string | readonly string[] | undefined;
+  /** With the state auto: file with the wanted number of members. Not in etcd. */
+  readonly clusterSizeFile?: string | undefined;
+  /** With the state auto: backup directory or URL to restore if all members are empty. Not in etcd. */
+  readonly restoreFrom?: string | undefined;
   /** Distinguishes clusters that have the same URLs. Default: etcd-cluster */
   readonly initialClusterToken?: string | undefined;
   /** URLs at which clients reach this member. Default: http://localhost:2379 */
@@ -233,6 +239,8 @@ export interface ServerFlags {
   readonly standbyForward?: boolean | undefined;
   /** This standby is a copy for a drill: it does not count for 'standby wait', and the primary does not remember it. Default: false */
   readonly standbyPractice?: boolean | undefined;
+  /** Enable authentication before serving clients. A new user root gets the password or bcrypt hash in this file. */
+  readonly rootPasswordFile?: string | undefined;
   /** Groups of machines, with the number that may reboot at once: default=1,workers=2. */
   readonly fleetlockGroups?: string | readonly string[] | undefined;
   /** The user whose permissions FleetLock requests have. They are refused without one while authentication is on. */

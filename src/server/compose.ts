@@ -190,11 +190,15 @@ async function openAll(
   });
   defragAtStart(config.startDefragBytes, { upkeep: member.upkeep, logger }).catch(fail);
   // A client that asks for the members at once finds the URLs of this one.
-  const ready = published.then(() => member.ready());
-  ready.then(
+  const hasLeader = published.then(() => member.ready());
+  hasLeader.then(
     () => member.parts.backups.look(),
     () => {}, // The caller handles it.
   );
+  const ready = hasLeader.then(async () => {
+    for (const hooks of allHooks) await hooks.ready?.();
+  });
+  ready.catch(() => {}); // The caller handles it.
   return {
     ready,
     failed,

@@ -108,7 +108,7 @@ export interface ExtensionInstance {
   applied?(request: AppliedRequest, tookMs: number): void;
   /** Returns what the services and the extensions use to read and write, so that the extension sees what they change. */
   wrapRequests?(requests: Requests): Requests;
-  /** Why another cluster accepts the writes; undefined: this one does, as far as the extension knows. Load balancers then send no clients here. */
+  /** Why this member accepts no writes; undefined: it does, as far as the extension knows. Load balancers then send no clients here. */
   refusal?(): string | undefined;
   /** Returns what the client API uses to issue and check tokens. */
   wrapTokens?(tokens: Tokens, member: Member): Tokens;
@@ -136,6 +136,8 @@ export interface ExtensionHooks {
   readonly ownPort?: { readonly urls: readonly ServerUrl[]; readonly endpoints: Endpoints };
   /** True: browsers show pages of this member, so no other website may call it. */
   readonly hasPages?: boolean;
+  /** Called when the member has a leader. It is ready once this resolves. */
+  ready?(): Promise<void>;
   /** Called before each answer of /metrics. */
   refreshMetrics?(): void;
   /** Called before the member ends. */

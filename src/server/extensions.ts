@@ -9,6 +9,7 @@ import { limits } from "../extensions/limits/extension.js";
 import { load } from "../extensions/load/extension.js";
 import { profiles } from "../extensions/profiles/extension.js";
 import { reboots } from "../extensions/reboots/extension.js";
+import { rootPassword } from "../extensions/root-password/extension.js";
 import { tracing } from "../extensions/tracing/extension.js";
 import { archives } from "../replication/backups/extension.js";
 import { standby } from "../replication/standby/extension.js";
@@ -22,6 +23,7 @@ export const extensions: readonly Extension[] = [
   keys,
   archives,
   standby,
+  rootPassword,
   reboots,
   dns,
   dashboard,

@@ -327,7 +327,7 @@ function readRetention(text: string): number {
 }
 
 /** bcrypt allows no other costs. etcd then uses the default too. */
-function bcryptCost(values: FlagValues): number {
+export function bcryptCost(values: FlagValues): number {
   const given = values.number("bcrypt-cost");
   const { min, max, default: byDefault } = bcryptCosts;
   if (given >= min && given <= max) return given;

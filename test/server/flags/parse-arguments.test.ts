@@ -13,7 +13,7 @@ const ownFlagNames = [
   ...["cluster-version-max", "allow-untested-etcd", "degraded-mitigation", "discard-data"],
   ...["fleetlock-groups", "fleetlock-user", "fleetlock-machine-id", "listen-fleetlock-urls"],
   ...["standby-of", "standby-user", "standby-trusted-ca-file", "standby-cert-file", "standby-key-file"],
-  ...["standby-forward", "standby-practice"],
+  ...["standby-forward", "standby-practice", "root-password-file"],
   ...["dns-listen", "dns-zones", "dns-prefix"],
   ...["audit-log", "audit-log-calls", "audit-log-key-bytes", "audit-log-file-bytes", "audit-log-keep"],
 ];

@@ -11,7 +11,7 @@ import { HashQueue, type HashQueueDeps } from "./hash-queue.js";
 import { WrongTries } from "./wrong-tries.js";
 
 /** Bcrypt ignores the bytes after these. */
-const passwordBytesMax = 72;
+export const passwordBytesMax = 72;
 
 type CallOfClient = Pick<CallContext, "cancelled" | "onCancel" | "peer">;
 
@@ -94,7 +94,7 @@ function addressOf({ peer }: CallOfClient): string {
 }
 
 /** With a cost of 4 to 30: one of 31 takes months. A client can set any text as the hash of a user. */
-const bcryptHash = /^\$2[aby]\$(0[4-9]|[12]\d|30)\$[./A-Za-z0-9]{53}$/;
+export const bcryptHash = /^\$2[aby]\$(0[4-9]|[12]\d|30)\$[./A-Za-z0-9]{53}$/;
 
 /** A hash that no password has. */
 function hashOfNobody(cost: number): string {

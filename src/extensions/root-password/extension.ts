@@ -1,0 +1,92 @@
+/** --root-password-file: the member enables authentication, and serves no client while that is off. */
+import { StoreError } from "../../base/etcd/errors.js";
+import type { MethodPath } from "../../gen/descriptors.js";
+import { checked, type ServiceMethod } from "../../net/api/service.js";
+import type { Extension, ExtensionInstance } from "../../server/extension.js";
+import { bcryptCost } from "../../server/flags/build-config.js";
+import { flag } from "../../server/flags/flag-spec.js";
+import { AuthSetup } from "./auth-setup.js";
+import { type RootSecret, readRootSecret } from "./password-file.js";
+
+export const rootPassword: Extension = {
+  flags: {
+    title: "Root password (not in etcd)",
+    flags: [
+      flag(
+        "root-password-file",
+        "string",
+        "",
+        "Enable authentication before serving clients. A new user root gets the password or bcrypt hash in this file.",
+      ),
+    ],
+  },
+  configure: (values) => {
+    const path = values.text("root-password-file");
+    if (path === "") return () => ({});
+    const options = { secret: readRootSecret(path), cost: bcryptCost(values) };
+    return () => requiringAuth(options);
+  },
+};
+
+/** Probes and `why` need these to tell what the member waits for. */
+const alwaysServed: ReadonlySet<MethodPath> = new Set([
+  "/etcdserverpb.Maintenance/Status",
+  "/etcdserverpb.Cluster/MemberList",
+  "/grpc.health.v1.Health/Check",
+  "/grpc.health.v1.Health/Watch",
+] as const);
+
+function requiringAuth(options: { readonly secret: RootSecret; readonly cost: number }): ExtensionInstance {
+  let setup: AuthSetup | undefined;
+  const checkEnabled = (): void => {
+    const refusal = setup?.refusal;
+    if (refusal !== undefined)
+      throw new StoreError({ code: "Other", status: "Unavailable", text: `etcdserver: ${refusal}` });
+  };
+  return {
+    refusal: () => setup?.refusal,
+    // A member without the flag, or the primary of a standby, can disable it.
+    turned: () => {
+      if (setup?.isEnabled === false) void setup.run();
+    },
+    wrapMethod: (method) => {
+      if (method.path === "/etcdserverpb.Auth/AuthDisable") return checked(method, refuseDisabling);
+      return alwaysServed.has(method.path) ? method : guarded(method, checkEnabled);
+    },
+    // FleetLock writes without a method.
+    wrapRequests: (requests) => ({
+      propose: (field, body, caller) => {
+        if (caller.identity.kind !== "server") checkEnabled();
+        return requests.propose(field, body, caller);
+      },
+      linearize: (caller) => requests.linearize(caller),
+    }),
+    join: (context) => {
+      const joined = new AuthSetup(options, context);
+      setup = joined;
+      return { ready: () => joined.run().then(() => joined.warnIfUnused()), close: () => joined.close() };
+    },
+  };
+}
+
+function refuseDisabling(): never {
+  const text =
+    "etcdserver: to disable authentication, first restart all members without --root-password-file";
+  throw new StoreError({ code: "Other", status: "FailedPrecondition", text });
+}
+
+/** `check` runs before the caller is identified: until authentication is on, everybody passes as root. */
+function guarded(method: ServiceMethod, check: () => void): ServiceMethod {
+  if (method.kind === "bidi") {
+    const handle: typeof method.handle = (...call) => {
+      check();
+      return method.handle(...call);
+    };
+    return { ...method, handle };
+  }
+  const checkShape = (request: unknown): void => {
+    check();
+    method.checkShape?.(request);
+  };
+  return { ...method, checkShape };
+}

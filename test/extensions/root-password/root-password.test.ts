@@ -1,0 +1,153 @@
+/** If these fail, anybody can read or take over a cluster that was installed with a password, or its operator is locked out. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { silentLogger } from "../../../src/base/logger.js";
+import { QuorateServer, type ServerOptions } from "../../../src/embedded/server.js";
+import { readRootSecret } from "../../../src/extensions/root-password/password-file.js";
+import { passwordHasher } from "../../../src/server/password-hasher.js";
+import { postJson } from "../../support/http-post.js";
+import { freePorts } from "../../support/ports.js";
+import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+
+const hash = await passwordHasher.hash("secret", 4);
+let directory: TempDir;
+let urls: readonly string[];
+let warnings: string[];
+const servers: QuorateServer[] = [];
+
+beforeEach(async () => {
+  directory = await makeTempDir("root-password");
+  urls = (await freePorts(4)).map((port) => `http://127.0.0.1:${port}`);
+  warnings = [];
+});
+afterEach(async () => {
+  await Promise.all(servers.splice(0).map((server) => server.stop()));
+  await directory.remove();
+});
+
+function saved(content: string | Buffer): string {
+  const path = join(directory.path, "password");
+  writeFileSync(path, content);
+  return path;
+}
+
+function start(at: 0 | 1, flags: Partial<ServerOptions> = {}): Promise<QuorateServer> {
+  const server = new QuorateServer({
+    name: `m${at}`,
+    dataDir: join(directory.path, `m${at}`),
+    listenClientUrls: urls[at],
+    listenPeerUrls: urls[at + 2],
+    bcryptCost: 4,
+    logger: { ...silentLogger, warn: (_caller, message) => warnings.push(message) },
+    ...flags,
+  });
+  servers.push(server);
+  return server.start();
+}
+
+const bothMembers = () => `m0=${urls[2]},m1=${urls[3]}`;
+const statusOf = async (path: string) => (await fetch(urls[0] + path)).status;
+
+/** The answer as text. */
+async function post(path: string, request: object, { at = 0, token = "" } = {}): Promise<string> {
+  const options = token === "" ? {} : { headers: { Authorization: token } };
+  return JSON.stringify((await postJson(`${urls[at]}/v3/${path}`, request, options)).body);
+}
+
+async function logIn(password: string, at = 0): Promise<string> {
+  return JSON.parse(await post("auth/authenticate", { name: "root", password }, { at })).token ?? "";
+}
+
+describe("the file", () => {
+  test.each([
+    ["no line end", " sécret "],
+    ["a Unix line end", " sécret \n"],
+    ["a byte-order mark and a blank line", "\ufeff sécret \r\n\r\n"],
+    ["UTF-16", Buffer.from("\ufeff sécret \r\n", "utf16le")],
+  ])("may have %s", (_name, content) => {
+    expect(readRootSecret(saved(content))).toEqual({ password: " sécret " });
+  });
+
+  test.each(["", ":", "root:"])("may have a hash after %j", (user) => {
+    expect(readRootSecret(saved(`${user}${hash}\n\n`))).toEqual({ hash });
+  });
+
+  test.each([
+    ["is empty", " \n"],
+    ["more than one line", "one\ntwo\n"],
+    ["longer than 72 bytes", "é".repeat(37)],
+    ["not text", Buffer.from("sécret", "latin1")],
+    ["not text", Buffer.from("secret", "utf16le")],
+    ["malformed", hash.slice(0, -1)],
+  ])("is refused with %j", (reason, content) => {
+    expect(() => readRootSecret(saved(content))).toThrow(reason);
+  });
+
+  test("must exist", async () => {
+    const rootPasswordFile = join(directory.path, "missing");
+    await expect(start(0, { rootPasswordFile })).rejects.toThrow("missing: no such file");
+  });
+});
+
+test("a new cluster serves no client until authentication is on", async () => {
+  const flags = { rootPasswordFile: saved("secret\n"), initialCluster: bothMembers() };
+  const first = start(0, flags);
+  await expect.poll(() => statusOf("/livez")).toBe(200);
+  const read = { key: "aw==", serializable: true };
+  for (const [path, request] of [
+    ["kv/range", read],
+    ["watch", { create_request: { key: "aw==" } }],
+    ["auth/user/add", { name: "root", password: "other" }],
+    ["auth/authenticate", { name: "root", password: "secret" }],
+    ["maintenance/snapshot", {}],
+  ] as const)
+    expect(await post(path, request), path).toContain("authentication is not enabled yet");
+  expect(await statusOf("/readyz/takes_writes")).toBe(503);
+  expect(await post("maintenance/status", {})).toContain("no leader");
+
+  await Promise.all([first, start(1, flags)]);
+  expect(await post("kv/range", read)).toContain("user name is empty");
+  const token = await logIn("secret");
+  expect(await post("kv/range", read, { token })).toContain("header");
+  expect(await post("auth/disable", {}, { token })).toContain("without --root-password-file");
+  expect(await statusOf("/readyz")).toBe(200);
+  expect(warnings.join()).not.toContain("root keeps");
+});
+
+test("a hash in the file is not itself the password", async () => {
+  await start(0, { rootPasswordFile: saved(hash) });
+  expect(await logIn("secret")).not.toBe("");
+  expect(await logIn(hash)).toBe("");
+});
+
+test("an existing root keeps its password, with a warning", async () => {
+  const before = await start(0);
+  await post("auth/user/add", { name: "root", password: "older" });
+  await before.stop();
+  await start(0, { rootPasswordFile: saved("secret") });
+  expect(await logIn("older")).not.toBe("");
+  expect(await logIn("secret")).toBe("");
+  expect(warnings.join()).toContain("root keeps its password");
+});
+
+test("authentication comes back after a member without the flag has disabled it", async () => {
+  const initialCluster = bothMembers();
+  await Promise.all([
+    start(0, { initialCluster, rootPasswordFile: saved("secret") }),
+    start(1, { initialCluster }),
+  ]);
+  expect(await post("auth/disable", {}, { at: 1, token: await logIn("secret") })).toContain("header");
+  await expect.poll(() => logIn("secret", 1)).not.toBe("");
+});
+
+test("a standby adds no user of its own, and serves once its primary has authentication", async () => {
+  const primary = await start(1);
+  const rootPasswordFile = saved("secret");
+  const standby = start(0, { rootPasswordFile, standbyOf: urls[1], standbyUser: "root:secret" });
+  const read = () => post("kv/range", { key: "aw==", serializable: true });
+  await expect.poll(read).toContain("enable it at the primary");
+  await primary.stop();
+  await Promise.all([standby, start(1, { rootPasswordFile })]);
+  expect(await read()).toContain("user name is empty");
+});
