@@ -219,13 +219,19 @@ export interface ServerFlags {
   readonly auditLogFileBytes?: number | undefined;
   /** Number of rotated files to keep. Default: 10 */
   readonly auditLogKeep?: number | undefined;
-  /** Directory for snapshots and the log archive (point-in-time recovery). Empty: no backups. */
+  /** Directory or s3://bucket/prefix for snapshots and the log archive (point-in-time recovery). Empty: no backups. */
   readonly backupDir?: string | undefined;
   /** Time between two snapshots. A duration: "1m30s". Default: 24h */
   readonly backupInterval?: string | undefined;
   /** Number of snapshots to keep, with the log after them. Default: 7 */
   readonly backupKeep?: number | undefined;
-  /** Client URLs of the primary that this cluster replicates, or the directory with its backups. */
+  /** Also keep the backups that restore any state up to this age. 0: only --backup-keep counts. A duration: "1m30s". Default: 0s */
+  readonly backupMaxAge?: string | undefined;
+  /** Encrypt backups to the age public keys in this file. */
+  readonly backupRecipientsFile?: string | undefined;
+  /** File with the age private keys that read encrypted backups. Saving them needs none. */
+  readonly backupIdentityFile?: string | undefined;
+  /** Client URLs of the primary that this cluster replicates, or the directory or s3:// URL with its backups. */
   readonly standbyOf?: string | readonly string[] | undefined;
   /** Login (name:password) at the other site, of a user with the role root. */
   readonly standbyUser?: string | undefined;

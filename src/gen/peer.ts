@@ -283,6 +283,7 @@ export interface BackupReport {
   savedMs: bigint;
   archivedIndex: bigint;
   dataId: string;
+  archivedUntilMs: bigint;
 }
 
 function createBaseJoinRequest(): JoinRequest {
@@ -2795,7 +2796,7 @@ export const MembersResponse: MessageFns<MembersResponse> = {
 };
 
 function createBaseBackupReport(): BackupReport {
-  return { saves: false, isAble: false, savedMs: 0n, archivedIndex: 0n, dataId: "" };
+  return { saves: false, isAble: false, savedMs: 0n, archivedIndex: 0n, dataId: "", archivedUntilMs: 0n };
 }
 
 export const BackupReport: MessageFns<BackupReport> = {
@@ -2820,6 +2821,12 @@ export const BackupReport: MessageFns<BackupReport> = {
     }
     if (message.dataId !== "") {
       writer.uint32(42).string(message.dataId);
+    }
+    if (message.archivedUntilMs !== 0n) {
+      if (BigInt.asIntN(64, message.archivedUntilMs) !== message.archivedUntilMs) {
+        throw new globalThis.Error("value provided for field message.archivedUntilMs of type int64 too large");
+      }
+      writer.uint32(48).int64(message.archivedUntilMs);
     }
     return writer;
   },
@@ -2875,6 +2882,14 @@ export const BackupReport: MessageFns<BackupReport> = {
             }
 
             message.dataId = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.archivedUntilMs = reader.int64() as bigint;
             continue;
           }
         }

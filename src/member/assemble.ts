@@ -127,7 +127,8 @@ export async function assembleMember<Peers extends MemberPeers>(
   const warnings = new RaftWarnings(own, context);
   const hashes = new Hashes({ ...context, keeper, requests });
   const checks = new CorruptionChecks(own, { ...context, hashes, requests });
-  const backups = openBackups(loaded, ports, { ...context, keeper, requests, cluster, health, timelines });
+  const saved = { keeper, requests, cluster, health, timelines, hashes };
+  const backups = openBackups(loaded, ports, { ...context, ...saved });
   new LogCompactor({ ...context, keeper, output, archive: backups });
   const upkeep = new LocalUpkeep(own, { ...context, keeper, cluster, compactor, hashes, requests, backups });
   const asked = { cluster, leases, decisions, hashes, backups, stores, monitor, identity, lifecycle };

@@ -44,7 +44,10 @@ export interface PeerDeps {
 /** What the backups read of their member. */
 export interface SavedMember
   extends MemberIdentity,
-    Pick<MemberParts, "core" | "keeper" | "requests" | "cluster" | "peers" | "health" | "timelines">,
+    Pick<
+      MemberParts,
+      "core" | "keeper" | "requests" | "cluster" | "peers" | "health" | "timelines" | "hashes"
+    >,
     Pick<Surroundings, "random">,
     Pick<OpenedLog, "acquaintances"> {}
 

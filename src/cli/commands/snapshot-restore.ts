@@ -1,20 +1,17 @@
 /** `snapshot restore`: makes the data directory of a member from a snapshot of either system. */
 
 import { statSync } from "node:fs";
-import { RefusalError } from "../../base/etcd/errors.js";
 import { type FlagValues, intFlag, switchFlag, textFlag } from "../../base/go/flags.js";
 import { formatId } from "../../member/ids.js";
 import { parseLocation } from "../../replication/backups/choose-series.js";
-import { findState, type RestoreTarget } from "../../replication/backups/find-state.js";
-import { ReplayError, replayLog } from "../../replication/backups/replay-log.js";
+import type { RestoreTarget } from "../../replication/backups/find-state.js";
+import { findRestore, isRestoreFailure, type RestoreOptions } from "../../replication/backups/restore.js";
 import {
   type RestoredCluster,
   type RestoreFlags,
   restoreMember,
 } from "../../server/data-dir/restore-member.js";
-import { ConfigError } from "../../server/flags/config-error.js";
-import { nodeClock } from "../../server/process/node-clock.js";
-import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
+import { isUrl } from "../../storage/backups/object-store.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../failure.js";
 import { log } from "../global-flags.js";
@@ -25,7 +22,7 @@ import { refuseOwnDataDir, withSnapshotFile } from "../snapshot-file.js";
 const revisionBumpMax = 2 ** 52;
 
 export const snapshotRestoreCommand: CommandSpec = {
-  use: "restore <filename or backup directory> --data-dir {output dir} [options]",
+  use: "restore <filename, backup directory or URL> --data-dir {output dir} [options]",
   examples: `  # The only member of a new cluster
   etcdutl snapshot restore backup.db --data-dir default.etcd
 
@@ -37,6 +34,9 @@ export const snapshotRestoreCommand: CommandSpec = {
   etcdutl snapshot restore /mnt/backups --data-dir default.etcd
   etcdutl snapshot restore /mnt/backups --data-dir default.etcd --to-revision 1000
   etcdutl snapshot restore /mnt/backups --data-dir default.etcd --to-time 2026-12-19T18:04:05Z
+
+  # From an encrypted bucket
+  etcdutl snapshot restore s3://bucket/prefix --backup-identity-file key.txt --data-dir default.etcd
 
   # If it has the backups of several clusters: one of the series that the command then lists
   etcdutl snapshot restore '/mnt/backups#5f0c2a9e41d7b386' --data-dir default.etcd`,
@@ -58,6 +58,7 @@ export const snapshotRestoreCommand: CommandSpec = {
       "to-time",
       "point-in-time recovery: restore the state at this time, such as 2026-12-19T18:04:05Z",
     ),
+    textFlag("backup-identity-file", "file with the age private keys for encrypted backups"),
     intFlag("initial-memory-map-size", "ignored: files are not mapped into memory"),
   ],
   async run({ flags, host, positional }) {
@@ -84,18 +85,18 @@ export const snapshotRestoreCommand: CommandSpec = {
     };
     const until = targetOf(flags);
     refuseOwnDataDir(path);
-    log(host, "info", "restoring snapshot", fields);
+    // A URL is printed only once it is known to have no password.
+    log(host, "info", "restoring snapshot", isUrl(path) ? { "data-dir": dataDir } : fields);
     let cluster: RestoredCluster;
     try {
-      if (isDirectory(parseLocation(path).directory))
-        cluster = await restoreFromDirectory(path, until, member, host);
-      else if (until.kind === "newest")
+      if (isUrl(path) || isDirectory(parseLocation(path).directory)) {
+        const options = { identityFile: flags.string("backup-identity-file"), logger: loggerOf(host) };
+        cluster = await (await findRestore(path, until, options)).restore(member);
+      } else if (until.kind === "newest")
         cluster = await withSnapshotFile(path, (file) => restoreMember(file, member));
       else throw badArguments("--to-revision and --to-time need the directory of --backup-dir, not a file");
     } catch (error) {
-      if (!(error instanceof Error)) throw error;
-      const isExpected = [ConfigError, RefusalError, SnapshotError].some((kind) => error instanceof kind);
-      throw isExpected || "syscall" in error ? new CliFailure(ExitCode.Error, error.message) : error;
+      throw isRestoreFailure(error) ? new CliFailure(ExitCode.Error, error.message) : error;
     }
     for (const { id, peerUrls } of cluster.members) {
       log(host, "info", "added member", {
@@ -130,27 +131,9 @@ function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
-/** Errors: SnapshotError, those of `restoreMember` and of the system. */
-async function restoreFromDirectory(
-  directory: string,
-  until: RestoreTarget,
-  member: RestoreFlags,
-  host: CliHost,
-): Promise<RestoredCluster> {
-  const found = await findState(directory, until, nodeClock.nowMs());
-  log(host, "info", "found a backup", { path: found.snapshot });
-  if (found.warning !== undefined) log(host, "warn", "the log ends early", { reason: found.warning });
-  return await withSnapshotFile(found.snapshot, async (file) => {
-    try {
-      return await restoreMember(file, member, async (store, snapshotRecord) => {
-        const { wasPrimary } = await replayLog(store, found.batches(), { until, snapshotRecord }, nodeClock);
-        if (wasPrimary) return;
-        const advice = "later writes are in the backups of the cluster that took over";
-        log(host, "warn", "the cluster was no longer the primary in this state", { advice });
-      });
-    } catch (error) {
-      if (!(error instanceof SnapshotError) || error instanceof ReplayError) throw error;
-      throw new SnapshotError(`${found.snapshot}: ${error.message}. Without this file, an older one is used`);
-    }
-  });
+function loggerOf(host: CliHost): RestoreOptions["logger"] {
+  return {
+    info: (_caller, message, fields = {}) => log(host, "info", message, fields),
+    warn: (_caller, message, fields = {}) => log(host, "warn", message, fields),
+  };
 }

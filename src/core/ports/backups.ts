@@ -5,6 +5,8 @@ import type { BackupReport } from "./peer-rpcs.js";
 export interface BackupStatus {
   /** Age of the newest snapshot of any member, in whole seconds; undefined if there is none. */
   readonly ageSeconds: number | undefined;
+  /** Everything that is older is archived. At most the time since this member started; undefined unless the cluster is a primary. */
+  readonly logAgeSeconds?: number | undefined;
   /** Why this member cannot save backups; undefined if nothing is wrong. */
   readonly problem: string | undefined;
 }

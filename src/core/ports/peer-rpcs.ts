@@ -149,4 +149,6 @@ export interface BackupReport {
   readonly savedMs: EpochMs;
   /** The log is archived up to here. 0 if it does not archive it. */
   readonly archivedIndex: Index;
+  /** It has archived what was written until then. 0: nothing yet, or release 0.3.0. */
+  readonly archivedUntilMs: EpochMs;
 }

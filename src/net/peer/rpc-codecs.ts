@@ -163,6 +163,7 @@ const forms: {
         ...backups,
         savedMs: BigInt(backups.savedMs),
         archivedIndex: BigInt(backups.archivedIndex),
+        archivedUntilMs: BigInt(backups.archivedUntilMs),
       },
     }),
     fromAnswer: ({ clusterVersion, members, removed, backups, origin, ...same }) => ({
@@ -177,6 +178,7 @@ const forms: {
         isAble: backups.isAble,
         savedMs: Number(backups.savedMs),
         archivedIndex: Number(backups.archivedIndex),
+        archivedUntilMs: Number(backups.archivedUntilMs),
       },
     }),
   },

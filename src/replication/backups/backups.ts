@@ -6,7 +6,7 @@
  * Each timeline starts a series (series.ts), and a standby archives nothing: its store may come from a full resync, which is in no log.
  */
 
-import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { atMost } from "../../base/at-most.js";
 import type { EpochMs, Index, MemberId } from "../../base/brand.js";
 import type { BackupStatus, MemberBackups } from "../../core/ports/backups.js";
@@ -17,25 +17,27 @@ import { askOthers, type Heard } from "../../member/ask-others.js";
 import type { Cluster, Upkeep } from "../../member/contract.js";
 import { type RepeatedTask, repeat } from "../../member/repeat.js";
 import { stretched, type Timers } from "../../member/settings.js";
-import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import {
-  backupName,
-  isDatedAhead,
-  nameResolutionMs,
-  snapshotEnding,
-} from "../../storage/backups/backup-files.js";
+import type { ArchiveWriter } from "../../storage/backups/archive-writer.js";
+import { isDatedAhead, nameResolutionMs } from "../../storage/backups/backup-files.js";
+import { sha256Bytes } from "../../storage/etcd/etcd-file.js";
 import { openSnapshot } from "../../storage/etcd/snapshot.js";
+import { checkSpace } from "./check-space.js";
 import { chooseSaver } from "./choose-saver.js";
-import { ClusterBackups, type ClusterBackupsDeps, caller, type OwnSeries } from "./cluster-backups.js";
-import { archiveLimits } from "./limits.js";
+import {
+  ClusterBackups,
+  type ClusterBackupsDeps,
+  caller,
+  type OwnSeries,
+  type Retention,
+} from "./cluster-backups.js";
+import { HashSchedule, type HashScheduleDeps } from "./hash-schedule.js";
 import { LogArchiver } from "./log-archiver.js";
+import { transferProgress } from "./progress.js";
 import { hasSnapshot, type Identity } from "./series.js";
+import { SnapshotAttempts } from "./snapshot-attempts.js";
 
-export interface BackupOptions {
-  readonly directory: string;
+export interface BackupOptions extends Retention {
   readonly intervalMs: number;
-  /** Number of snapshots. Older ones are deleted. */
-  readonly kept: number;
   /** Of the member. */
   readonly name: string;
 }
@@ -46,7 +48,8 @@ interface Site {
   readonly timelines: readonly Timeline[];
 }
 
-export interface BackupsDeps extends ClusterBackupsDeps {
+export interface BackupsDeps extends ClusterBackupsDeps, Pick<HashScheduleDeps, "hashKeys"> {
+  readonly writer: ArchiveWriter;
   /** The random id of this member's data directory. */
   readonly dataId: string;
   /** Gives the current timeline its id, if the cluster can. A restore of any later snapshot then shows where it comes from. */
@@ -63,31 +66,35 @@ export interface BackupsDeps extends ClusterBackupsDeps {
 
 /** Another member takes over after one or two of these times. */
 const lookMs = 5_000;
-/** After a snapshot failed. Each attempt reads the whole store. */
+/** A member that has failed leaves the backups to others for this long. */
 const retryMs = 600_000;
 const answerMsMax = 2_000;
-/** A member ends in time although its backup disk hangs. */
+/** A member ends in time although its archive hangs. An upload gets as long as it has in normal work. */
 const stopMsMax = 500;
 /** Entries wait as long for a disk that works. */
 const behindMsMax = 60_000;
 /** After a stall of this length, another member takes over. A shorter one is not worth a snapshot in another directory. */
 const stalledMsMax = 15_000;
-const noAttempt = { startedMs: Number.NEGATIVE_INFINITY, failed: false };
 
 export class Backups implements MemberBackups {
   private readonly archiver: LogArchiver;
   private readonly own: ClusterBackups;
+  private readonly hashes: HashSchedule;
+  private readonly attempts: SnapshotAttempts;
   private readonly looks: RepeatedTask;
   private saves = false;
   private stopped = false;
   private answers: readonly Heard<"describe">[] = [];
   /** The newest snapshot in the directory; 0: none. */
   private savedMs: EpochMs = 0;
-  /** The times of attempts, failures and looks are those of the monotonic clock: a correction of the wall clock must not hold backups up. */
-  private attempt = noAttempt;
+  /** The times of failures and looks are those of the monotonic clock: a correction of the wall clock must not hold backups up. */
   private failure: { readonly text: string; readonly atMs: number } | undefined;
   /** When this member last knew of a member that archives the log. */
   private archivedMs: number;
+  /** The log is archived until then, as another member has last reported. At first, when this member became responsible. */
+  private heardUntilMs: EpochMs;
+  /** The last listing, if it left nothing to do. */
+  private listed: { readonly identity: Identity; readonly atMs: number } | undefined;
   /** The store at the last look. */
   private seen: History;
 
@@ -95,21 +102,25 @@ export class Backups implements MemberBackups {
     private readonly options: BackupOptions,
     private readonly deps: BackupsDeps,
   ) {
-    const { log, clock, disk } = deps;
+    const { log, clock, writer } = deps;
     const failed = (error: unknown): void => this.fail(error);
-    this.archiver = new LogArchiver(options.directory, { log, clock, disk, failed });
+    this.archiver = new LogArchiver({ log, clock, writer, failed });
+    this.hashes = new HashSchedule(this.archiver, deps);
+    this.attempts = new SnapshotAttempts(writer.pace.retryMs, clock);
     this.archivedMs = clock.monotonicMs();
-    this.own = new ClusterBackups(options.directory, deps);
+    this.heardUntilMs = clock.nowMs();
+    this.own = new ClusterBackups(deps);
     this.seen = this.history;
     const look = async (): Promise<void> => {
       do {
-        if (this.hasNewTimeline) this.attempt = noAttempt;
+        if (this.hasNewTimeline) this.attempts.forget();
         this.seen = this.history;
         if (deps.role().follows) return this.standDown();
         await this.decide();
         if (!this.saves) continue;
         this.nameTimeline();
         await this.saveDue();
+        this.hashes.recordDue().catch(failed);
       } while (this.hasNews && !this.stopped);
     };
     this.looks = repeat(lookMs, look, { clock, fail: failed });
@@ -123,7 +134,7 @@ export class Backups implements MemberBackups {
   async stop(): Promise<void> {
     this.stopped = true;
     this.looks.stop();
-    await atMost(stopMsMax, this.archiver.stop(), this.deps.clock);
+    await atMost(stopMsMax + this.deps.writer.pace.writeMs, this.archiver.stop(), this.deps.clock);
   }
 
   report(): BackupReport {
@@ -134,18 +145,20 @@ export class Backups implements MemberBackups {
       isAble: this.isAble,
       savedMs,
       archivedIndex: archiver.archivedIndex,
+      archivedUntilMs: archiver.archivedUntilMs,
     };
   }
 
   status(): BackupStatus {
     const nowMs = this.deps.clock.nowMs();
     const times = [this.savedMs, ...this.reports().map(({ savedMs }) => savedMs)];
-    const newestMs = Math.max(0, ...times.filter((savedMs) => !isDatedAhead(savedMs, nowMs)));
     const { behindMs } = this.archiver;
     const problem =
       behindMs > behindMsMax ? `the backup disk is ${Math.round(behindMs / 1_000)} s behind` : undefined;
+    const untilMs = [this.archiver.archivedUntilMs, this.heardUntilMs];
     return {
-      ageSeconds: newestMs === 0 ? undefined : Math.max(0, Math.floor((nowMs - newestMs) / 1_000)),
+      ageSeconds: secondsSinceNewest(times, nowMs),
+      logAgeSeconds: this.deps.role().follows ? undefined : secondsSinceNewest(untilMs, nowMs),
       problem: problem ?? this.failure?.text,
     };
   }
@@ -197,6 +210,7 @@ export class Backups implements MemberBackups {
   /** The cluster is a standby. The primary has its own backups. */
   private standDown(): void {
     this.saves = false;
+    this.heardUntilMs = this.deps.clock.nowMs();
     this.archiver.leaveTo(0);
   }
 
@@ -223,6 +237,9 @@ export class Backups implements MemberBackups {
     const own = { memberId: log.memberId, members: cluster.members(), peers: this.deps.peers };
     this.answers = await askOthers("describe", undefined, stretched(answerMsMax, this.deps.timers), own);
     const others = this.others().map(({ id, report }) => ({ id, ...report }));
+    const archiving = others.find(({ isAble, archivedIndex }) => isAble && archivedIndex > 0);
+    // Release 0.3 reports no time, but is unable when it falls behind.
+    if (archiving !== undefined) this.heardUntilMs = archiving.archivedUntilMs || clock.nowMs();
     const saver = chooseSaver([{ id: log.memberId, ...this.report() }, ...others], cluster.leader);
     const isNew = saver === log.memberId && !this.saves;
     // The member that saves may be silent for a moment.
@@ -239,16 +256,16 @@ export class Backups implements MemberBackups {
   }
 
   private async saveDue(): Promise<void> {
-    const { directory, intervalMs } = this.options;
-    const { clock, logger, disk } = this.deps;
-    await disk.makeDirectory(directory);
+    const { clock, logger, archive } = this.deps;
     try {
-      await checkSpace(directory, 0, disk);
+      await checkSpace(archive, 0);
     } catch (error) {
       this.archiver.leaveTo(0);
       throw error;
     }
-    const { identity, archiver } = this;
+    const { identity, archiver, attempts } = this;
+    if (!this.needsListing(identity)) return;
+    this.listed = undefined;
     const series = await this.own.find(identity, archiver.backup);
     if (series === undefined || this.hasNewTimeline) return;
     const { backups, origin, end } = series;
@@ -262,30 +279,44 @@ export class Backups implements MemberBackups {
     if (!archiver.isActive && end !== undefined && following.includes(end.backup))
       await archiver.begin(end.backup, end.last, label);
     else if (!isAstray) await archiver.relabel(label);
-    const isScheduled = newest === undefined || isAstray || clock.nowMs() - this.savedMs >= intervalMs;
-    const waitMs = this.attempt.failed || !isScheduled ? retryMs : 0;
-    const mayTry = clock.monotonicMs() - this.attempt.startedMs >= waitMs;
-    if (backups.length === 0 && mayTry)
-      logger.info(caller, "starting a series of backups for this timeline", { series: origin.series });
-    if ((isScheduled || !this.archiver.isActive) && mayTry) await this.saveSnapshot(series);
-    if (this.failure === undefined || this.attempt.failed || !this.archiver.isActive) return;
+    // After a change of the recipients, the new keys alone must soon be enough.
+    const hasOtherKeys = (newest?.summary?.fingerprint ?? "") !== archive.codec.fingerprint;
+    const isScheduled = newest === undefined || isAstray || hasOtherKeys || this.isSnapshotOld;
+    if (!isScheduled && archiver.isActive) this.listed = { identity, atMs: clock.monotonicMs() };
+    else if (attempts.tryToBegin({ isScheduled })) await this.saveSnapshot(series);
+    if (this.failure === undefined || (attempts.hasFailed && isScheduled) || !archiver.isActive) return;
     this.failure = undefined;
-    logger.info(caller, "backups resumed", { "backup-dir": directory });
+    logger.info(caller, "backups resumed", { "backup-dir": archive.location });
+  }
+
+  private get isSnapshotOld(): boolean {
+    return this.deps.clock.nowMs() - this.savedMs >= this.options.intervalMs;
+  }
+
+  private needsListing(identity: Identity): boolean {
+    const { listed, deps } = this;
+    if (listed === undefined || this.failure !== undefined || !this.archiver.isActive || this.isSnapshotOld)
+      return true;
+    return (
+      deps.clock.monotonicMs() - listed.atMs >= deps.writer.pace.listMs ||
+      !isDeepStrictEqual(listed.identity, identity)
+    );
   }
 
   private async saveSnapshot(series: OwnSeries): Promise<void> {
-    const { directory, kept, name } = this.options;
-    const { clock, logger, upkeep, log, disk } = this.deps;
+    const { name } = this.options;
+    const { clock, logger, upkeep, log, archive, writer } = this.deps;
     const startedMs = clock.monotonicMs();
-    this.attempt = { startedMs, failed: true };
+    announce(series, logger);
     await this.own.removeUnfinished(series, name);
     const view = await upkeep.openStore();
     const savedMs = clock.nowMs();
-    const backup = backupName(name, savedMs);
-    const path = join(directory, backup + snapshotEnding);
+    let backup: string | undefined;
     try {
-      if (this.hasNewTimeline || !(await this.savesStill(startedMs)) || !(await this.own.reserve(backup))) {
-        this.attempt = noAttempt;
+      if (!this.hasNewTimeline && (await this.savesStill(startedMs)))
+        backup = await writer.reserve(name, savedMs, series.origin.series);
+      if (backup === undefined) {
+        this.attempts.forget();
         clock.after(nameResolutionMs, () => void this.looks.now());
         return;
       }
@@ -296,9 +327,11 @@ export class Backups implements MemberBackups {
         log.idOf(view.applied.index) ?? { ...view.applied, checksum: undefined },
         { origin: { ...series.origin, sinceMs }, branchPoint: this.identity.branchPoint },
       );
-      const { sizeBytes, chunks } = await openSnapshot(view);
-      await checkSpace(directory, sizeBytes, disk);
-      await disk.replace(path, this.untilStop(chunks()));
+      const { sizeBytes, revision, chunks } = await openSnapshot(view);
+      await checkSpace(archive, sizeBytes);
+      const summary = { applied: view.applied, revision, sizeBytes: sizeBytes + sha256Bytes };
+      const content = transferProgress("saving a backup", this.deps)(chunks(), summary.sizeBytes);
+      const path = await writer.saveSnapshot(backup, this.untilStop(content), summary);
       logger.info(caller, "saved a backup", {
         path,
         bytes: sizeBytes,
@@ -307,9 +340,9 @@ export class Backups implements MemberBackups {
     } finally {
       await view.close();
     }
-    this.attempt = { startedMs, failed: false };
+    this.attempts.succeeded();
     this.savedMs = savedMs;
-    if (await this.savesStill(startedMs)) await this.own.removeOld(backup, kept);
+    if (await this.savesStill(startedMs)) await this.own.removeOld(backup, this.options);
   }
 
   /** A disk may have held this member up since `sinceMs`. If another one has taken over, its files must stay. */
@@ -333,17 +366,23 @@ export class Backups implements MemberBackups {
     const isKnown = this.failure?.text === text && atMs - this.failure.atMs < retryMs;
     if (isKnown) return;
     this.failure = { text, atMs };
-    this.deps.logger.error(caller, "backup failed", { error, "backup-dir": this.options.directory });
+    this.deps.logger.error(caller, "backup failed", { error, "backup-dir": this.deps.archive.location });
   }
 }
 
-/**
- * A backup must not fill the disk: it may be the one that the member needs. `sizeBytes`: of the next snapshot. Errors: those of
- * the system, and one that says how much free space is needed.
- */
-async function checkSpace(directory: string, sizeBytes: number, disk: BackupDisk): Promise<void> {
-  const { freeBytes, totalBytes } = await disk.space(directory);
-  const neededBytes = 2 * sizeBytes + Math.ceil(totalBytes * archiveLimits.sparePart);
-  if (freeBytes >= neededBytes) return;
-  throw new Error(`the backup disk has ${freeBytes} free bytes, and the next backup needs ${neededBytes}`);
+function announce({ backups, origin, gapAfter }: OwnSeries, logger: BackupsDeps["logger"]): void {
+  if (backups.length === 0)
+    logger.info(caller, "starting a series of backups for this timeline", { series: origin.series });
+  if (gapAfter === undefined) return;
+  const fields = {
+    "after-revision": gapAfter.revision,
+    "after-time": new Date(gapAfter.timeMs).toISOString(),
+  };
+  logger.warn(caller, "the archived log has a gap, which ends with the next snapshot", fields);
+}
+
+/** 0 is no time. */
+function secondsSinceNewest(times: readonly EpochMs[], nowMs: EpochMs): number | undefined {
+  const newestMs = Math.max(0, ...times.filter((timeMs) => !isDatedAhead(timeMs, nowMs)));
+  return newestMs === 0 ? undefined : Math.max(0, Math.floor((nowMs - newestMs) / 1_000));
 }

@@ -4,12 +4,13 @@
  * Releases up to 0.3.0 write no origin, also after a rollback. Such a backup is in the series whose log leads to it. A backup
  * without a log is a series of its own here, so neither retention nor a standby touches it.
  */
+
 import type { EpochMs } from "../../base/brand.js";
 import { isNamed } from "../../core/replication/timelines.js";
-import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import { type BackupFiles, listBackups } from "../../storage/backups/backup-files.js";
+import type { Archive } from "../../storage/backups/archive.js";
+import type { ArchiveSegment, BackupFiles } from "../../storage/backups/backup-files.js";
 import { isSameEntry, type SegmentHead } from "../../storage/backups/segment-format.js";
-import { isUnfinished, SegmentReader } from "../../storage/backups/segment-reader.js";
+import { isUnfinished } from "../../storage/backups/segment-reader.js";
 import { endOfLog } from "./log-end.js";
 import { isSameSeries, merged, type Series } from "./series.js";
 
@@ -34,17 +35,14 @@ export class Catalog {
   /** By the name of the backup. */
   private known = new Map<string, Known>();
 
-  constructor(
-    readonly directory: string,
-    private readonly disk: BackupDisk,
-  ) {}
+  constructor(private readonly archive: Archive) {}
 
   /** In the order of their beginnings. Errors: SnapshotError for a segment of a newer release, and those of the system. */
   async list(nowMs: EpochMs): Promise<readonly Series[]> {
     let all: Series[] = [];
     const earlier: Listed[] = [];
     const kept = new Map<string, Known>();
-    for (const files of await listBackups(this.directory, nowMs, this.disk)) {
+    for (const files of await this.archive.backups(nowMs)) {
       const known = this.known.get(files.name) ?? { heads: new Map(), links: new Map() };
       kept.set(files.name, known);
       const heads = await this.headsOf(files, known);
@@ -61,13 +59,14 @@ export class Catalog {
 
   private async headsOf({ segments }: BackupFiles, known: Known): Promise<SegmentHead[]> {
     const heads: SegmentHead[] = [];
-    for (const { path, firstIndex } of segments) {
-      const head = known.heads.get(path) ?? (await readHead(path, this.disk));
+    for (const segment of segments) {
+      const { path, firstIndex, summary } = segment;
+      const head = known.heads.get(path) ?? (await readHead(segment, this.archive));
       if (head === undefined) continue;
       heads.push(head);
-      // A segment without entries is written again when its cluster knows more about itself.
+      // A file without entries is written again when its cluster knows more about itself.
       const isFinal = firstIndex < segments.at(-1)!.firstIndex || isNamed(head.origin?.timelines ?? []);
-      if (isFinal) known.heads.set(path, head);
+      if (isFinal || summary !== undefined) known.heads.set(path, head);
     }
     return heads;
   }
@@ -95,7 +94,7 @@ export class Catalog {
   private async linkOf(before: BackupFiles, { files, head: { previous }, links }: Listed): Promise<Link> {
     const { path } = before.segments.at(-1)!;
     if (links.has(path)) return links.get(path)!;
-    const end = await endOfLog([before], this.disk, previous.index);
+    const end = await endOfLog([before], this.archive, previous.index);
     if (end === undefined) return "none";
     const { last, found, timeMs } = end;
     const isFound = found !== undefined && isSameEntry(found, previous);
@@ -110,7 +109,7 @@ export class Catalog {
 
 function partOf(files: BackupFiles, head?: SegmentHead): Series {
   const { sinceMs = files.savedMs, isFork = false, dataIds = [], timelines = [] } = head?.origin ?? {};
-  const { series: id, legacyMs = files.savedMs } = head?.origin ?? {};
+  const { series: id = files.series, legacyMs = id === undefined ? files.savedMs : 0 } = head?.origin ?? {};
   return {
     ...{ sinceMs, legacyMs, isFork, dataIds, timelines },
     sinceRevision: head?.origin?.sinceRevision ?? Number.POSITIVE_INFINITY,
@@ -121,10 +120,10 @@ function partOf(files: BackupFiles, head?: SegmentHead): Series {
   };
 }
 
-async function readHead(path: string, disk: BackupDisk): Promise<SegmentHead | undefined> {
+async function readHead(segment: ArchiveSegment, archive: Archive): Promise<SegmentHead | undefined> {
   try {
-    await using segment = await SegmentReader.open(path, disk);
-    return segment.head;
+    await using reader = await archive.openSegment(segment);
+    return reader.head;
   } catch (error) {
     if (isUnfinished(error)) return undefined;
     throw error;

@@ -7,6 +7,7 @@
  *           b ────┤
  *   a ──────┤  c ──────       c began empty: ask
  */
+
 import { createHash } from "node:crypto";
 import type { ClusterId, EpochMs, Revision } from "../../base/brand.js";
 import { shell } from "../../base/printed-text.js";
@@ -20,11 +21,11 @@ import {
   type Timeline,
 } from "../../core/replication/timelines.js";
 import { formatId } from "../../member/ids.js";
-import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import { nameResolutionMs, newestFirst } from "../../storage/backups/backup-files.js";
+import type { Archive } from "../../storage/backups/archive.js";
+import { type BackupFiles, nameResolutionMs, newestFirst } from "../../storage/backups/backup-files.js";
 import { isUnfinished } from "../../storage/backups/segment-reader.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
-import { positionOf, type SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
+import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
 import { endOfLog } from "./log-end.js";
 import { hasSnapshot, isSameTimeline, merged, type Series, sharesMembers, union } from "./series.js";
 
@@ -63,23 +64,23 @@ export class SeveralSeries extends SnapshotError {
 }
 
 /** Reads a few pages of the snapshots, which blocks. Errors: those of the system. */
-export async function restorablesOf(all: readonly Series[], disk: BackupDisk): Promise<Restorable[]> {
+export async function restorablesOf(all: readonly Series[], archive: Archive): Promise<Restorable[]> {
   const found: Restorable[] = [];
   const withoutLog: Restorable[] = [];
   for (const series of all.filter(({ backups }) => backups.some(hasSnapshot)))
-    (series.clusterId === undefined ? withoutLog : found).push(await restorableOf(series, disk));
+    (series.clusterId === undefined ? withoutLog : found).push(await restorableOf(series, archive));
   for (const snapshot of withoutLog) {
     const at = found.findLastIndex((series) => fitsInto(series, snapshot));
     if (at < 0) found.push(snapshot);
-    else found[at] = await restorableOf(merged(found[at]!, snapshot), disk);
+    else found[at] = await restorableOf(merged(found[at]!, snapshot), archive);
   }
   return found.sort((a, b) => a.sinceMs - b.sinceMs);
 }
 
-async function restorableOf(series: Series, disk: BackupDisk): Promise<Restorable> {
+async function restorableOf(series: Series, archive: Archive): Promise<Restorable> {
   const backups = newestFirst(series.backups);
-  const positions = backups.flatMap(({ snapshot }) => readablePosition(snapshot, disk) ?? []);
-  const end = await endOfLog(backups.toReversed(), disk);
+  const positions = backups.flatMap((files) => readablePosition(files, series, archive) ?? []);
+  const end = await endOfLog(backups.toReversed(), archive);
   return {
     ...series,
     timelines: isNamed(series.timelines) ? series.timelines : (positions[0] ?? series).timelines,
@@ -110,9 +111,14 @@ export function chooseSeries(all: readonly Restorable[], { directory, choice }: 
       throw new SeveralSeries(directory, all, `has no snapshot of the series ${choice}`);
     return chosen;
   }
-  const left = all.filter((series) => !all.some((later) => supersedes(later, series, all)));
+  const left = latestOf(all);
   if (left.length !== 1) throw new SeveralSeries(directory, left.length === 0 ? all : left);
   return left[0]!;
+}
+
+/** Those that no other series supersedes. */
+export function latestOf(all: readonly Restorable[]): Restorable[] {
+  return all.filter((series) => !all.some((later) => supersedes(later, series, all)));
 }
 
 /** `last` and the series that had its earlier states. A copy that ran beside one of its ancestors had none of them. */
@@ -207,7 +213,7 @@ function underSourceId(timeline: Timeline): Timeline {
 }
 
 /** What an operator may call it. A series without an id is known by any of its backups. */
-function namesOf({ ids, backups }: Series): string[] {
+export function namesOf({ ids, backups }: Series): string[] {
   const digests = backups.map(({ name }) => createHash("sha256").update(name).digest("hex").slice(0, 16));
   return [...ids, ...digests.reverse()];
 }
@@ -229,23 +235,14 @@ function describe({
   return `revisions ${firstRevision} to ${revision}, written from ${since} to ${until} by ${members}${cluster}${branched}`;
 }
 
-/** Errors: SnapshotError, and those of the system. */
-export function readPosition(snapshot: string, disk: BackupDisk): SnapshotPosition {
-  const file = disk.openSnapshot(snapshot);
-  try {
-    return positionOf(file);
-  } catch (error) {
-    if (!(error instanceof SnapshotError)) throw error;
-    throw new SnapshotError(`${snapshot} is damaged: ${error.message}. Move it away to use an older one`);
-  } finally {
-    file.close();
-  }
-}
-
 /** Whoever uses a damaged snapshot reports it. Here it may be another cluster's, or half of a copy. */
-function readablePosition(snapshot: string | undefined, disk: BackupDisk): SnapshotPosition | undefined {
+export function readablePosition(
+  files: BackupFiles,
+  series: Series,
+  archive: Archive,
+): SnapshotPosition | undefined {
   try {
-    return snapshot === undefined ? undefined : readPosition(snapshot, disk);
+    return hasSnapshot(files) ? archive.positionOf(files, series) : undefined;
   } catch (error) {
     if (error instanceof SnapshotError || isUnfinished(error)) return undefined;
     throw error;

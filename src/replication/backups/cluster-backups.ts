@@ -2,16 +2,15 @@
  * The backups of one cluster in a directory that other clusters may also use: which series it continues, and what it may delete.
  * All methods fail with the errors of the system.
  */
-import { join } from "node:path";
+
 import type { Logger } from "../../base/logger.js";
 import type { Random } from "../../base/prng.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { relationOf } from "../../core/replication/identity.js";
 import { randomId } from "../../member/timelines.js";
-import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import { type BackupFiles, listBackups, snapshotEnding } from "../../storage/backups/backup-files.js";
+import type { Archive } from "../../storage/backups/archive.js";
+import type { BackupFiles } from "../../storage/backups/backup-files.js";
 import { type EntryId, isSameEntry, type SeriesOrigin } from "../../storage/backups/segment-format.js";
-import { unfinishedEnding } from "../../storage/replace-file.js";
 import { Catalog } from "./catalog.js";
 import type { ArchivedLog } from "./log-archiver.js";
 import { type EndOfLog, endOfLog } from "./log-end.js";
@@ -30,7 +29,7 @@ export const caller = "server/backups";
 
 export interface ClusterBackupsDeps {
   readonly log: ArchivedLog;
-  readonly disk: BackupDisk;
+  readonly archive: Archive;
   readonly clock: Pick<Clock, "nowMs">;
   readonly random: Random;
   readonly logger: Logger;
@@ -43,21 +42,27 @@ export interface OwnSeries {
   readonly backups: readonly BackupFiles[];
   /** Set if the archive had stopped, and the log in memory continues it. */
   readonly end?: EndOfLog;
+  /** Set if it had stopped, and the log in memory no longer has the next entry. */
+  readonly gapAfter?: EndOfLog | undefined;
+}
+
+export interface Retention {
+  /** The least number of snapshots. */
+  readonly kept: number;
+  /** Every state that is younger stays restorable. 0: only the number counts. */
+  readonly ageMsMax: number;
 }
 
 export class ClusterBackups {
   private readonly catalog: Catalog;
 
-  constructor(
-    directory: string,
-    private readonly deps: ClusterBackupsDeps,
-  ) {
-    this.catalog = new Catalog(directory, deps.disk);
+  constructor(private readonly deps: ClusterBackupsDeps) {
+    this.catalog = new Catalog(deps.archive);
   }
 
   /** `writing`: the backup that this member archives the log to. Undefined if only a quorum could tell, and there is none. */
   async find(own: Identity, writing: string | undefined): Promise<OwnSeries | undefined> {
-    const { log, disk, clock, logger } = this.deps;
+    const { log, archive, clock, logger } = this.deps;
     const all = (await this.catalog.list(clock.nowMs())).toReversed();
     const related = all.filter((series) => isSameTimeline(series, own));
     const current = related.find((series) => dated(series.backups).at(-1)?.name === (writing ?? ""));
@@ -68,12 +73,14 @@ export class ClusterBackups {
         dataIds.length === 0 && clusterId === log.clusterId && branchPoint === own.branchPoint,
     );
     let isFork = false;
+    let gapAfter: EndOfLog | undefined;
     for (const series of [...related, ...unclaimed]) {
-      const end = await endOfLog(dated(series.backups), disk);
+      const end = await endOfLog(dated(series.backups), archive);
       const verdict = end && (await this.compare(end.last));
       if (verdict === "unsure") return undefined;
       if (verdict === "known") return { ...this.continuing(series, own), end: end! };
       if (series === related[0]) isFork = verdict === "missing";
+      if (series === related[0]) gapAfter = end;
     }
     if (isFork)
       logger.warn(
@@ -81,12 +88,12 @@ export class ClusterBackups {
         "the backups have entries that this cluster lacks, so its data are a copy; it leaves them alone",
       );
     const found = this.continuing(isFork ? undefined : related[0], own);
-    return isFork ? { ...found, origin: { ...found.origin, isFork } } : found;
+    return isFork ? { ...found, origin: { ...found.origin, isFork } } : { ...found, gapAfter };
   }
 
-  /** Keeps the newest `kept` snapshots and the log after the oldest of them. `saved`: the newest backup, whatever the clock says. */
-  async removeOld(saved: string, kept: number): Promise<void> {
-    const { disk, clock, logger } = this.deps;
+  /** Deletes whole backups, the oldest first. `saved`: the newest backup, whatever the clock says. */
+  async removeOld(saved: string, { kept, ageMsMax }: Retention): Promise<void> {
+    const { archive, clock, logger } = this.deps;
     const all = await this.catalog.list(clock.nowMs());
     const own = all.find(({ backups }) =>
       backups.some((files) => files.name === saved && hasSnapshot(files)),
@@ -96,45 +103,47 @@ export class ClusterBackups {
     for (const series of all)
       if (!isForked(series, all) && (await this.isContinued(series, own))) pruned.push(series);
     const backups = dated(backupsIn([...pruned, own]));
-    const oldest = backups.filter(hasSnapshot).at(-kept);
-    for (const files of oldest === undefined ? [] : backups) {
-      if (files === oldest || files.name === saved) break;
-      await disk.remove(files.snapshot ?? this.unfinishedOf(files.name));
-      for (const { path } of files.segments) await disk.remove(path);
-    }
+    const isOld = ({ savedMs }: BackupFiles): boolean =>
+      ageMsMax === 0 || savedMs <= clock.nowMs() - ageMsMax;
+    const oldest = backups
+      .filter(hasSnapshot)
+      .findLast((files, at, { length }) => length - at >= kept && isOld(files));
+    const earlier = backups.slice(
+      0,
+      Math.max(
+        0,
+        backups.findIndex(({ name }) => name === saved),
+      ),
+    );
+    const expired = oldest === undefined ? [] : earlier.slice(0, backups.indexOf(oldest));
+    await this.discard(earlier.filter((files) => !hasSnapshot(files) || expired.includes(files)));
+    await this.tryTo("delete old backups", async () => {
+      for (const files of expired) await archive.remove(files);
+    });
     const others = backupsIn(all).filter((files) => !backups.includes(files));
     if (others.length === 0) return;
     logger.warn(caller, "--backup-keep does not apply to the backups of other clusters and timelines", {
-      "backup-dir": this.catalog.directory,
+      "backup-dir": archive.location,
       backups: others.map(({ name }) => name),
       advice: "delete their files when you no longer need them",
     });
   }
 
   /** Removes what a crash of `member` has left of a snapshot. */
-  async removeUnfinished({ backups }: OwnSeries, member: string): Promise<void> {
-    for (const files of backups)
-      if (files.member === member && !hasSnapshot(files))
-        await this.deps.disk.remove(this.unfinishedOf(files.name));
+  removeUnfinished({ backups }: OwnSeries, member: string): Promise<void> {
+    return this.discard(backups.filter((files) => files.member === member && !hasSnapshot(files)));
   }
 
-  /** Reserves the name of a backup by creating its unfinished snapshot. False if it is taken: other clusters have the same member names. */
-  async reserve(name: string): Promise<boolean> {
-    const { disk } = this.deps;
-    try {
-      await disk.createExclusively(this.unfinishedOf(name));
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
-      throw error;
-    }
-    const backups = await listBackups(this.catalog.directory, this.deps.clock.nowMs(), disk);
-    const isTaken = backups.some((files) => files.name === name);
-    if (isTaken) await disk.remove(this.unfinishedOf(name));
-    return !isTaken;
+  private discard(backups: readonly BackupFiles[]): Promise<void> {
+    return this.tryTo("delete unfinished backups", () => this.deps.archive.discardUnfinished(backups));
   }
 
-  private unfinishedOf(name: string): string {
-    return join(this.catalog.directory, name + snapshotEnding + unfinishedEnding);
+  /** A locked bucket refuses deletes. That must not stop new backups, and the next snapshot tries again. */
+  private async tryTo(action: string, work: () => Promise<void>): Promise<void> {
+    const { archive, logger } = this.deps;
+    await work().catch((error: unknown) =>
+      logger.warn(caller, `cannot ${action}`, { error, "backup-dir": archive.location }),
+    );
   }
 
   private continuing(series: Series | undefined, { timelines, dataIds }: Identity): OwnSeries {
@@ -166,7 +175,7 @@ export class ClusterBackups {
   /** True for an earlier timeline of this very cluster, if none of its writes was lost: after a switchover and back, for example. */
   private async isContinued(series: Series, own: Series): Promise<boolean> {
     if (!sharesMembers(series, own) || isSameTimeline(series, own)) return false;
-    const end = await endOfLog(series.backups.slice(-1), this.deps.disk);
+    const end = await endOfLog(series.backups.slice(-1), this.deps.archive);
     if (end?.revision === undefined || end.timeMs > own.sinceMs) return false;
     const { revision } = this.deps.log;
     const archived = { timelines: series.timelines, revision: end.revision };

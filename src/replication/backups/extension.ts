@@ -1,9 +1,10 @@
 /** Backups of the cluster: snapshots, and the log between them (backups.ts). */
 
 import type { Extension } from "../../server/extension.js";
+import { ConfigError } from "../../server/flags/config-error.js";
 import { flag } from "../../server/flags/flag-spec.js";
-import { localDisk } from "../../storage/backups/backup-disk.js";
 import { openBackups } from "./open-backups.js";
+import { openConfigured } from "./open-configured.js";
 
 export const archives: Extension = {
   flags: {
@@ -13,22 +14,42 @@ export const archives: Extension = {
         "backup-dir",
         "string",
         "",
-        "Directory for snapshots and the log archive (point-in-time recovery). Empty: no backups.",
+        "Directory or s3://bucket/prefix for snapshots and the log archive (point-in-time recovery). Empty: no backups.",
       ),
       flag("backup-interval", "duration", "24h", "Time between two snapshots."),
       flag("backup-keep", "uint", "7", "Number of snapshots to keep, with the log after them."),
+      flag(
+        "backup-max-age",
+        "duration",
+        "0s",
+        "Also keep the backups that restore any state up to this age. 0: only --backup-keep counts.",
+      ),
+      flag("backup-recipients-file", "string", "", "Encrypt backups to the age public keys in this file."),
+      flag(
+        "backup-identity-file",
+        "string",
+        "",
+        "File with the age private keys that read encrypted backups. Saving them needs none.",
+      ),
     ],
   },
   configure: (values) => {
+    const location = values.text("backup-dir");
+    const recipientsFile = values.text("backup-recipients-file");
     const options = {
-      directory: values.text("backup-dir"),
+      ageMsMax: values.number("backup-max-age"),
       intervalMs: values.positive("backup-interval"),
       kept: values.positive("backup-keep"),
       name: values.text("name"),
     };
-    return (context) =>
-      options.directory === ""
-        ? {}
-        : { backups: (member) => openBackups(options, member, { ...context, disk: localDisk }) };
+    if (options.ageMsMax < 0) throw new ConfigError("--backup-max-age must not be negative");
+    return async (context) => {
+      if (location === "") return {};
+      const archive = await openConfigured(location, { recipientsFile });
+      return {
+        backups: (member) => openBackups(options, member, { ...context, archive }),
+        close: () => archive[Symbol.dispose](),
+      };
+    };
   },
 };

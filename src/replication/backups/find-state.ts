@@ -2,15 +2,16 @@
  * Finds the snapshot and the part of the log from which a state can be restored, and checks that the log reaches it. Nothing
  * is written here.
  */
-import type { EpochMs, Revision } from "../../base/brand.js";
+
+import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import { branchPointOf } from "../../core/replication/timelines.js";
-import { type BackupDisk, localDisk } from "../../storage/backups/backup-disk.js";
+import type { Archive } from "../../storage/backups/archive.js";
 import { type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
 import type { Batch } from "../../storage/backups/segment-format.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
 import { Catalog } from "./catalog.js";
-import { chooseSeries, lineOf, parseLocation, readPosition, restorablesOf } from "./choose-series.js";
+import { chooseSeries, lineOf, restorablesOf } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
 import { backupsIn, hasSnapshot, type Series, sharesMembers } from "./series.js";
 
@@ -20,16 +21,18 @@ export type RestoreTarget =
   | { readonly kind: "revision"; readonly revision: Revision }
   | { readonly kind: "time"; readonly timeMs: EpochMs };
 
-export interface FoundState {
+export interface FoundState extends Pick<Reach, "index" | "revision" | "timeMs"> {
+  readonly files: BackupFiles;
   readonly snapshot: string;
   /** For the newest state: why the log ends early, if a crash has cut it. */
   readonly warning: string | undefined;
   /** The log after it, at least up to the target. Errors: SnapshotError, and those of the system. */
-  batches(): AsyncIterable<Batch>;
+  batches(archive: Archive): AsyncIterable<Batch>;
 }
 
 /** How far the log after a snapshot goes. */
 interface Reach {
+  readonly index: Index;
   readonly revision: Revision;
   readonly timeMs: EpochMs;
   readonly isEnough: boolean;
@@ -44,14 +47,14 @@ interface Candidate {
   readonly backups: readonly BackupFiles[];
 }
 
-/** `from`: DIRECTORY or DIRECTORY#ID. Errors: SnapshotError, also SeveralSeries, and those of the system. */
+/** `choice`: the id of a series. Errors: SnapshotError, also SeveralSeries, and those of the system. */
 export async function findState(
-  from: string,
+  archive: Archive,
   target: RestoreTarget,
   nowMs: EpochMs,
-  disk = localDisk,
+  choice?: string,
 ): Promise<FoundState> {
-  const complete = await candidatesIn(from, target, nowMs, disk);
+  const complete = await candidatesIn(archive, target, nowMs, choice);
   const oldest = complete.at(-1)!;
   const candidates = complete.filter((candidate) => !isAfter(candidate, target));
   const [newest] = candidates;
@@ -61,10 +64,16 @@ export async function findState(
   let best: Reach | undefined;
   // Usually the newest is right. After a restore, a higher revision may be on the timeline before it.
   for (const candidate of candidates) {
-    const reach = await reachOf(candidate, chainOf(candidate, disk), target);
+    const reach = await reachOf(candidate, chainOf(candidate, archive), target);
     if (reach.isEnough) {
-      const batches = () => chainOf(candidate, disk).batches();
-      return { snapshot: candidate.snapshot, warning: reach.problem, batches };
+      const batches = (from: Archive) => batchesTo(target, candidate, chainOf(candidate, from), reach);
+      return {
+        ...reach,
+        files: candidate.files,
+        snapshot: candidate.snapshot,
+        warning: reach.problem,
+        batches,
+      };
     }
     best ??= reach;
   }
@@ -79,14 +88,14 @@ export async function findState(
 
 /** The snapshots of the chosen series, and for an earlier state also of those before it. The newest first; at least one. */
 async function candidatesIn(
-  from: string,
+  archive: Archive,
   target: RestoreTarget,
   nowMs: EpochMs,
-  disk: BackupDisk,
+  choice: string | undefined,
 ): Promise<Candidate[]> {
-  const location = parseLocation(from);
-  const all = await new Catalog(location.directory, disk).list(nowMs);
-  const restorables = await restorablesOf(all, disk);
+  const location = { directory: archive.location, choice };
+  const all = await new Catalog(archive).list(nowMs);
+  const restorables = await restorablesOf(all, archive);
   const chosen = chooseSeries(restorables, location);
   const line = target.kind === "newest" ? [chosen] : lineOf(chosen, restorables);
   // The first snapshot of a new timeline may have failed, while its log was archived.
@@ -97,7 +106,7 @@ async function candidatesIn(
       const { snapshot } = files;
       return snapshot === undefined
         ? []
-        : { files, snapshot, backups, position: readPosition(snapshot, disk) };
+        : { files, snapshot, backups, position: archive.positionOf(files, series) };
     });
   });
 }
@@ -112,27 +121,59 @@ function isAfter({ files, position: { revision } }: Candidate, target: RestoreTa
   return target.kind === "time" && files.savedMs > target.timeMs;
 }
 
-function chainOf({ files, backups, position: { applied } }: Candidate, disk: BackupDisk): LogChain {
+function chainOf({ files, backups, position: { applied } }: Candidate, archive: Archive): LogChain {
   const later = backups.filter((other) => other !== files && other.savedMs >= files.savedMs);
-  const segments = [files, ...later].flatMap((of) => of.segments);
-  return new LogChain({ ...applied, checksum: undefined }, segments, disk);
+  return new LogChain(applied, [files, ...later], archive);
 }
 
-/** Reads the log up to the target, with all checksums. */
+type Point = Pick<Reach, "revision" | "timeMs">;
+
+/** Follows the log up to the target: files with all their checksums, and objects by their names. */
 async function reachOf(candidate: Candidate, chain: LogChain, target: RestoreTarget): Promise<Reach> {
-  let { revision } = candidate.position;
-  let timeMs = candidate.files.savedMs;
-  const reaches = (): boolean => {
-    if (target.kind === "revision") return revision >= target.revision;
-    return target.kind === "time" && timeMs >= target.timeMs;
-  };
-  for await (const batch of chain.batches()) {
-    timeMs = Math.max(timeMs, batch.timeMs);
-    revision = batch.revision ?? revision;
-    if (target.kind === "revision" ? revision > target.revision : reaches()) break;
+  let point = startOf(candidate);
+  for await (const batch of chain.outline()) {
+    point = after(point, batch);
+    if (target.kind === "revision" ? point.revision > target.revision : reaches(point, target)) break;
   }
-  const isEnough = reaches() || (target.kind === "newest" && chain.isWhole);
-  return { revision, timeMs, isEnough, problem: chain.problem };
+  return reachAt(point, chain, target);
+}
+
+/** Fails rather than end early: damage in an object shows only now. */
+async function* batchesTo(
+  target: RestoreTarget,
+  candidate: Candidate,
+  chain: LogChain,
+  found: Reach,
+): AsyncGenerator<Batch> {
+  let point = startOf(candidate);
+  for await (const batch of chain.batches()) {
+    point = after(point, batch);
+    yield batch;
+  }
+  const reach = reachAt(point, chain, target);
+  if (!reach.isEnough) throw new SnapshotError(unreachable(target, reach));
+  if (target.kind === "newest" && reach.revision < found.revision) {
+    const problem = `its segments up to revision ${found.revision} were deleted meanwhile, or do not continue it`;
+    throw new SnapshotError(unreachable(target, { ...reach, problem }));
+  }
+}
+
+function startOf({ position, files }: Candidate): Point {
+  return { revision: position.revision, timeMs: files.savedMs };
+}
+
+function after(point: Point, batch: Pick<Batch, "revision" | "timeMs">): Point {
+  return { revision: batch.revision ?? point.revision, timeMs: Math.max(point.timeMs, batch.timeMs) };
+}
+
+function reaches({ revision, timeMs }: Point, target: RestoreTarget): boolean {
+  if (target.kind === "revision") return revision >= target.revision;
+  return target.kind === "time" && timeMs >= target.timeMs;
+}
+
+function reachAt(point: Point, { isWhole, problem, lastIndex }: LogChain, target: RestoreTarget): Reach {
+  const isEnough = reaches(point, target) || (target.kind === "newest" && isWhole);
+  return { ...point, index: lastIndex, isEnough, problem };
 }
 
 function unreachable(target: RestoreTarget, { revision, timeMs, problem }: Reach, next?: Candidate): string {

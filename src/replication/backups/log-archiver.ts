@@ -1,28 +1,20 @@
 /**
- * Writes the log to the backup directory while this member saves the backups. Each turn with a write only notes the time. The
- * entries are read later from the log in memory, where they stay for a while (core/member/log-compaction.ts). So no request ever
- * waits for this disk. If it is too slow, the log no longer has the next entry, and the archive needs a new snapshot.
+ * Archives the log while this member saves the backups. The entries are read from the log in memory, where they stay for a while
+ * (core/member/log-compaction.ts). So no request ever waits for the archive. If that is too slow, the log no longer has the next entry, and
+ * the archive needs a new snapshot.
  */
 
-import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { atMost } from "../../base/at-most.js";
 import type { ClusterId, EpochMs, Index, MemberId, Revision } from "../../base/brand.js";
+import { nextTurn } from "../../base/next-turn.js";
+import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { Entry } from "../../core/raft/types.js";
-import type { BackupDisk, GrowingFile } from "../../storage/backups/backup-disk.js";
-import { segmentName } from "../../storage/backups/backup-files.js";
-import {
-  type EntryId,
-  encodeBatch,
-  encodeFileHead,
-  encodeHead,
-  idOf,
-  type SegmentHead,
-} from "../../storage/backups/segment-format.js";
-import { archiveLimits } from "./limits.js";
+import type { ArchiveWriter, LogWriter } from "../../storage/backups/archive-writer.js";
+import type { EntryId, SegmentHead } from "../../storage/backups/segment-format.js";
+import { type AppliedEntries, PendingLog, type TimePoint } from "./pending-log.js";
 
-export interface ArchivedLog {
+export interface ArchivedLog extends AppliedEntries {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly applied: Index;
@@ -32,13 +24,11 @@ export interface ArchivedLog {
   catchUp(): Promise<void>;
   /** Undefined for an entry that is not applied, or after which the log in memory has a gap. */
   idOf(index: Index): EntryId | undefined;
-  /** See MemberCore.appliedEntries. */
-  appliedEntries(after: Index, last: Index, bytesMax: number): readonly Entry[] | undefined;
 }
 
 export interface LogArchiverDeps {
   readonly log: ArchivedLog;
-  readonly disk: BackupDisk;
+  readonly writer: ArchiveWriter;
   readonly clock: Pick<Clock, "nowMs" | "monotonicMs" | "every" | "after">;
   /** The archive has stopped. It can begin again. */
   readonly failed: (error: unknown) => void;
@@ -47,55 +37,44 @@ export interface LogArchiverDeps {
 /** What each segment says about its cluster. */
 type Label = Pick<SegmentHead, "branchPoint" | "origin">;
 
-interface TimePoint {
-  readonly index: Index;
-  readonly revision: Revision;
-  readonly timeMs: EpochMs;
-  /** The same time on the monotonic clock. */
-  readonly notedMs: number;
-  /** Set if a quorum has confirmed that nothing was written between the time point before and this one. */
-  readonly isQuiet?: true;
+interface Position {
+  /** The backup that the log follows. */
+  readonly backup: string;
+  readonly label: Label;
+  /** The newest entry that is stored. */
+  last: EntryId;
+  /** When the last write began, on the monotonic clock. */
+  writtenMs: number;
+  /** Undefined while it is being opened. */
+  output?: LogWriter;
 }
 
-interface OpenSegment {
-  readonly file: GrowingFile;
-  sizeBytes: number;
-}
-
-interface Chunk {
-  readonly bytes: readonly Uint8Array[];
-  /** The newest entry after this write. */
-  readonly last: EntryId;
-  readonly timePointCount: number;
-}
-
-const writeMs = 100;
-/** Without requests, the archive says about this often that nothing was written. It syncs its file as often. */
-const idleMs = 10_000;
+const tickMs = 100;
 /** Longest delay of a compaction of the Raft log. */
 const compactionDelayMsMax = 5_000;
 
 export class LogArchiver {
-  /** The backup that the log follows, and the newest entry that is written. Undefined while this member does not archive. */
-  private position: { readonly backup: string; label: Label; last: EntryId } | undefined;
-  private segment: OpenSegment | undefined;
+  /** This member has archived everything that was written until then; 0 before its first write. */
+  archivedUntilMs: EpochMs = 0;
+  /** Undefined while this member does not archive. */
+  private position: Position | undefined;
   private work: Promise<void> = Promise.resolve();
-  /** Times that are not written yet. A member that does not archive notes them too, because it may have to continue. */
-  private readonly timePoints: TimePoint[] = [];
-  /** The first of them, which are being written. */
-  private timePointsTaken = 0;
+  private isBusy = false;
+  /** A member that does not archive notes the times too, because it may have to continue. */
+  private readonly pending: PendingLog;
   private noted: TimePoint;
+  /** For the next time point. */
+  private hash: HashResult | undefined;
   private confirming = false;
-  private syncedMs = Number.NEGATIVE_INFINITY;
+  /** A compaction that waits. */
+  private awaited: { readonly index: Index; readonly resolve: () => void } | undefined;
   private readonly stopWrites: () => void;
 
-  constructor(
-    private readonly directory: string,
-    private readonly deps: LogArchiverDeps,
-  ) {
+  constructor(private readonly deps: LogArchiverDeps) {
+    this.pending = new PendingLog(deps.log);
     this.noted = this.timePointNow();
-    this.timePoints.push(this.noted);
-    this.stopWrites = deps.clock.every(writeMs, () => this.writeSoon());
+    this.pending.add(this.noted);
+    this.stopWrites = deps.clock.every(tickMs, () => this.writeSoon());
   }
 
   get isActive(): boolean {
@@ -107,64 +86,59 @@ export class LogArchiver {
     return this.position?.backup;
   }
 
-  /** The newest entry that is written; 0 while this member does not archive. */
+  /** The newest entry that is stored; 0 while this member does not archive. */
   get archivedIndex(): Index {
     return this.position?.last.index ?? 0;
   }
 
-  /** How long the oldest entries have waited for the disk. */
+  /** How long the oldest entries have waited. */
   get behindMs(): number {
-    const [oldest] = this.timePoints;
+    const { oldest } = this.pending;
     return oldest === undefined || !this.isActive ? 0 : this.deps.clock.monotonicMs() - oldest.notedMs;
   }
 
   /** See ports/backups.ts. */
   applied(): void {
-    this.noted = this.timePointNow();
-    const { timePoints, noted } = this;
-    const isFull = timePoints.length >= archiveLimits.timePointsMax;
-    const mayJoin = timePoints.length > this.timePointsTaken;
-    // While the disk is slow, the newest time points are joined.
-    if (mayJoin && (isFull || timePoints.at(-1)!.timeMs === noted.timeMs)) timePoints.pop();
-    timePoints.push(noted);
+    this.note(this.timePointNow());
+  }
+
+  /** Adds a hash of the keys to the log. Call it before the store is compacted again. */
+  record(hash: HashResult): void {
+    this.hash = hash;
   }
 
   /**
-   * Continues after the entry `last`, in a new file of `backup`. What was applied before this call also goes to the old file.
+   * Continues after the entry `last`, in a new segment of `backup`. What was applied before this call also goes to the old one.
    * Never rejects.
    */
   begin(backup: string, last: EntryId, label: Label): Promise<void> {
     const now = this.timePointNow();
     return this.enqueue(async () => {
       const repeats = this.isActive;
-      await this.writeTimePoints(now.index);
-      await this.closeSegment();
-      this.position = { backup, last, label };
-      // A restarted member finds its position by this file, even if nothing is written until then.
-      await this.openSegment();
-      if (repeats) this.timePoints.unshift(now);
-      await this.writeTimePoints();
+      await this.writeAll(now.index);
+      await this.open(backup, last, label);
+      if (repeats) this.pending.addOldest(now);
+      // An earlier task may have stored later entries, and dropped their times.
+      if (this.noted.index > now.index) this.pending.add(this.noted);
+      await this.writeAll();
     });
   }
 
-  /** Continues in a new file if the label has changed: the timeline has got its id, or the cluster a member. Never rejects. */
+  /** Continues in a new segment if the label has changed: the timeline has got its id, or the cluster a member. Never rejects. */
   async relabel(label: Label): Promise<void> {
     const { position } = this;
     if (position === undefined || isDeepStrictEqual(position.label, label)) return;
     await this.enqueue(async () => {
       if (this.position !== position) return;
-      await this.writeTimePoints();
-      await this.closeSegment();
-      position.label = label;
-      await this.openSegment();
+      await this.writeAll();
+      await this.open(position.backup, position.last, label);
     });
   }
 
   /** Another member has archived the log up to `index`. */
   leaveTo(index: Index): void {
     if (this.isActive) void this.end();
-    const needed = this.timePoints.findIndex((timePoint) => timePoint.index > index);
-    if (!this.isActive) this.timePoints.splice(0, needed < 0 ? this.timePoints.length : needed);
+    else this.pending.dropTo(index);
   }
 
   /** Writes what is applied now, and ends. Never rejects. */
@@ -174,30 +148,33 @@ export class LogArchiver {
     await this.end();
   }
 
-  /** See ports/backups.ts. */
+  /** See ports/backups.ts. It causes no extra write: a busy member compacts every second. */
   async beforeLogCompaction(index: Index): Promise<void> {
     if (this.position === undefined || this.position.last.index >= index) return;
     if (this.noted.index < index) this.applied();
-    const written = this.enqueue(() => this.writeTimePoints());
+    const written = new Promise<void>((resolve) => {
+      this.awaited = { index, resolve };
+    });
+    void this.enqueue(() => this.writeDue());
     await atMost(compactionDelayMsMax, written, this.deps.clock);
   }
 
   private end(): Promise<void> {
     return this.enqueue(async () => {
-      await this.writeTimePoints();
-      this.position = undefined;
-      await this.closeSegment();
+      await this.writeAll();
+      await this.close();
     });
   }
 
   private writeSoon(): void {
     if (!this.isActive) return;
-    const { log, clock } = this.deps;
+    const { log, clock, writer } = this.deps;
+    const isMarkDue =
+      this.hash !== undefined || clock.monotonicMs() - this.noted.notedMs >= writer.pace.idleMs;
     // A new leader's first entry has no answer.
     if (log.applied > this.noted.index) this.applied();
-    else if (clock.monotonicMs() - this.noted.notedMs >= idleMs && !this.confirming) void this.noteSilence();
-    if (this.timePoints.length > 0 && this.timePointsTaken === 0)
-      void this.enqueue(() => this.writeTimePoints());
+    else if (isMarkDue && !this.confirming) void this.noteSilence();
+    if (this.pending.oldest !== undefined && !this.isBusy) void this.enqueue(() => this.writeDue());
   }
 
   /** Notes that nothing was written until now. A member that is cut off from the others cannot know that. */
@@ -206,14 +183,19 @@ export class LogArchiver {
     this.confirming = true;
     try {
       await this.deps.log.catchUp();
-      if (this.deps.log.applied > now.index) return;
-      this.noted = now;
-      this.timePoints.push({ ...now, isQuiet: true });
+      if (this.deps.log.applied <= now.index) this.note({ ...now, isQuiet: true });
     } catch {
-      // The next look asks again.
+      // The next tick asks again.
     } finally {
       this.confirming = false;
     }
+  }
+
+  private note(timePoint: TimePoint): void {
+    const { hash } = this;
+    this.hash = undefined;
+    this.noted = timePoint;
+    this.pending.add(hash === undefined ? timePoint : { ...timePoint, hash });
   }
 
   private timePointNow(): TimePoint {
@@ -228,94 +210,70 @@ export class LogArchiver {
 
   /** Tasks run one after the other. A failure ends the archive. */
   private enqueue(task: () => Promise<void>): Promise<void> {
-    this.work = this.work.then(task).catch(async (error: unknown) => {
-      this.position = undefined;
-      await this.closeSegment().catch(() => {});
-      this.deps.failed(error);
+    this.work = this.work.then(async () => {
+      this.isBusy = true;
+      try {
+        await task();
+      } catch (error) {
+        await this.close().catch(() => {});
+        this.deps.failed(error);
+      }
+      this.isBusy = false;
+      if (!this.isActive) this.awaited?.resolve();
     });
     return this.work;
   }
 
-  /** Writes the time points up to `last` with the entries before them. Later time points wait for the next write: few writes cost less. */
-  private async writeTimePoints(last = this.noted.index): Promise<void> {
-    while (this.position !== undefined && this.timePoints.length > 0 && this.timePoints[0]!.index <= last) {
-      const { position } = this;
-      const chunk = this.nextChunk(position.last, last);
-      this.timePointsTaken = chunk.timePointCount;
-      try {
-        await this.write(chunk.bytes);
-        position.last = chunk.last;
-        this.timePoints.splice(0, chunk.timePointCount);
-      } finally {
-        this.timePointsTaken = 0;
-      }
+  private async writeDue(): Promise<void> {
+    const { clock, writer } = this.deps;
+    const { position } = this;
+    if (position === undefined) return;
+    await this.encode(position, this.noted.index);
+    if (clock.monotonicMs() - position.writtenMs >= writer.pace.writeMs) await this.store(position);
+  }
+
+  /** Writes the time points up to `last` with the entries before them. */
+  private async writeAll(last = this.noted.index): Promise<void> {
+    const { position } = this;
+    if (position === undefined) return;
+    await this.encode(position, last);
+    await this.store(position);
+  }
+
+  private async encode(position: Position, last: Index): Promise<void> {
+    const { pending } = this;
+    while (pending.hasMore(last)) {
+      pending.encodeMore(position.last, last);
+      if ((pending.chunk?.sizeBytes ?? 0) >= this.deps.writer.pace.writeBytes) await this.store(position);
+      else if (pending.hasMore(last)) await nextTurn();
     }
   }
 
-  private nextChunk(from: EntryId, lastIndex: Index): Chunk {
-    const bytes: Uint8Array[] = [];
-    let newest: Entry | undefined;
-    let after = from.index;
-    let freeBytes: number = archiveLimits.chunkBytes;
-    let timePointCount = 0;
-    for (const { index, revision, timeMs, isQuiet } of this.timePoints) {
-      if (freeBytes <= 0 || index > lastIndex) break;
-      const entries = index > after ? this.entriesAfter(after, index, freeBytes) : [];
-      newest = entries.at(-1) ?? newest;
-      after = newest?.index ?? after;
-      const isComplete = after >= index;
-      if (entries.length > 0 || (isQuiet && after === index)) {
-        const batch = encodeBatch({ timeMs, revision: isComplete ? revision : undefined, entries });
-        bytes.push(batch);
-        freeBytes -= batch.length;
-      }
-      if (!isComplete) break;
-      timePointCount++;
+  private async store(position: Position): Promise<void> {
+    const { chunk } = this.pending;
+    if (chunk !== undefined) {
+      position.writtenMs = this.deps.clock.monotonicMs();
+      await position.output!.write(chunk);
+      position.last = chunk.last;
+      this.archivedUntilMs = chunk.timeMs || this.archivedUntilMs;
     }
-    return { bytes, last: newest === undefined ? from : idOf(newest), timePointCount };
+    this.pending.dropEncoded();
+    if (this.awaited !== undefined && this.awaited.index <= position.last.index) this.awaited.resolve();
   }
 
-  private entriesAfter(after: Index, last: Index, bytesMax: number): readonly Entry[] {
-    const entries = this.deps.log.appliedEntries(after, last, bytesMax);
-    if (entries !== undefined) return entries;
-    // The disk is too slow, or this member has received a snapshot.
-    throw new Error(`the log after entry ${after} was dropped before it was archived`);
+  private async open(backup: string, last: EntryId, label: Label): Promise<void> {
+    const { log, writer } = this.deps;
+    await this.position?.output?.close();
+    const position: Position = { backup, last, label, writtenMs: Number.NEGATIVE_INFINITY };
+    this.position = position;
+    const head = { clusterId: log.clusterId, previous: last, ...label };
+    position.output = await writer.openLog(backup, head, log.memberId);
   }
 
-  private async write(batches: readonly Uint8Array[]): Promise<void> {
-    if (batches.length === 0) return;
-    if (this.segment !== undefined && this.segment.sizeBytes >= archiveLimits.segmentBytes)
-      await this.closeSegment();
-    this.segment ??= await this.openSegment();
-    const { file } = this.segment;
-    const bytes = Buffer.concat(batches);
-    await file.writeFile(bytes);
-    this.segment.sizeBytes += bytes.length;
-    const nowMs = this.deps.clock.monotonicMs();
-    if (nowMs - this.syncedMs < idleMs) return;
-    await file.datasync();
-    this.syncedMs = nowMs;
-  }
-
-  private async openSegment(): Promise<OpenSegment> {
-    const { backup, last, label } = this.position!;
-    const { clusterId, memberId } = this.deps.log;
-    const path = join(this.directory, segmentName(backup, last.index + 1, memberId));
-    const file = await this.deps.disk.create(path);
-    this.segment = { file, sizeBytes: 0 };
-    const head = encodeHead({ clusterId, previous: last, ...label });
-    await file.writeFile(Buffer.concat([encodeFileHead(), head]));
-    return this.segment;
-  }
-
-  private async closeSegment(): Promise<void> {
-    const { segment } = this;
-    this.segment = undefined;
-    if (segment === undefined) return;
-    try {
-      await segment.file.datasync();
-    } finally {
-      await segment.file.close();
-    }
+  private async close(): Promise<void> {
+    const { position } = this;
+    this.position = undefined;
+    this.pending.rewind();
+    await position?.output?.close();
   }
 }

@@ -4,11 +4,13 @@
  * it has the last entry that is known so far, or begins just after it.
  */
 
-import type { ClusterId } from "../../base/brand.js";
-import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import type { ArchiveSegment } from "../../storage/backups/backup-files.js";
+import type { ClusterId, Index } from "../../base/brand.js";
+import type { AppliedPosition } from "../../core/ports/revision-store.js";
+import type { Archive } from "../../storage/backups/archive.js";
+import type { BackupFiles } from "../../storage/backups/backup-files.js";
+import type { LogSummary } from "../../storage/backups/object-names.js";
 import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/segment-format.js";
-import { SegmentReader, TruncatedSegment } from "../../storage/backups/segment-reader.js";
+import { type SegmentReader, TruncatedSegment } from "../../storage/backups/segment-reader.js";
 
 export class LogChain {
   private last: EntryId;
@@ -18,38 +20,72 @@ export class LogChain {
   /** True if only the end of the last file cannot be read. A crash leaves it like that. */
   isWhole = true;
 
-  /** `start`: the last entry in the snapshot. `segments`: those of the snapshot first. */
+  /** `start`: the last entry in the snapshot. `backups`: that of the snapshot first. A chain can be read once. */
   constructor(
-    start: EntryId,
-    private readonly segments: readonly ArchiveSegment[],
-    private readonly disk: BackupDisk,
+    start: AppliedPosition,
+    private readonly backups: readonly BackupFiles[],
+    private readonly archive: Archive,
   ) {
-    this.last = start;
+    this.last = { ...start, checksum: undefined };
   }
 
-  /** Can be read once. Errors: SnapshotError, and those of the system. */
-  async *batches(): AsyncGenerator<Batch> {
-    for (const { path } of this.segments) {
-      this.isWhole &&= this.problem === undefined;
-      try {
-        await using segment = await SegmentReader.open(path, this.disk);
-        yield* this.newIn(segment, path);
-      } catch (error) {
-        if (!(error instanceof TruncatedSegment)) throw error;
-        // The next segment often begins at this position.
-        this.problem ??= error.message;
+  /** Of what was read so far. */
+  get lastIndex(): Index {
+    return this.last.index;
+  }
+
+  /** Errors: SnapshotError, and those of the archive. */
+  batches(): AsyncGenerator<Batch> {
+    return this.read({ opensObjects: true });
+  }
+
+  /** The same without a key or a download: an object counts as one batch, as its name describes it. */
+  outline(): AsyncGenerator<Pick<Batch, "revision" | "timeMs">> {
+    return this.read({ opensObjects: false });
+  }
+
+  private async *read({ opensObjects }: { readonly opensObjects: boolean }): AsyncGenerator<Batch> {
+    for (const files of this.backups) {
+      for (const [segment, open] of this.archive.inOrder(await this.archive.logOf(files))) {
+        const { path, firstIndex, summary } = segment;
+        this.isWhole &&= this.problem === undefined;
+        if (summary !== undefined) {
+          if (summary.last.index < this.last.index || this.endsBefore(firstIndex - 1, path)) continue;
+          if (!opensObjects) yield* this.summarized(summary);
+          if (!opensObjects || files.segments.includes(segment)) continue;
+        }
+        try {
+          await using reader = await open();
+          yield* this.newIn(reader, path);
+        } catch (error) {
+          if (!(error instanceof TruncatedSegment)) throw error;
+          // The next segment often begins at this position.
+          this.problem ??= error.message;
+          // No crash leaves half an object.
+          if (summary !== undefined && summary.last.index > this.last.index) this.isWhole = false;
+        }
       }
     }
   }
 
+  private *summarized({ last, revision, timeMs }: LogSummary): Generator<Batch> {
+    if (last.index === this.last.index && !isSameEntry(last, this.last)) return;
+    this.last = last;
+    this.nothingIsMissing();
+    if (revision > 0) yield { revision, timeMs, entries: [] };
+  }
+
+  /** Notes a gap before the segment at `path`, which continues after the entry `previous`. */
+  private endsBefore(previous: Index, path: string): boolean {
+    if (previous <= this.last.index) return false;
+    this.problem ??= `the log from entry ${this.last.index + 1} to ${previous} is missing before ${path}`;
+    this.isWhole = false;
+    return true;
+  }
+
   private async *newIn(segment: SegmentReader, path: string): AsyncGenerator<Batch> {
     const { clusterId, previous } = segment.head;
-    if (clusterId !== (this.clusterId ?? clusterId)) return;
-    if (previous.index > this.last.index) {
-      this.problem ??= `the log from entry ${this.last.index + 1} to ${previous.index} is missing before ${path}`;
-      this.isWhole = false;
-      return;
-    }
+    if (clusterId !== (this.clusterId ?? clusterId) || this.endsBefore(previous.index, path)) return;
     let follows = isSameEntry(previous, this.last);
     if (!follows && previous.index === this.last.index) return;
     if (follows) this.nothingIsMissing();

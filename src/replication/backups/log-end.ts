@@ -1,9 +1,10 @@
 /** Finds where an archived log ends. All functions fail with the errors of the system. */
+
 import type { EpochMs, Index, Revision } from "../../base/brand.js";
-import type { BackupDisk } from "../../storage/backups/backup-disk.js";
-import type { BackupFiles } from "../../storage/backups/backup-files.js";
+import type { Archive } from "../../storage/backups/archive.js";
+import type { ArchiveSegment, BackupFiles } from "../../storage/backups/backup-files.js";
 import { type EntryId, idOf } from "../../storage/backups/segment-format.js";
-import { isUnfinished, SegmentReader } from "../../storage/backups/segment-reader.js";
+import { isUnfinished } from "../../storage/backups/segment-reader.js";
 
 export interface EndOfLog {
   /** Name of the backup that the newest file belongs to. */
@@ -21,15 +22,17 @@ export interface EndOfLog {
 /** `backups`: of one series, the oldest first. Undefined if none has a log. */
 export async function endOfLog(
   backups: readonly BackupFiles[],
-  disk: BackupDisk,
+  archive: Archive,
   sought?: Index,
 ): Promise<EndOfLog | undefined> {
-  for (const { name, segments, earliestMs } of backups.toReversed()) {
+  for (const files of backups.toReversed()) {
+    const { name, earliestMs } = files;
     const ends: SegmentEnd[] = [];
     // Two members may write for a moment, and then either of them continues.
     const finished = new Set<string>();
-    for (const { path, writer } of segments.toReversed()) {
-      const end = finished.has(writer) ? undefined : await endOfSegment(path, disk, sought);
+    for (const segment of (await archive.logOf(files)).toReversed()) {
+      const { writer } = segment;
+      const end = finished.has(writer) ? undefined : await endOfSegment(segment, archive, sought);
       if (end === undefined) continue;
       ends.push(end);
       if (end.revision > 0) finished.add(writer);
@@ -55,10 +58,15 @@ interface SegmentEnd {
 }
 
 /** Undefined if the file has not even its head. */
-async function endOfSegment(path: string, disk: BackupDisk, sought?: Index): Promise<SegmentEnd | undefined> {
+async function endOfSegment(
+  stored: ArchiveSegment,
+  archive: Archive,
+  sought?: Index,
+): Promise<SegmentEnd | undefined> {
+  if (stored.summary !== undefined) return { ...stored.summary, found: undefined };
   let end: SegmentEnd | undefined;
   try {
-    await using segment = await SegmentReader.open(path, disk);
+    await using segment = await archive.openSegment(stored);
     const { previous } = segment.head;
     end = { last: previous, revision: 0, timeMs: 0, found: previous.index === sought ? previous : undefined };
     for await (const { entries, revision, timeMs } of segment.batches()) {

@@ -1,8 +1,10 @@
 /** Connects `Backups` to a running member. */
+
 import type { Index } from "../../base/brand.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { MemberBackups } from "../../core/ports/backups.js";
 import type { SavedMember } from "../../member/ports.js";
+import { writerOf } from "../../storage/backups/open-archive.js";
 import { type EntryId, idOf } from "../../storage/backups/segment-format.js";
 import { type BackupOptions, Backups, type BackupsDeps } from "./backups.js";
 import type { ArchivedLog } from "./log-archiver.js";
@@ -10,9 +12,9 @@ import type { ArchivedLog } from "./log-archiver.js";
 export function openBackups(
   options: BackupOptions,
   member: SavedMember,
-  context: Pick<BackupsDeps, "clock" | "logger" | "disk" | "timers">,
+  context: Pick<BackupsDeps, "clock" | "logger" | "archive" | "timers">,
 ): MemberBackups {
-  const { clock, logger, disk, timers } = context;
+  const { clock, logger, archive, timers } = context;
   const { cluster, peers, random, timelines, acquaintances } = member;
   const role: BackupsDeps["role"] = () => member.core.state.standby;
   const log = archivedLog(member);
@@ -25,7 +27,9 @@ export function openBackups(
   });
   const stalledMs = (): number => (stalledAtMs === undefined ? 0 : clock.monotonicMs() - stalledAtMs);
   return new Backups(options, {
-    ...{ clock, logger, upkeep, cluster, peers, role, stalledMs, disk, log, timers, random },
+    ...{ clock, logger, upkeep, cluster, peers, role, stalledMs, archive, log, timers, random },
+    writer: writerOf(archive, clock),
+    hashKeys: () => member.hashes.keysAt(0),
     dataId: acquaintances.dataId,
     nameTimeline: () => timelines.tryToName(),
   });

@@ -12,6 +12,7 @@ import { LongEntry } from "../../core/apply/applier.js";
 import { SessionTable } from "../../core/auth/sessions.js";
 import { leaseMetrics } from "../../core/lease/lease-metrics.js";
 import type { ReplicatedState } from "../../core/member/replicated-state.js";
+import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
@@ -28,15 +29,16 @@ export interface ReplayOptions {
   readonly until: RestoreTarget;
   /** Where the log of the new member begins. */
   readonly snapshotRecord: SnapshotRecord;
+  /** Compare the keys with each hash that the cluster has recorded. */
+  readonly checksHashes?: boolean;
 }
 
 export interface Replayed {
   /** False if the cluster was a standby then, or had handed over: another cluster has the later writes. */
   readonly wasPrimary: boolean;
+  /** The last hash that was compared. */
+  readonly verified: HashResult | undefined;
 }
-
-/** The files are intact, but the target cannot be reached with them. */
-export class ReplayError extends SnapshotError {}
 
 /** The new cluster has no member of etcd, so nothing looks at them. A user whom etcd 3.4 has added needs a new password. */
 const flags = { learnersMax: 0, leaseTtlSecondsMin: 0, hashPassword: () => "" };
@@ -45,7 +47,7 @@ const flags = { learnersMax: 0, leaseTtlSecondsMin: 0, hashPassword: () => "" };
 export async function replayLog(
   store: RevisionStore,
   batches: AsyncIterable<Batch>,
-  { until, snapshotRecord }: ReplayOptions,
+  { until, snapshotRecord, checksHashes }: ReplayOptions,
   clock: Clock,
 ): Promise<Replayed> {
   const state = await restoreState(store, flags, {
@@ -59,18 +61,38 @@ export async function replayLog(
     snapshotRecord,
     until.kind === "revision" ? until.revision : Number.POSITIVE_INFINITY,
   );
+  let verified: HashResult | undefined;
   for await (const batch of batches) {
     if (until.kind === "time" && batch.timeMs > until.timeMs) break;
+    if (checksHashes && batch.hash && (await compareHash(batch.hash, state, store))) verified = batch.hash;
     if (!replay.apply(batch)) break;
     if (store.pendingBytes > limits.flushBytes) await store.flush();
   }
   const { follows, isHandedOver, nextPart } = StandbyState.decode(replay.sealedRole ?? new Uint8Array());
   if (nextPart !== 0n)
-    throw new ReplayError(
+    throw new SnapshotError(
       "the cluster was a standby in the middle of a resync then. Restore an earlier state",
     );
   await store.flush();
-  return { wasPrimary: !follows && !isHandedOver };
+  return { wasPrimary: !follows && !isHandedOver, verified };
+}
+
+/** False if they cannot be compared, because a compaction came in between. Errors: SnapshotError if they differ. */
+async function compareHash(
+  recorded: HashResult,
+  { mvcc }: ReplicatedState,
+  store: RevisionStore,
+): Promise<boolean> {
+  const { hashRevision, compactRevision } = recorded;
+  if (hashRevision > mvcc.revision || compactRevision !== mvcc.compactedRevision) return false;
+  await store.flush();
+  const hashing = mvcc.openHash(hashRevision);
+  for await (const slice of store.heads()) hashing.feed(slice.records());
+  const { hash } = hashing.result();
+  if (hash === recorded.hash) return true;
+  throw new SnapshotError(
+    `the restored keys have the hash ${hash} at revision ${hashRevision}, where the cluster has recorded ${recorded.hash}`,
+  );
 }
 
 class Replay {
@@ -118,7 +140,7 @@ class Replay {
     if (mvcc.revision <= this.last) return true;
     if (before === this.last) return false;
     const leap = `the cluster went from revision ${before} to ${mvcc.revision} in a failover or a resync`;
-    throw new ReplayError(`revision ${this.last} is not in these backups: ${leap}`);
+    throw new SnapshotError(`revision ${this.last} is not in these backups: ${leap}`);
   }
 
   private seal(): void {
@@ -127,9 +149,9 @@ class Replay {
   }
 }
 
-function cannotFollow(reason: string, lastGood: Revision): ReplayError {
+function cannotFollow(reason: string, lastGood: Revision): SnapshotError {
   const advice = `--to-revision ${lastGood} restores the state before that`;
-  return new ReplayError(`the archived log cannot be replayed to its end: ${reason}; ${advice}`);
+  return new SnapshotError(`the archived log cannot be replayed to its end: ${reason}; ${advice}`);
 }
 
 /** Errors: SnapshotError for a request of a newer release, whose effect would be missing. */

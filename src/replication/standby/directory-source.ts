@@ -1,18 +1,19 @@
 /**
- * The primary as its backups show it, where only files get through: the directory of its --backup-dir, or a copy that is kept up to
+ * The primary as its backups show it, where only files get through: its --backup-dir, or a copy that is kept up to
  * date. The log is read as it grows. A copy may have any file half, and may get a later file before an earlier one.
  */
 
 import type { EpochMs } from "../../base/brand.js";
 import { utf8Text } from "../../base/bytes.js";
+import type { Logger } from "../../base/logger.js";
 import { inSteps } from "../../base/next-turn.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { LogPosition } from "../../core/replication/role.js";
 import type { Timeline } from "../../core/replication/timelines.js";
 import type { StandbyTakeHead, StandbyTakeResponse, StoreRecord, StoreRevision } from "../../gen/quorate.js";
 import { pause } from "../../member/pause.js";
-import { localDisk } from "../../storage/backups/backup-disk.js";
-import type { BackupFiles } from "../../storage/backups/backup-files.js";
+import type { Archive } from "../../storage/backups/archive.js";
+import { type BackupFiles, hasObjects } from "../../storage/backups/backup-files.js";
 import type { EtcdFile } from "../../storage/etcd/etcd-file.js";
 import { decodeMemberJson } from "../../storage/etcd/etcd-schema.js";
 import { type ImportTarget, importSnapshot } from "../../storage/etcd/import-snapshot.js";
@@ -22,7 +23,6 @@ import { Catalog } from "../backups/catalog.js";
 import {
   type BackupLocation,
   chooseSeries,
-  parseLocation,
   type Restorable,
   restorablesOf,
   timelinesOf,
@@ -31,11 +31,14 @@ import { hasSnapshot, isSameSeries, type Series } from "../backups/series.js";
 import { followedSeries, nextSeries, type StandbyStore, storedTimelines } from "./followed-series.js";
 import { standbyLimits } from "./limits.js";
 import { LogTail } from "./log-tail.js";
+import type { FollowedBackups } from "./ports.js";
 import { SnapshotFinder, type WholeSnapshot } from "./snapshot-finder.js";
 import { type Followed, LogGone, type Source } from "./source.js";
 
 /** The archive is written as often. */
 const lookMs = 100;
+/** Objects come every few seconds, and each look for them takes two requests. */
+const objectLookMs = 2_000;
 /** A copy under way gets the missing part of the log in this time. A full resync instead costs much more. */
 const copyMsMax = 30_000;
 
@@ -44,7 +47,8 @@ export class DirectorySource implements Source {
   names: readonly string[];
   hasUrls = false;
   readonly isConfigured = true;
-  private readonly snapshots = new SnapshotFinder();
+  private readonly archive: Archive;
+  private readonly snapshots: SnapshotFinder;
   /** Only a snapshot that was saved later helps: the log after this time is missing. */
   private missingMs: EpochMs = 0;
   private readonly location: BackupLocation;
@@ -54,14 +58,23 @@ export class DirectorySource implements Source {
   /** A standby that cannot continue asks twice a second, and the ends of the logs are costly to find. */
   private surveyed: { readonly files: string; readonly atMs: number; readonly all: Restorable[] } | undefined;
 
-  /** `from`: DIRECTORY or DIRECTORY#ID. */
   constructor(
-    from: string,
-    private readonly deps: { readonly clock: Clock; readonly own: () => StandbyStore },
+    { archive, choice, scratch }: FollowedBackups,
+    private readonly deps: {
+      readonly clock: Clock;
+      readonly logger: Logger;
+      readonly own: () => StandbyStore;
+    },
   ) {
-    this.names = [from];
-    this.location = parseLocation(from);
-    this.catalog = new Catalog(this.location.directory, localDisk);
+    this.names = [choice === undefined ? archive.location : `${archive.location}#${choice}`];
+    this.location = { directory: archive.location, choice };
+    this.archive = archive;
+    this.catalog = new Catalog(archive);
+    this.snapshots = new SnapshotFinder(archive, scratch, deps);
+  }
+
+  async close(): Promise<void> {
+    this.archive[Symbol.dispose]();
   }
 
   /** Those that `take` would bring; none if the directory has only the backups of other clusters. */
@@ -73,9 +86,12 @@ export class DirectorySource implements Source {
   async newestTimelineId(): Promise<string | undefined> {
     const next = await this.next().catch(() => undefined);
     if (next === undefined) return undefined;
+    const { id } = timelinesOf(next.series).at(-1)!;
+    // An object appears whole, and is not worth a download here.
+    if (next.series.backups.some(({ summary }) => summary !== undefined)) return id;
     const snapshot = await this.snapshots.open(next.series.backups).catch(() => undefined);
     snapshot?.file.close();
-    return snapshot && timelinesOf(next.series).at(-1)!.id;
+    return snapshot && id;
   }
 
   async *follow(from: LogPosition, signal: AbortSignal): AsyncGenerator<Followed> {
@@ -84,12 +100,14 @@ export class DirectorySource implements Source {
     const store =
       taken?.logPosition.index === from.index && taken.logPosition.timeMs === from.timeMs ? taken : own();
     let series: Series | undefined;
-    const tail = new LogTail(from);
+    const tail = new LogTail(from, this.archive);
     let missingSinceMs: number | undefined;
-    for (; !signal.aborted; await pause(clock, lookMs)) {
+    for (let pauseMs = lookMs; !signal.aborted; await pause(clock, pauseMs)) {
       const all = await this.list();
       const before = series ?? this.seriesOf(store, await this.survey(all));
       series = before && all.find((other) => isLaterListing(other, before));
+      pauseMs =
+        this.archive.disk === undefined || series?.backups.slice(-1).some(hasObjects) ? objectLookMs : lookMs;
       try {
         for await (const batch of tail.next(series?.backups ?? [])) {
           yield tail.followed(batch);
@@ -172,7 +190,7 @@ export class DirectorySource implements Source {
     const files = JSON.stringify(listed.map(({ ids, backups }) => [ids, backups]));
     const atMs = this.deps.clock.monotonicMs();
     if (this.surveyed?.files !== files || atMs - this.surveyed.atMs >= copyMsMax)
-      this.surveyed = { files, atMs, all: await restorablesOf(listed, localDisk) };
+      this.surveyed = { files, atMs, all: await restorablesOf(listed, this.archive) };
     return this.surveyed.all;
   }
 

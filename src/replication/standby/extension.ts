@@ -2,17 +2,26 @@
  * Replication between two sites. A standby replicates a primary (replicator.ts, primary.ts) and can replace it (commands.ts). Both are
  * quorate clusters, and each can become the other. transition.ts is the state machine that says what a member does in each role.
  */
+
+import { join } from "node:path";
 import type { Clock } from "../../core/ports/clock.js";
 import type { StatusResponse } from "../../gen/etcdserver.js";
 import type { Tokens } from "../../net/api/auth/tokens.js";
 import { checked, type ServiceMethod } from "../../net/api/service.js";
 import { type TroubleKind, withTroubles } from "../../net/api/troubles.js";
-import type { Extension, ExtensionInstance, MemberExtensionContext } from "../../server/extension.js";
+import type {
+  Extension,
+  ExtensionContext,
+  ExtensionInstance,
+  MemberExtensionContext,
+} from "../../server/extension.js";
+import { parseLocation } from "../backups/choose-series.js";
+import { openConfigured } from "../backups/open-configured.js";
 import { StandbyCommands } from "./commands.js";
 import { Conditions } from "./conditions.js";
 import { DirectorySource } from "./directory-source.js";
 import { Fence, type SiteState } from "./fence.js";
-import { type StandbyPorts, serverPorts } from "./ports.js";
+import { type FollowedBackups, type StandbyPorts, serverPorts } from "./ports.js";
 import { Primary } from "./primary.js";
 import { forwardingOf } from "./primary-link.js";
 import { PrimaryTokens, tokenUserMethod } from "./primary-tokens.js";
@@ -21,7 +30,7 @@ import { Replicator } from "./replicator.js";
 import { Risks } from "./risks.js";
 import { RoleMachine, type Tasks } from "./role-machine.js";
 import { type Forwarding, StandbyPolicy } from "./routing-policy.js";
-import { readStandbySettings, standbyFlags } from "./settings.js";
+import { readStandbySettings, type StandbySettings, standbyFlags } from "./settings.js";
 import { ClusterSource, type Remembered, type Source, type SourceSettings } from "./source.js";
 import { StandbyStatus, standbyMetrics } from "./status.js";
 import { checkUrlLists, clientUrlsOf, isUrl } from "./steps.js";
@@ -34,14 +43,27 @@ export const standby: Extension = {
   metrics: standbyMetrics,
   configure: (values) => {
     const settings = readStandbySettings(values);
-    return (context) =>
+    const open = (context: ExtensionContext, backups?: FollowedBackups): ExtensionInstance =>
       standbyInstance(
         settings,
-        { ...serverPorts(settings), clock: context.clock },
+        { ...serverPorts(settings), backups, clock: context.clock },
         { forwarding: forwardingOf(settings, context), ttlMs: settings.tokenTtlMs },
       );
+    if (flagOf(settings) !== "directory") return open;
+    const identityFile = values.text("backup-identity-file");
+    return async (context) => open(context, await followedBackups(settings, identityFile));
   },
 };
+
+/** Errors: ConfigError. */
+async function followedBackups(
+  { urls, dataDir }: StandbySettings,
+  identityFile: string,
+): Promise<FollowedBackups> {
+  const { directory, choice } = parseLocation(urls[0]!);
+  const archive = await openConfigured(directory, { identityFile });
+  return { archive, choice, scratch: join(dataDir, "member", "standby-snapshot") };
+}
 
 /** `primarySide`: absent in the simulator, which forwards no calls between sites. */
 export function standbyInstance(
@@ -177,13 +199,13 @@ function flagOf({ urls: [first] }: SourceSettings): Flag {
 
 function sourceOf(
   settings: SourceSettings,
-  { clock, member }: MemberExtensionContext,
-  { connect }: StandbyPorts,
+  { clock, logger, member }: MemberExtensionContext,
+  { connect, backups }: StandbyPorts,
   roles: RoleMachine,
 ): Source {
-  if (flagOf(settings) === "directory") {
+  if (backups !== undefined) {
     const own = () => ({ ...member.timelines.history, logPosition: member.access.standby.logPosition });
-    return new DirectorySource(settings.urls[0]!, { clock, own });
+    return new DirectorySource(backups, { clock, logger, own });
   }
   const remembered = (): Remembered => {
     const { follows, others, timelines } = member.access.standby;

@@ -1,15 +1,21 @@
 /**
  * Reads the archived log of the primary as it grows, from one entry on. The files may be copies that are replaced again and again,
- * so each look opens them again, and continues after the last record that was read.
+ * so each look opens them again, and continues after the last record that was read. Objects never change, so each is read once.
  */
+
 import type { EpochMs, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import type { LogPosition } from "../../core/replication/role.js";
 import { leavesTimeline, storeEntryKind } from "../../core/replication/store-entries.js";
 import type { FollowedEntry } from "../../gen/quorate.js";
+import type { Archive, SegmentObject } from "../../storage/backups/archive.js";
 import { type ArchiveSegment, type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
 import { type Batch, type EntryId, idOf, isSameEntry } from "../../storage/backups/segment-format.js";
-import { isUnfinished, type SegmentPosition, SegmentReader } from "../../storage/backups/segment-reader.js";
+import {
+  isUnfinished,
+  type SegmentPosition,
+  type SegmentReader,
+} from "../../storage/backups/segment-reader.js";
 import { type Followed, LogGone } from "./source.js";
 
 /** How far a segment was read. */
@@ -31,8 +37,13 @@ export class LogTail {
   private hasEnded = false;
   /** By path: of the segments that may have the next entry. */
   private readonly readings = new Map<string, Reading>();
+  /** By the name of a backup that may have the next entry: the last of its objects that continued the log. */
+  private readonly cursors = new Map<string, SegmentObject>();
 
-  constructor(from: LogPosition) {
+  constructor(
+    from: LogPosition,
+    private readonly archive: Archive,
+  ) {
     this.last = { index: from.index, term: from.term, checksum: undefined };
     this.after = BigInt(from.index);
     this.knownMs = from.timeMs;
@@ -49,13 +60,26 @@ export class LogTail {
    */
   async *next(backups: readonly BackupFiles[]): AsyncGenerator<Batch> {
     if (this.hasEnded) throw this.gone();
+    let hasGap = false;
     for (let read = ""; ; ) {
-      const paths = this.segmentsNow(backups);
+      const current = this.backupsNow(backups);
+      const segments = current.flatMap((files) => [
+        ...new Map(files.segments.map((one) => [one.writer, one])).values(),
+      ]);
+      const paths = segments.map(({ path }) => path);
       if (paths.join() === read) break;
       read = paths.join();
       for (const path of this.readings.keys()) if (!paths.includes(path)) this.readings.delete(path);
-      for (const path of paths) yield* this.readOn(path);
+      for (const name of this.cursors.keys())
+        if (!current.some((files) => files.name === name)) this.cursors.delete(name);
+      for (const segment of segments) {
+        const isRead = segment.summary !== undefined && this.readings.has(segment.path);
+        if (!isRead) yield* this.readOn(segment.path, () => this.archive.openSegment(segment));
+      }
+      hasGap = false;
+      for (const files of current) if (!(yield* this.readObjects(files))) hasGap = true;
     }
+    if (hasGap) throw this.gone();
     if (!this.mayGoOn(newestFirst(backups).find(({ segments }) => segments.length > 0))) throw this.gone();
   }
 
@@ -77,11 +101,11 @@ export class LogTail {
   }
 
   /**
-   * The segments that may have the next entry. They are those of the newest backup that begins early enough, because a restored cluster begins
+   * The backups that may have the next entry, with their segments up to it. That is the newest backup that begins early enough, because a restored cluster begins
    * another one. When the network between the members was broken, two of them write the same log for a moment, and then either of them continues. So
-   * each writer has a segment here. Backups that are dated ahead may be newer or older than that one.
+   * the last segment of each writer counts. Backups that are dated ahead may be newer or older than that one.
    */
-  private segmentsNow(backups: readonly BackupFiles[]): readonly string[] {
+  private backupsNow(backups: readonly BackupFiles[]): readonly BackupFiles[] {
     const inTime = newestFirst(backups)
       .filter(({ savedMs }) => this.isSure || this.isOfKnownTime(savedMs))
       .map((files) => ({
@@ -89,9 +113,7 @@ export class LogTail {
         segments: files.segments.filter((segment) => this.beginsInTime(segment)),
       }))
       .filter(({ segments }) => segments.length > 0);
-    return inTime
-      .filter(({ isDatedAhead }, at) => at === 0 || isDatedAhead)
-      .flatMap(({ segments }) => [...new Map(segments.map(({ writer, path }) => [writer, path])).values()]);
+    return inTime.filter(({ isDatedAhead }, at) => at === 0 || isDatedAhead);
   }
 
   /**
@@ -109,7 +131,7 @@ export class LogTail {
   /** False if the newest backup proves that the next entry is missing here, or belongs to another log. */
   private mayGoOn(newest: BackupFiles | undefined): boolean {
     if (newest === undefined || newest.segments.some((segment) => !this.beginsInTime(segment))) return false;
-    const isFollowed = [...this.readings.values()].some(({ follows }) => follows);
+    const isFollowed = this.cursors.size > 0 || [...this.readings.values()].some(({ follows }) => follows);
     // Only a restored cluster has fewer entries at a later time.
     return isFollowed || this.knownMs === 0 || this.isOfKnownTime(newest.savedMs);
   }
@@ -118,9 +140,29 @@ export class LogTail {
     return firstIndex <= this.last.index + 1;
   }
 
-  private async *readOn(path: string): AsyncGenerator<Batch> {
+  /** Returns false if an object is missing or damaged. */
+  private async *readObjects(files: BackupFiles): AsyncGenerator<Batch, boolean> {
+    const objects = await this.archive.objectsOf(files, this.cursors.get(files.name));
+    // Of those that end with the last known entry, the newest says all.
+    const known = objects.findLast(({ summary }) => summary.last.index === this.last.index);
+    const wanted = objects.filter(
+      (object) => object === known || object.summary.last.index > this.last.index,
+    );
+    for (const [object, open] of this.archive.inOrder(wanted)) {
+      if (!this.beginsInTime(object)) break;
+      yield* this.readOn(object.path, open);
+      if (this.readings.get(object.path)?.follows) this.cursors.set(files.name, object);
+      this.readings.delete(object.path);
+    }
+    const isWhole = wanted.every(({ summary }) => summary.last.index <= this.last.index);
+    // What is missing may arrive under an earlier name, from another writer.
+    if (!isWhole) this.cursors.delete(files.name);
+    return isWhole;
+  }
+
+  private async *readOn(path: string, open: () => Promise<SegmentReader>): AsyncGenerator<Batch> {
     try {
-      await using segment = await SegmentReader.open(path);
+      await using segment = await open();
       const reading = await this.readingOf(segment, path);
       for await (const batch of segment.batches()) {
         reading.follows ||= batch.entries.some((entry) => this.isLast(idOf(entry)));

@@ -1,8 +1,10 @@
 /** What a standby needs beside its member: connections to the other site, and files. The simulator has its own of both. */
+
 import { rm, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import { readOrElse } from "../../base/one-at-a-time.js";
 import { connect, type QuorateClient } from "../../client/client.js";
+import type { Archive } from "../../storage/backups/archive.js";
 import { PartLog } from "../../storage/file-parts.js";
 import type { StandbySettings } from "./settings.js";
 
@@ -16,6 +18,16 @@ export interface StandbyPorts {
   readonly openLog: () => Promise<KeptLog>;
   /** The path of a file in the data directory; undefined once somebody has removed it. */
   readonly findFile: (name: string) => Promise<string | undefined>;
+  /** Set if --standby-of names backups. */
+  readonly backups?: FollowedBackups | undefined;
+}
+
+export interface FollowedBackups {
+  readonly archive: Archive;
+  /** The id of the series that the operator has chosen. */
+  readonly choice: string | undefined;
+  /** A path for the download of a snapshot. */
+  readonly scratch: string;
 }
 
 export type KeptLog = Pick<PartLog, "append" | "parts" | typeof Symbol.asyncDispose>;

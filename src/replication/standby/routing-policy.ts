@@ -4,6 +4,7 @@
  *
  * In a switchover, calls that last end, and writes that were on their way are refused when they are applied (core/replication/state.ts).
  */
+
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { decodeRangeRequest } from "../../core/mvcc/codec.js";
@@ -21,6 +22,7 @@ import { Waits } from "../../net/api/routing/waits.js";
 import { standbyLimits } from "./limits.js";
 import { Refusals } from "./refusals.js";
 import type { RoleMachine } from "./role-machine.js";
+import { isUrl } from "./steps.js";
 
 export interface Forwarding {
   /** Leads to the primary while one is known and heard. */
@@ -184,9 +186,7 @@ export class StandbyPolicy implements RoutingPolicy {
 
   /** Its client URLs; empty if none is known or heard. */
   private primary(): readonly string[] {
-    return this.isPrimarySilent
-      ? []
-      : this.site!.roles.primaryEndpoints.filter((url) => url.includes("://") || !url.includes("/"));
+    return this.isPrimarySilent ? [] : this.site!.roles.primaryEndpoints.filter(isUrl);
   }
 
   private get isPrimarySilent(): boolean {

@@ -34,7 +34,7 @@ export const standbyFlags: FlagGroup = {
       "standby-of",
       "strings",
       "",
-      "Client URLs of the primary that this cluster replicates, or the directory with its backups.",
+      "Client URLs of the primary that this cluster replicates, or the directory or s3:// URL with its backups.",
     ),
     flag(
       "standby-user",

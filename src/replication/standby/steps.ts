@@ -64,9 +64,9 @@ export function clientUrlsOf({ cluster }: Member): string[] {
   return cluster.members().flatMap(({ clientUrls }) => clientUrls);
 }
 
-/** False for the directory that a standby may follow instead of a cluster. */
+/** False for the directory or bucket that a standby may follow instead of a cluster. */
 export function isUrl(name: string): boolean {
-  return name.includes("://") || !name.includes("/");
+  return name.includes("://") ? !/^s3:/i.test(name) : !name.includes("/");
 }
 
 export function refused(status: keyof typeof GrpcCode, reason: string): StoreError {

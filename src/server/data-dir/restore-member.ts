@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import { silentLogger } from "../../base/logger.js";
+import { inSteps } from "../../base/next-turn.js";
 import { decodeNumber, revisionKey } from "../../core/member/replicated-state.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { SnapshotRecord } from "../../core/ports/durable-log.js";
@@ -34,16 +35,19 @@ import type { RestoreFlags } from "./stored-backups.js";
 
 export type { RestoreFlags };
 
+/** Opens a snapshot, which the restore closes. It may use the path `scratch`, on the disk of the data directory. */
+type FetchSnapshot = (scratch: string) => Promise<EtcdFile>;
+
 /** Adds what came after the snapshot. `begin`: where the log of the new member begins. */
 export type AddLater = (store: RevisionStore, begin: SnapshotRecord) => Promise<void>;
 
 /**
- * Writes nothing before all flags and the SHA-256 of the file are checked. The directory `member` appears complete or not at all.
+ * Writes nothing before all flags and the SHA-256 of an open file are checked. The directory `member` appears complete or not at all.
  * What an interrupted restore has left is removed.
  * Errors: ConfigError and SnapshotError with etcd's texts, and those of the system.
  */
 export async function restoreMember(
-  file: EtcdFile,
+  source: EtcdFile | FetchSnapshot,
   flags: RestoreFlags,
   addLater: AddLater = async () => {},
 ): Promise<RestoredCluster> {
@@ -55,7 +59,7 @@ export async function restoreMember(
   if (walDir !== undefined && existsSync(walDir)) {
     throw new ConfigError(`wal-dir ${JSON.stringify(walDir)} exists`);
   }
-  if (!flags.skipHashCheck) file.checkSha256();
+  if (typeof source !== "function" && !flags.skipHashCheck) source.checkSha256();
   const member = join(dataDir, "member");
   const isNew = !existsSync(dataDir);
   makeDirectory(dataDir);
@@ -65,7 +69,10 @@ export async function restoreMember(
   try {
     const store = join(unfinished, "store");
     const snapshotRecord = await withClosedStore(store, silentLogger, async (opened) => {
-      const begin = await restoreStore(file, opened, founding.members);
+      const fill = (file: EtcdFile) => restoreStore(file, opened, founding.members);
+      const begin = await (typeof source === "function"
+        ? withFetched(await source(join(unfinished, "snapshot")), flags, fill)
+        : fill(source));
       await addLater(opened, begin);
       return { ...begin, revision: decodeNumber(opened.getState(revisionKey), 1) };
     });
@@ -83,6 +90,20 @@ export async function restoreMember(
     // Another program may have used the directory meanwhile. Then it stays.
     if (isNew) await rmdir(dataDir).catch(() => {});
     throw error;
+  }
+}
+
+async function withFetched<Result>(
+  file: EtcdFile,
+  flags: RestoreFlags,
+  use: (file: EtcdFile) => Promise<Result>,
+): Promise<Result> {
+  try {
+    // A server that restores answers its probes meanwhile.
+    if (!flags.skipHashCheck) await inSteps(file.sha256Check());
+    return await use(file);
+  } finally {
+    file.close();
   }
 }
 

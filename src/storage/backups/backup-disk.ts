@@ -17,6 +17,18 @@ export interface ReadableFile {
   close(): Promise<void>;
 }
 
+export function memoryFile(bytes: Uint8Array): ReadableFile {
+  return {
+    stat: async () => ({ size: bytes.length }),
+    read: async (into, offset, length, position) => {
+      const part = bytes.subarray(position, position + length);
+      into.set(part, offset);
+      return { bytesRead: part.length };
+    },
+    close: async () => {},
+  };
+}
+
 export interface GrowingFile {
   /** Appends. */
   writeFile(bytes: Uint8Array): Promise<void>;

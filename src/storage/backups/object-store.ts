@@ -5,7 +5,8 @@
 
 export interface StoredObject {
   readonly name: string;
-  readonly sizeBytes: number;
+  /** Set if the listing has it at no cost. */
+  readonly sizeBytes?: number;
 }
 
 export interface ListOptions {

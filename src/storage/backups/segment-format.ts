@@ -10,13 +10,17 @@
  *   origin  1: series   2: its beginning in ms   3: 1 for a fork   4: data id, repeated   5: quorate.v1.StoreHistory, repeated
  *           6: time of its newest legacy backup in ms   7: revision when it got its id
  *   batch   1: time in ms   2: revision after the batch; left out in the middle of a series   3: raftpb.Entry, repeated
+ *           4: hash of the keys   5: its revision   6: its compacted revision, plus 1
  *
  * A batch without entries says that nothing was written until its time. After a crash the last record may be incomplete.
  */
+
 import type { ClusterId, EpochMs, Index, Revision, Term } from "../../base/brand.js";
-import { allocateBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
+import { allocateBytes, concatBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { ProtoError, ProtoReader, ProtoWriter, wireBytes } from "../../base/protowire.js";
+import { decodeRaftRequest } from "../../core/apply/raft-request.js";
+import type { HashResult } from "../../core/mvcc/compaction-hash.js";
 import { entrySizeBytes, readEntry, writeEntry } from "../../core/raft/codec.js";
 import type { Entry } from "../../core/raft/types.js";
 import type { Timeline } from "../../core/replication/timelines.js";
@@ -33,6 +37,8 @@ export interface EntryId {
   readonly term: Term;
   /** CRC32C of its data; undefined if the entry was not at hand. */
   readonly checksum: number | undefined;
+  /** Stands in for the checksum in the names of objects. It depends only on the id and the size of the request, so it reveals no value. */
+  readonly digest?: number | undefined;
 }
 
 export interface SegmentHead {
@@ -68,18 +74,43 @@ export interface Batch {
   /** The revision of the store after the last entry; undefined if the next batch continues with the same time. */
   readonly revision: Revision | undefined;
   readonly entries: readonly Entry[];
+  /** What the member computed before these entries. Releases up to 0.3.0 skip it. */
+  readonly hash?: HashResult | undefined;
 }
 
 export function idOf({ index, term, data }: Entry): EntryId {
-  return { index, term, checksum: crc32c(data) };
+  return {
+    index,
+    term,
+    checksum: crc32c(data),
+    digest: crc32c(utf8Bytes(`${requestIdIn(data)} ${data.length}`)),
+  };
+}
+
+/** 0 for an entry without a request. */
+function requestIdIn(data: Uint8Array): bigint {
+  try {
+    return decodeRaftRequest(data).id;
+  } catch (error) {
+    if (error instanceof ProtoError) return 0n;
+    throw error;
+  }
 }
 
 export function isSameEntry(a: EntryId, b: EntryId): boolean {
-  const isSameData = a.checksum === undefined || b.checksum === undefined || a.checksum === b.checksum;
-  return a.index === b.index && a.term === b.term && isSameData;
+  const agree = (one?: number, other?: number): boolean =>
+    one === undefined || other === undefined || one === other;
+  return (
+    a.index === b.index && a.term === b.term && agree(a.checksum, b.checksum) && agree(a.digest, b.digest)
+  );
 }
 
-export function encodeFileHead(): Uint8Array {
+/** All that precedes the batches. */
+export function encodeSegmentStart(head: SegmentHead): Uint8Array {
+  return concatBytes([encodeFileHead(), encodeHead(head)]);
+}
+
+function encodeFileHead(): Uint8Array {
   const bytes = allocateBytes(fileHeadBytes);
   bytes.set(magic);
   viewOf(bytes).setUint32(magic.length, formatVersion, true);
@@ -92,7 +123,7 @@ export function decodeFileHead(bytes: Uint8Array): number | undefined {
   return viewOf(bytes).getUint32(magic.length, true);
 }
 
-export function encodeHead({ clusterId, previous, branchPoint, origin }: SegmentHead): Uint8Array {
+function encodeHead({ clusterId, previous, branchPoint, origin }: SegmentHead): Uint8Array {
   const { index, term, checksum } = previous;
   const writer = new ProtoWriter(64).raw(roomForHead).bigField(1, clusterId);
   writer.int64Field(2, index).int64Field(3, term);
@@ -169,13 +200,18 @@ function decodeTimeline(bytes: Uint8Array): Timeline {
   }
 }
 
-export function encodeBatch({ timeMs, revision = 0, entries }: Batch): Uint8Array {
+export function encodeBatch({ timeMs, revision = 0, entries, hash }: Batch): Uint8Array {
   const writer = new ProtoWriter(recordHeadBytes + 32 + sizeBytesOf(entries));
   writer.raw(roomForHead).int64Field(1, timeMs).int64Field(2, revision);
   for (const entry of entries) {
     writer.varint(3 * 8 + wireBytes).varint(entrySizeBytes(entry));
     writeEntry(writer, entry);
   }
+  if (hash !== undefined)
+    writer
+      .int64Field(4, hash.hash)
+      .int64Field(5, hash.hashRevision)
+      .int64Field(6, hash.compactRevision + 1);
   return sealRecord(writer);
 }
 
@@ -185,14 +221,18 @@ export function decodeBatch(content: Uint8Array): Batch {
   let timeMs = 0;
   let revision: Revision | undefined;
   const entries: Entry[] = [];
+  const hash = { hash: 0, hashRevision: 0, compactRevision: -1 };
   while (reader.more) {
     const tag = reader.tag();
     if (tag === 8) timeMs = reader.int64();
     else if (tag === 16) revision = reader.int64();
     else if (tag === 3 * 8 + wireBytes) entries.push(readEntry(reader.message()));
+    else if (tag === 4 * 8) hash.hash = reader.int64();
+    else if (tag === 5 * 8) hash.hashRevision = reader.int64();
+    else if (tag === 6 * 8) hash.compactRevision = reader.int64() - 1;
     else reader.skip(tag);
   }
-  return { timeMs, revision, entries };
+  return { timeMs, revision, entries, hash: hash.hashRevision > 0 ? hash : undefined };
 }
 
 /** Length and checksum of the content of a record, from its head. */

@@ -7,7 +7,7 @@ import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { ProtoError } from "../../base/protowire.js";
 import { SnapshotError } from "../etcd/snapshot-error.js";
-import { localDisk, type ReadableFile } from "./backup-disk.js";
+import type { ReadableFile } from "./backup-disk.js";
 import {
   type Batch,
   decodeBatch,
@@ -57,9 +57,8 @@ export class SegmentReader implements AsyncDisposable {
     private readonly path: string,
   ) {}
 
-  /** Errors: TruncatedSegment; SnapshotError if a newer release has written the file; those of the system. */
-  static async open(path: string, disk = localDisk): Promise<SegmentReader> {
-    const file = await disk.open(path);
+  /** Takes over `file`. Errors: TruncatedSegment; SnapshotError if a newer release has written the file; those of the system. */
+  static async open(path: string, file: ReadableFile): Promise<SegmentReader> {
     try {
       const { size } = await file.stat();
       const version = size < fileHeadBytes ? undefined : decodeFileHead(await readAt(file, 0, fileHeadBytes));

@@ -34,6 +34,7 @@ import { WaitingPairs } from "./waiting-pairs.js";
 export interface Snapshot {
   /** Without the hash. */
   readonly sizeBytes: number;
+  readonly revision: Revision;
   /** Of the records that each pass holds at once, mostly users and roles. */
   readonly sortedBytes: number;
   /** The file in chunks of limits.backupChunkBytes. Errors: DamageError. */
@@ -57,6 +58,7 @@ export async function openSnapshot(view: StoreView, versionIfNone = storageVersi
   const pages = () => pagesOf(view, layout, versionIfNone);
   return {
     sizeBytes: layout.pageCount * pageBytes,
+    revision: layout.revision,
     sortedBytes: layout.sortedBytes,
     pages,
     chunks: () => withHash(pages()),
@@ -88,7 +90,7 @@ async function* fill(
   view: StoreView,
   revisions: AsyncIterable<RevisionSlice>,
   versionIfNone: string,
-): AsyncGenerator<void, Layout & Pick<Snapshot, "sortedBytes">> {
+): AsyncGenerator<void, Layout & Pick<Snapshot, "sortedBytes" | "revision">> {
   for (const name of etcdBuckets) database.bucket(name);
   const rest = new WaitingPairs();
   rest.add(metaPair(metaKeys.index, encodeUint64(view.applied.index)));
@@ -113,7 +115,7 @@ async function* fill(
   yield* fillSorted(database, view, rest);
   const newest = yield* fillKeys(database, revisions);
   if (revision > Math.max(newest, compacted)) addEmptyRecord(database, revision);
-  return { ...database.finish(), sortedBytes: rest.bytes };
+  return { ...database.finish(), sortedBytes: rest.bytes, revision: Math.max(revision, newest, compacted) };
 }
 
 async function* fillSorted(

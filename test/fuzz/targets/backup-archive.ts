@@ -2,11 +2,10 @@
 
 import { crc32c } from "../../../src/base/crc32c.js";
 import { newTimeline } from "../../../src/core/replication/timelines.js";
-import { localDisk, type ReadableFile } from "../../../src/storage/backups/backup-disk.js";
+import { memoryFile } from "../../../src/storage/backups/backup-disk.js";
 import {
   encodeBatch,
-  encodeFileHead,
-  encodeHead,
+  encodeSegmentStart,
   fileHeadBytes,
   idOf,
   recordHeadBytes,
@@ -16,19 +15,10 @@ import { SnapshotError } from "../../../src/storage/etcd/snapshot-error.js";
 import { entry } from "../samples.js";
 import type { FuzzTarget } from "../target.js";
 
-function fileOf(bytes: Buffer): ReadableFile {
-  return {
-    stat: async () => ({ size: bytes.length }),
-    read: async (into, offset, length, at) => ({ bytesRead: bytes.copy(into, offset, at, at + length) }),
-    close: async () => {},
-  };
-}
-
 export const target: FuzzTarget = {
   seeds: () => [
     Buffer.concat([
-      encodeFileHead(),
-      encodeHead({
+      encodeSegmentStart({
         clusterId: 2n ** 63n,
         previous: idOf(entry(4)),
         branchPoint: "1",
@@ -44,7 +34,12 @@ export const target: FuzzTarget = {
       }),
       encodeBatch({ timeMs: 1e12, revision: undefined, entries: [entry(5), entry(6, 2)] }),
       encodeBatch({ timeMs: 1e12, revision: 7, entries: [entry(7, 2)] }),
-      encodeBatch({ timeMs: 2e12, revision: 7, entries: [] }),
+      encodeBatch({
+        timeMs: 2e12,
+        revision: 7,
+        entries: [],
+        hash: { hash: 5, hashRevision: 7, compactRevision: 2 },
+      }),
     ]),
   ],
   repair(input) {
@@ -57,10 +52,7 @@ export const target: FuzzTarget = {
     }
   },
   async parse(input) {
-    await using reader = await SegmentReader.open("segment", {
-      ...localDisk,
-      open: async () => fileOf(input),
-    });
+    await using reader = await SegmentReader.open("segment", memoryFile(input));
     for await (const _ of reader.batches());
   },
   errors: [TruncatedSegment, SnapshotError],

@@ -822,7 +822,14 @@ describe("members of quorate", () => {
         release: "3.7.0",
         backups: undefined,
       });
-      to.backups = { dataId: "d1", saves: true, isAble: false, savedMs: 2 ** 41, archivedIndex: 12 };
+      to.backups = {
+        dataId: "d1",
+        saves: true,
+        isAble: false,
+        savedMs: 2 ** 41,
+        archivedIndex: 12,
+        archivedUntilMs: 2 ** 42,
+      };
       expect(await from.links.ask(2n, "describe", undefined, 5_000)).toMatchObject({ backups: to.backups });
     });
 

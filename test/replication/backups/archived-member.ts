@@ -3,6 +3,7 @@
 import { randomBytes } from "node:crypto";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { crc32c } from "../../../src/base/crc32c.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
 import { encodeRaftRequest, RequestField } from "../../../src/core/apply/raft-request.js";
@@ -15,12 +16,13 @@ import type { StoreView } from "../../../src/core/ports/revision-store.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
 import { branchPointOf } from "../../../src/core/replication/timelines.js";
 import { restoreState } from "../../../src/member/start/restore-state.js";
+import { parseLocation } from "../../../src/replication/backups/choose-series.js";
 import { findState, type RestoreTarget } from "../../../src/replication/backups/find-state.js";
 import { type ArchivedLog, LogArchiver } from "../../../src/replication/backups/log-archiver.js";
 import { replayLog } from "../../../src/replication/backups/replay-log.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { localDisk } from "../../../src/storage/backups/backup-disk.js";
 import { backupName } from "../../../src/storage/backups/backup-files.js";
+import { directoryArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
 import { idOf } from "../../../src/storage/backups/segment-format.js";
 import { EtcdFile } from "../../../src/storage/etcd/etcd-file.js";
 import { restoreStore } from "../../../src/storage/etcd/restore-store.js";
@@ -84,6 +86,10 @@ export class ArchivedMember implements ArchivedLog {
     return new ArchivedMember(directory, term, store, await stateOf(store));
   }
 
+  get archive() {
+    return directoryArchive(this.directory);
+  }
+
   get applied(): number {
     return this.entries.length;
   }
@@ -119,7 +125,9 @@ export class ArchivedMember implements ArchivedLog {
   }
 
   apply(field: keyof typeof RequestField, body: Uint8Array): void {
-    this.applyData(encodeRaftRequest({ id: 0n, identity: anonymous, field: RequestField[field], body }));
+    this.applyData(
+      encodeRaftRequest({ id: BigInt(crc32c(body)), identity: anonymous, field: RequestField[field], body }),
+    );
   }
 
   applyData(data: Uint8Array): void {
@@ -152,6 +160,13 @@ export class ArchivedMember implements ArchivedLog {
     await writeFile(join(this.directory, `${name}.db`), Buffer.concat(chunks));
   }
 
+  async hashKeys() {
+    const hash = this.state.mvcc.openHash(this.revision);
+    await this.store.flush();
+    for await (const slice of this.store.heads()) hash.feed(slice.records());
+    return hash.result();
+  }
+
   async openStore(): Promise<StoreView> {
     await this.store.flush();
     return this.store.openView();
@@ -172,24 +187,31 @@ export class ArchivedMember implements ArchivedLog {
 
   private newArchiver(): LogArchiver {
     const failed = (error: unknown) => void this.failures.push(error);
-    return new LogArchiver(this.directory, { log: this, clock: this.clock, disk: localDisk, failed });
+    return new LogArchiver({
+      log: this,
+      clock: this.clock,
+      writer: writerOf(this.archive, this.clock),
+      failed,
+    });
   }
 }
 
 /** What a member has after `snapshot restore` from a backup directory. Errors: those of the restore. */
 export async function restored(
-  directory: string,
+  from: string,
   until: RestoreTarget,
   nowMs = Number.POSITIVE_INFINITY,
 ): Promise<ReplicatedState> {
-  const found = await findState(directory, until, nowMs);
+  const { directory, choice } = parseLocation(from);
+  const archive = directoryArchive(directory);
+  const found = await findState(archive, until, nowMs, choice);
   const file = new EtcdFile(found.snapshot);
   const disk = new MemoryOrderedStore();
   try {
     const store = await openOn(disk);
     const member = { id: 9n, name: "m", peerUrls: ["http://a:1"], clientUrls: [], isLearner: false };
     const snapshotRecord = await restoreStore(file, store, [member]);
-    await replayLog(store, found.batches(), { until, snapshotRecord }, nodeClock);
+    await replayLog(store, found.batches(archive), { until, snapshotRecord }, nodeClock);
   } finally {
     file.close();
   }

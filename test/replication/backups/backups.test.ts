@@ -17,7 +17,7 @@ import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { SiteEntry, StandbyEntry } from "../../../src/gen/quorate.js";
 import { Backups } from "../../../src/replication/backups/backups.js";
 import { chooseSaver } from "../../../src/replication/backups/choose-saver.js";
-import { localDisk } from "../../../src/storage/backups/backup-disk.js";
+import { directoryArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored, startMs } from "./archived-member.js";
 
@@ -47,8 +47,9 @@ afterEach(async () => {
 
 function start(id: MemberId, options: { readonly of: readonly MemberId[]; readonly path?: string }): Backups {
   const members = options.of.map((member) => ({ id: member }) as MemberRecord);
+  const archive = directoryArchive(options.path ?? directory.path);
   const backups = new Backups(
-    { directory: options.path ?? directory.path, intervalMs: hourMs, kept: 2, name: `a/${id}` },
+    { ageMsMax: 0, intervalMs: hourMs, kept: 2, name: `a/${id}` },
     {
       dataId: `${log.id} ${id}`,
       nameTimeline: async () => {},
@@ -61,7 +62,9 @@ function start(id: MemberId, options: { readonly of: readonly MemberId[]; readon
       },
       stalledMs: () => log.nowMs - (stalls.get(id)?.sinceMs ?? log.nowMs),
       role: () => log.state.standby,
-      disk: localDisk,
+      archive,
+      writer: writerOf(archive, { monotonicMs: () => log.nowMs }),
+      hashKeys: () => log.hashKeys(),
       timers: { heartbeatMs: 100, electionTicks: 10 },
       cluster: { leader: options.of.at(-1)!, members: () => members },
       log: {
@@ -170,12 +173,12 @@ describe("one member", () => {
     log.openStore = opened;
     await backups.look();
     expect([errors, await readdir(directory.path)]).toEqual([["backup failed"], []]);
-    expect(backups.status()).toEqual({ ageSeconds: undefined, problem: "a full disk" });
+    expect(backups.status()).toMatchObject({ ageSeconds: undefined, problem: "a full disk" });
     log.nowMs += hourMs;
     await backups.look();
     expect(await filesIn(directory.path, ".db")).toHaveLength(1);
     log.nowMs += 61_000;
-    expect(backups.status()).toEqual({ ageSeconds: 61, problem: undefined });
+    expect(backups.status()).toMatchObject({ ageSeconds: 61, problem: undefined });
   });
 
   test("continues with the log when its disk is back, without another snapshot", async () => {

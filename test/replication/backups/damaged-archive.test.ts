@@ -13,8 +13,6 @@ import { encodeRaftRequest } from "../../../src/core/apply/raft-request.js";
 import { anonymous } from "../../../src/core/auth/caller.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { endOfLog } from "../../../src/replication/backups/log-end.js";
-import { localDisk } from "../../../src/storage/backups/backup-disk.js";
-import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { formatVersion } from "../../../src/storage/backups/segment-format.js";
 import { run } from "../../cli/fake-host.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
@@ -39,7 +37,7 @@ function put(to: ArchivedMember, count: number): void {
 /** Continues as a restarted member does, in a new file. */
 async function goOn(of: ArchivedMember): Promise<void> {
   await of.restart();
-  const end = await endOfLog(await listBackups(directory.path, member.nowMs), localDisk);
+  const end = await endOfLog(await member.archive.backups(member.nowMs), member.archive);
   await of.archiver.begin(end!.backup, end!.last, of.label);
 }
 
@@ -154,7 +152,7 @@ test("a damaged snapshot is named, and nothing is written before everything is c
   await member.snapshot();
   put(member, 1);
   await member.archiver.stop();
-  const newest = (await listBackups(directory.path, member.nowMs)).at(-1)!.snapshot!;
+  const newest = (await member.archive.backups(member.nowMs)).at(-1)!.snapshot!;
   await change(newest, (whole) => {
     whole[9_000]! ^= 1;
     return whole;

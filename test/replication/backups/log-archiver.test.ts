@@ -5,8 +5,6 @@ import { utf8Bytes } from "../../../src/base/bytes.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { endOfLog } from "../../../src/replication/backups/log-end.js";
-import { localDisk } from "../../../src/storage/backups/backup-disk.js";
-import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored } from "./archived-member.js";
 
@@ -47,7 +45,7 @@ test("a quiet time can be restored if a quorum confirmed that nothing was writte
   await member.rest();
   await member.restart();
   await expect(restoreQuiet()).rejects.toThrow("is newer than the backups");
-  const end = await endOfLog(await listBackups(directory.path, member.nowMs), localDisk);
+  const end = await endOfLog(await member.archive.backups(member.nowMs), member.archive);
   await member.archiver.begin(end!.backup, end!.last, member.label);
   member.catchUp = async () => {};
   await member.rest();

@@ -16,8 +16,6 @@ import {
   TxnRequest,
 } from "../../../src/gen/etcdserver.js";
 import { endOfLog } from "../../../src/replication/backups/log-end.js";
-import { localDisk } from "../../../src/storage/backups/backup-disk.js";
-import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { runs } from "../../support/runs.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored } from "./archived-member.js";
@@ -155,7 +153,7 @@ async function take(member: ArchivedMember, step: Step, next: number): Promise<v
       return member.snapshot();
     case "restart": {
       await member.restart();
-      const end = await endOfLog(await listBackups(member.directory, member.nowMs), localDisk);
+      const end = await endOfLog(await member.archive.backups(member.nowMs), member.archive);
       if (end !== undefined) await member.archiver.begin(end.backup, end.last, member.label);
     }
   }

@@ -2,6 +2,7 @@
  * Clusters with the same flags use one backup directory. If these fail, one deletes the backups of another, or a restore or a standby
  * silently gets the wrong data.
  */
+
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -15,13 +16,13 @@ import { nowhere } from "../../../src/core/replication/role.js";
 import { branch, newTimeline } from "../../../src/core/replication/timelines.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { Backups } from "../../../src/replication/backups/backups.js";
-import { SeveralSeries } from "../../../src/replication/backups/choose-series.js";
+import { parseLocation, SeveralSeries } from "../../../src/replication/backups/choose-series.js";
 import type { RestoreTarget } from "../../../src/replication/backups/find-state.js";
 import { DirectorySource } from "../../../src/replication/standby/directory-source.js";
 import type { StandbyStore } from "../../../src/replication/standby/followed-series.js";
 import { LogGone } from "../../../src/replication/standby/source.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
-import { localDisk } from "../../../src/storage/backups/backup-disk.js";
+import { directoryArchive, writerOf } from "../../../src/storage/backups/open-archive.js";
 import { run } from "../../cli/fake-host.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored, startMs } from "./archived-member.js";
@@ -84,9 +85,11 @@ class Cluster {
     const { log, dataId } = this;
     const note = (_caller: string, text: string): void => void this.warnings.push(text);
     this.backups ??= new Backups(
-      { directory: directory.path, intervalMs: hourMs, kept: 2, name: "m1" },
+      { ageMsMax: 0, intervalMs: hourMs, kept: 2, name: "m1" },
       {
-        ...{ log, dataId, clock, random, upkeep: log, disk: localDisk },
+        ...{ log, dataId, clock, random, upkeep: log, archive: log.archive },
+        writer: writerOf(log.archive, clock),
+        hashKeys: () => log.hashKeys(),
         nameTimeline: async () => {},
         stalledMs: () => 0,
         role: () => log.state.standby,
@@ -176,7 +179,10 @@ const firstClusters = {
 
 describe.each(Object.entries(firstClusters))("the backups of a cluster %s", (_name, first) => {
   test("are continued and pruned by that cluster, also across a rollback", async () => {
-    const cluster = await (await first()).look();
+    const cluster = await first();
+    // This log has no id for index 0, so its first restart has reported a gap.
+    cluster.warnings.length = 0;
+    await cluster.look();
     const old = await snapshots();
     expect(old).toHaveLength(2);
     await cluster.stop();
@@ -374,6 +380,12 @@ class Standby {
       nowMs += 10_000;
       return nodeClock.after(0, fire);
     };
-    this.source = new DirectorySource(this.from, { clock: { ...clock, after }, own: () => this.store });
+    const { directory: path, choice } = parseLocation(this.from);
+    const backups = { archive: directoryArchive(path), choice, scratch: `${path}/scratch` };
+    this.source = new DirectorySource(backups, {
+      logger: silentLogger,
+      clock: { ...clock, after },
+      own: () => this.store,
+    });
   }
 }

@@ -8,7 +8,6 @@ import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { HandOver, PlaceEntry, StandbyEntry, StandbyTakeHead } from "../../../src/gen/quorate.js";
 import type { RestoreTarget } from "../../../src/replication/backups/find-state.js";
 import { LogTail } from "../../../src/replication/standby/log-tail.js";
-import { listBackups } from "../../../src/storage/backups/backup-files.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 import { ArchivedMember, restored } from "./archived-member.js";
 
@@ -82,8 +81,8 @@ test("a standby that reads the backups stops where the primary leaves its timeli
   resume();
   put();
   await member.archiver.stop();
-  const tail = new LogTail({ index: 2, term: 1, timeMs: 0 });
-  const backups = await listBackups(directory.path, member.nowMs);
+  const tail = new LogTail({ index: 2, term: 1, timeMs: 0 }, member.archive);
+  const backups = await member.archive.backups(member.nowMs);
   const read: number[] = [];
   const look = async (): Promise<void> => {
     for await (const { entries } of tail.next(backups)) read.push(...entries.map(({ index }) => index));

@@ -7,6 +7,7 @@ import { copyFile, readdir, readFile, rename, rm, writeFile } from "node:fs/prom
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { utf8Bytes } from "../../../src/base/bytes.js";
+import { silentLogger } from "../../../src/base/logger.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
 import { type LogPosition, nowhere } from "../../../src/core/replication/role.js";
@@ -18,6 +19,7 @@ import { DirectorySource } from "../../../src/replication/standby/directory-sour
 import type { StandbyStore } from "../../../src/replication/standby/followed-series.js";
 import { LogGone } from "../../../src/replication/standby/source.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
+import { directoryArchive } from "../../../src/storage/backups/open-archive.js";
 import { makeTempDir } from "../../support/temp-dir.js";
 import { ArchivedMember } from "../backups/archived-member.js";
 
@@ -53,7 +55,12 @@ class CopiedBackups {
     private readonly copy: string,
     public member: ArchivedMember,
   ) {
-    this.source = new DirectorySource(copy, { clock: this.clock, own: () => this.store });
+    const backups = { archive: directoryArchive(copy), choice: undefined, scratch: "" };
+    this.source = new DirectorySource(backups, {
+      logger: silentLogger,
+      clock: this.clock,
+      own: () => this.store,
+    });
   }
 
   static async open(): Promise<CopiedBackups> {

@@ -1,15 +1,33 @@
 /** The backup directory that the members of one site share. It is a network file system: a member's crash loses nothing that it wrote. */
+
 import { basename } from "node:path";
 import { concatBytes } from "../../../src/base/bytes.js";
-import type { BackupDisk } from "../../../src/storage/backups/backup-disk.js";
+import { Archive } from "../../../src/storage/backups/archive.js";
+import { type BackupDisk, memoryFile } from "../../../src/storage/backups/backup-disk.js";
+import type { ObjectCodec } from "../../../src/storage/backups/object-codec.js";
+import { directoryArchive } from "../../../src/storage/backups/open-archive.js";
 import { unfinishedEnding } from "../../../src/storage/replace-file.js";
 import { fileBytes } from "../../storage/etcd/database-file.js";
 
-export const backupDirectory = "backups";
+const backupDirectory = "backups";
 const writeUs = 2_000;
 
 /** By path. */
 export type BackupFileMap = Map<string, Uint8Array>;
+
+/** Compression runs in other threads, which a seed cannot replay. */
+const uncompressed: ObjectCodec = {
+  fingerprint: "",
+  ending: ".gz",
+  encode: (content) => content,
+  decode: (stored) => stored,
+};
+
+/** With an odd seed, the files are the objects of a bucket. */
+export function simulatedArchive(disk: BackupDisk, seed: number): Archive {
+  const directory = directoryArchive(backupDirectory, disk);
+  return seed % 2 === 0 ? directory : new Archive(directory.store, uncompressed, undefined);
+}
 
 /** `sleep` never resolves in a process that has ended, so that one writes no more. */
 export function simulatedBackupDisk(files: BackupFileMap, sleep: (us: number) => Promise<void>): BackupDisk {
@@ -46,18 +64,7 @@ export function simulatedBackupDisk(files: BackupFileMap, sleep: (us: number) =>
       files.delete(path + unfinishedEnding);
     },
     remove: async (path) => void files.delete(path),
-    open: async (path) => {
-      const bytes = read(path);
-      return {
-        stat: async () => ({ size: bytes.length }),
-        read: async (into, offset, length, position) => {
-          const part = bytes.subarray(position, position + length);
-          into.set(part, offset);
-          return { bytesRead: part.length };
-        },
-        close: async () => {},
-      };
-    },
+    open: async (path) => memoryFile(read(path)),
     openSnapshot: (path) => ({ ...fileBytes(read(path)), close: () => {} }),
   };
 }

@@ -23,7 +23,7 @@ import { RaftChecks } from "../raft-checks.js";
 import type { Scheduler } from "../scheduler.js";
 import type { Trace } from "../trace.js";
 import { Agreement } from "./agreement.js";
-import { type BackupFileMap, backupDirectory, simulatedBackupDisk } from "./backup-disk.js";
+import { type BackupFileMap, simulatedArchive, simulatedBackupDisk } from "./backup-disk.js";
 import { SimulatedConnection } from "./connection.js";
 import { SimulatedKeptLog } from "./kept-log.js";
 import type { AnySite } from "./link.js";
@@ -198,10 +198,10 @@ export class SimulatedCluster {
       trace.event(`${name} ${text} ${fields?.error ?? fields?.path ?? ""}`);
     // With the long interval, the first snapshot is the only one that the schedule asks for.
     const intervalMs = Dice.of(this.options.seed, `backups ${this.name}`).pick([10_000, 3_600_000]);
-    return openBackups({ directory: backupDirectory, intervalMs, kept: 5, name }, member, {
+    return openBackups({ ageMsMax: 0, intervalMs, kept: 5, name }, member, {
       clock,
       logger: { ...silentLogger, info: say, error: say },
-      disk: simulatedBackupDisk(this.backupFiles, sleep),
+      archive: simulatedArchive(simulatedBackupDisk(this.backupFiles, sleep), this.options.seed),
       timers: { heartbeatMs, electionTicks },
     });
   }

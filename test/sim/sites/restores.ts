@@ -15,7 +15,7 @@ import { SnapshotError } from "../../../src/storage/etcd/snapshot-error.js";
 import { stateOf } from "../../replication/backups/archived-member.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { Dice } from "../dice.js";
-import { backupDirectory, simulatedBackupDisk } from "./backup-disk.js";
+import { simulatedArchive, simulatedBackupDisk } from "./backup-disk.js";
 import type { ProgramDeps } from "./clients.js";
 import { startMs } from "./cluster.js";
 import type { SiteName } from "./link.js";
@@ -109,9 +109,10 @@ export class Restores {
     // A copy, because the cluster removes old backups meanwhile.
     const disk = simulatedBackupDisk(new Map(world.clusters[site].backupFiles), async () => {});
     try {
-      const found = await findState(backupDirectory, until, world.nowMs, disk);
+      const archive = simulatedArchive(disk, this.deps.options.seed);
+      const found = await findState(archive, until, world.nowMs);
       const state = await this.restore(disk.openSnapshot(found.snapshot), (store, snapshotRecord) =>
-        replayLog(store, found.batches(), { until, snapshotRecord }, nodeClock),
+        replayLog(store, found.batches(archive), { until, snapshotRecord }, nodeClock),
       );
       const { revision } = state.mvcc;
       const isOther = until.kind === "revision" && revision !== until.revision;

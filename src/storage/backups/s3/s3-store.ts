@@ -1,8 +1,10 @@
 /** The objects under a prefix of an S3 bucket. This file maps names to keys; the backup thread makes the requests. */
+
 import type { ListOptions, ObjectStore, StoredObject } from "../object-store.js";
 import { type BackupThread, type Bytes, backupThread } from "../thread/backup-thread.js";
 import type { ListedKey, S3Job, Upload } from "../thread/jobs.js";
 import type { SentError } from "../thread/port-stream.js";
+import { BucketError } from "./bucket-error.js";
 import { parseS3Url, type S3Url } from "./s3-url.js";
 
 /** Makes no request. Throws an Error if the URL or a setting in the thread's environment is invalid. */
@@ -80,7 +82,7 @@ class S3Store implements ObjectStore {
 
   private run<Item = never>(action: string, s3: S3Job, input: Bytes = []): AsyncGenerator<Item> {
     const toError = ({ name, message }: SentError): Error =>
-      Object.assign(new Error(`cannot ${action} ${this.location}: ${message}`), {
+      Object.assign(new BucketError(`cannot ${action} ${this.location}: ${message}`), {
         code: name === "NoSuchKey" ? "ENOENT" : name,
       });
     return this.thread.run({ s3, bucket: this.url.bucket }, { input, toError, signal: this.closed.signal });

@@ -1,3 +1,5 @@
+import { BucketError } from "./bucket-error.js";
+
 export interface S3Url {
   readonly bucket: string;
   /** Empty, or with a final "/". */
@@ -6,7 +8,7 @@ export interface S3Url {
 
 /** As in the AWS CLI, the prefix is literal: "%20" is no space. No error quotes the URL, because a wrong one may contain a secret. */
 export function parseS3Url(url: string): S3Url {
-  const invalid = (reason: string): Error => new Error(`invalid bucket URL: ${reason}`);
+  const invalid = (reason: string): Error => new BucketError(`invalid bucket URL: ${reason}`);
   const [scheme = "", empty, bucket = "", ...path] = url.split("/");
   if (scheme.toLowerCase() !== "s3:" || empty !== "") throw invalid("expected s3://bucket/prefix");
   if (/[:@]/.test(bucket) || url.includes("?"))

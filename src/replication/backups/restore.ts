@@ -1,0 +1,128 @@
+/** Makes the data directory of a member from continuous backups: for `snapshot restore`, `--restore-from` and `backup verify`. */
+import { basename } from "node:path";
+import type { EpochMs, Revision } from "../../base/brand.js";
+import { RefusalError } from "../../base/etcd/errors.js";
+import type { Logger } from "../../base/logger.js";
+import {
+  type RestoredCluster,
+  type RestoreFlags,
+  restoreMember,
+} from "../../server/data-dir/restore-member.js";
+import { ConfigError } from "../../server/flags/config-error.js";
+import { nodeClock as clock } from "../../server/process/node-clock.js";
+import type { Archive } from "../../storage/backups/archive.js";
+import { backupsAmong } from "../../storage/backups/backup-files.js";
+import { BackupKeyError } from "../../storage/backups/encryption/key-error.js";
+import { openArchive } from "../../storage/backups/open-archive.js";
+import { BucketError } from "../../storage/backups/s3/bucket-error.js";
+import type { Batch } from "../../storage/backups/segment-format.js";
+import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
+import { parseLocation } from "./choose-series.js";
+import { caller } from "./cluster-backups.js";
+import { type FoundState, findState, type RestoreTarget } from "./find-state.js";
+import { progress, transferProgress } from "./progress.js";
+import { type Replayed, replayLog } from "./replay-log.js";
+
+export interface RestoreOptions {
+  /** "": none. */
+  readonly identityFile: string;
+  readonly logger: Pick<Logger, "info" | "warn">;
+  /** Compare the keys with each hash that the cluster has recorded. */
+  readonly checksHashes?: boolean;
+}
+
+export type Restored = RestoredCluster & Pick<Replayed, "verified">;
+
+export interface FoundRestore extends Pick<FoundState, "warning"> {
+  /** Equal for all who would restore the same state. */
+  readonly id: string;
+  /** How far the log was followed: for the newest state, its end. */
+  readonly revision: Revision;
+  readonly timeMs: EpochMs;
+  /** As `restoreMember`. A snapshot that is an object needs space in the data directory meanwhile. */
+  restore(member: RestoreFlags): Promise<Restored>;
+}
+
+/** True for the errors of this file's functions that are no bugs. */
+export function isRestoreFailure(error: unknown): error is Error {
+  const kinds = [ConfigError, RefusalError, SnapshotError, BackupKeyError, BucketError];
+  return kinds.some((kind) => error instanceof kind) || (error instanceof Error && "syscall" in error);
+}
+
+/** True if any cluster has left a snapshot or a log there. Needs no key. Rejects if the location cannot be read; a missing directory has none. */
+export async function hasBackups(location: string): Promise<boolean> {
+  using archive = await openArchive(location);
+  try {
+    if ((await archive.backups(clock.nowMs())).length > 0) return true;
+    // Somebody may have uploaded the plain files of a directory.
+    return backupsAmong(await archive.store.list(), clock.nowMs(), String).length > 0;
+  } catch (error) {
+    if (archive.disk !== undefined && (error as NodeJS.ErrnoException).code === "ENOENT") return false;
+    throw error;
+  }
+}
+
+/** `from`: a directory or a URL, with `#ID` to choose a series. Writes nothing. */
+export async function findRestore(
+  from: string,
+  until: RestoreTarget,
+  options: RestoreOptions,
+): Promise<FoundRestore> {
+  const { directory, choice } = parseLocation(from);
+  using archive = await openArchive(directory, options);
+  const found = await findState(archive, until, clock.nowMs(), choice);
+  const { snapshot, index, revision, timeMs, warning } = found;
+  return {
+    id: `${basename(snapshot)} ${index}`,
+    revision,
+    timeMs,
+    warning,
+    async restore(member) {
+      using reopened = await openArchive(directory, options);
+      return await restoreState(reopened, found, member, { ...options, until });
+    },
+  };
+}
+
+async function restoreState(
+  archive: Archive,
+  found: FoundState,
+  member: RestoreFlags,
+  { until, logger, checksHashes = false }: RestoreOptions & { readonly until: RestoreTarget },
+): Promise<Restored> {
+  const { snapshot, files, warning } = found;
+  logger.info(caller, "found a backup", { path: snapshot });
+  if (warning !== undefined) logger.warn(caller, "the log ends early", { reason: warning });
+  const watch = transferProgress("fetching the snapshot", { clock, logger });
+  const open = (scratch: string) => archive.openSnapshot(files, scratch, watch);
+  let isReplaying = false;
+  let verified: Replayed["verified"];
+  try {
+    const cluster = await restoreMember(open, member, async (store, snapshotRecord) => {
+      isReplaying = true;
+      const batches = reported(found.batches(archive), found.revision, logger);
+      const replayed = await replayLog(store, batches, { until, snapshotRecord, checksHashes }, clock);
+      verified = replayed.verified;
+      if (replayed.wasPrimary) return;
+      const advice = "later writes are in the backups of the cluster that took over";
+      logger.warn(caller, "the cluster was no longer the primary in this state", { advice });
+    });
+    return { ...cluster, verified };
+  } catch (error) {
+    if (!(error instanceof SnapshotError) || isReplaying) throw error;
+    const problem = error.message.startsWith(snapshot) ? error.message : `${snapshot}: ${error.message}`;
+    throw new SnapshotError(`${problem}. Without this file, an older one is used`);
+  }
+}
+
+async function* reported(
+  batches: AsyncIterable<Batch>,
+  last: Revision,
+  logger: Pick<Logger, "info">,
+): AsyncGenerator<Batch> {
+  const report = progress("replaying the log", { clock, logger });
+  for await (const batch of batches) {
+    if (batch.revision !== undefined) report({ revision: batch.revision, "last-revision": last });
+    yield batch;
+  }
+}
