@@ -55,6 +55,8 @@ export interface ServerFlags {
   readonly clusterSizeFile?: string | undefined;
   /** With the state auto: backup directory or URL to restore if all members are empty. Not in etcd. */
   readonly restoreFrom?: string | undefined;
+  /** Without --restore-from: directory whose files "from" and "identity" give a waiting member that location and its private key. Not in etcd. */
+  readonly restoreRequestDir?: string | undefined;
   /** Distinguishes clusters that have the same URLs. Default: etcd-cluster */
   readonly initialClusterToken?: string | undefined;
   /** URLs at which clients reach this member. Default: http://localhost:2379 */

@@ -134,7 +134,9 @@ function towardsBootstrap(own: OwnSituation, all: readonly WaitingProcess[]): St
   if (hindered !== undefined)
     return wait(
       `all initial members are empty, but at ${hindered.name}, ${hindered.state!.obstacle}`,
-      "To restore, start all members with a readable backup location in --restore-from. " +
+      "To restore, start all members with a readable backup location in --restore-from " +
+        "(with the Helm chart: kubectl create secret generic STATEFULSET-restore --from-literal=from=LOCATION, " +
+        "and --from-file=identity=KEY-FILE if they are encrypted). " +
         "To begin empty, start them without it, and with an empty --backup-dir",
     );
   const unread = all.filter(({ state }) => state === undefined);

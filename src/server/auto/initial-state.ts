@@ -10,27 +10,31 @@ import type { PlacePorts } from "../../member/start/find-place.js";
 import { idsAside } from "../data-dir/set-aside.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { urlTexts } from "../flags/urls.js";
+import { type RestoreRequest, readRestoreRequest } from "./restore-request.js";
 
 export function initialState(
   config: ServerConfig,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Pick<PlacePorts, "readState" | "restore"> {
   const { name, dataDir, walDir, bootstrap } = config;
-  const newest = async () => {
+  const newest = async ({ location, identityFile }: RestoreRequest) => {
     if (config.backups === undefined) throw new Error("this program was built without backups");
-    return config.backups.newest(bootstrap.restoreFrom, logger);
+    return config.backups.newest(location, logger, identityFile);
   };
   return {
     readState: async () => {
-      if (bootstrap.restoreFrom === "") return { ...emptyState, obstacle: await earlierData(config) };
-      const { id, revision, timeMs } = await newest();
+      const request = await readRestoreRequest(bootstrap);
+      if (request === undefined) return { ...emptyState, obstacle: await earlierData(config) };
+      const { id, revision, timeMs } = await newest(request);
       const nowMs = clock.nowMs();
       // As after a failover: clients may have seen revisions that were not archived.
       const first = firstUnusedRevision({ revision, ageMs: Math.max(0, nowMs - timeMs) }, nowMs);
       return { obstacle: "", backup: id, revisionBump: first - revision };
     },
     restore: async ({ backup, revisionBump }, { clusterId, dataId }) => {
-      const found = await newest();
+      const request = await readRestoreRequest(bootstrap);
+      if (request === undefined) throw new Error("the request to restore was withdrawn");
+      const found = await newest(request);
       if (found.id !== backup) throw new Error(`the newest state is now ${found.id}, not ${backup}`);
       await found.restore({
         name,

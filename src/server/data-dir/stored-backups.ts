@@ -6,8 +6,8 @@ import type { Logger } from "../../base/logger.js";
 export interface StoredBackups {
   /** True if --backup-dir has any. */
   exist(): Promise<boolean>;
-  /** Also rejects if `location` has no state to restore, or those of several clusters. */
-  newest(location: string, logger: Logger): Promise<RestorableState>;
+  /** Also rejects if `location` has no state to restore, or those of several clusters. `identityFile` overrides the flag. */
+  newest(location: string, logger: Logger, identityFile: string | undefined): Promise<RestorableState>;
 }
 
 export interface RestorableState {
@@ -34,4 +34,3 @@ export interface RestoreFlags {
   readonly clusterId?: ClusterId;
   readonly dataId?: string;
 }
-

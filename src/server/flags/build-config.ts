@@ -86,6 +86,7 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
       serviceUrls: values.urls("peer-service-url"),
       sizeFile: values.text("cluster-size-file"),
       restoreFrom: values.text("restore-from"),
+      restoreRequestDir: values.text("restore-request-dir"),
       token: values.text("discovery-token") || values.text("initial-cluster-token"),
       discoverySrv: values.text("discovery-srv"),
       discoverySrvName: values.text("discovery-srv-name"),
@@ -134,7 +135,9 @@ export function buildServerConfig(values: FlagValues, context: BuildContext) {
 function clusterState(values: FlagValues): "new" | "existing" | "auto" {
   const state = values.text("initial-cluster-state");
   if (state === "auto") return state;
-  const needsAuto = ["restore-from", "cluster-size-file"].filter((name) => values.text(name) !== "");
+  const needsAuto = ["restore-from", "restore-request-dir", "cluster-size-file"].filter(
+    (name) => values.text(name) !== "",
+  );
   if (values.urls("peer-service-url").length > 0) needsAuto.push("peer-service-url");
   if (needsAuto.length > 0) throw new ConfigError(`--${needsAuto[0]} needs --initial-cluster-state=auto`);
   return state === "new" ? state : "existing";

@@ -40,6 +40,12 @@ export const clusteringFlags: FlagGroup = {
       "With the state auto: backup directory or URL to restore if all members are empty. Not in etcd.",
     ),
     flag(
+      "restore-request-dir",
+      "string",
+      "",
+      'Without --restore-from: directory whose files "from" and "identity" give a waiting member that location and its private key. Not in etcd.',
+    ),
+    flag(
       "initial-cluster-token",
       "string",
       "etcd-cluster",

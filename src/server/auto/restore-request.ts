@@ -1,0 +1,32 @@
+/** What the operator wants restored. Kubernetes rolls no new flag out to pods that are not ready, but it does update their files. */
+import { existsSync } from "node:fs";
+import { readdir, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { ServerConfig } from "../flags/server-config.js";
+
+export interface RestoreRequest {
+  readonly location: string;
+  /** Undefined: that of --backup-identity-file. */
+  readonly identityFile: string | undefined;
+}
+
+/** Undefined if there is none. Rejects if it is incomplete, because a misspelt file name must not lead to an empty cluster. */
+export async function readRestoreRequest({
+  restoreFrom,
+  restoreRequestDir: directory,
+}: Pick<ServerConfig["bootstrap"], "restoreFrom" | "restoreRequestDir">): Promise<
+  RestoreRequest | undefined
+> {
+  if (restoreFrom !== "") return { location: restoreFrom, identityFile: undefined };
+  // A kubelet keeps hidden entries there, also without a Secret.
+  const names = existsSync(directory)
+    ? (await readdir(directory)).filter((name) => !name.startsWith("."))
+    : [];
+  if (names.length === 0) return undefined;
+  const location = names.includes("from") ? (await readFile(join(directory, "from"), "utf8")).trim() : "";
+  if (location === "" || names.some((name) => name !== "from" && name !== "identity"))
+    throw new Error(
+      `${directory} needs a location in the file "from", and at most "identity" beside it, but has: ${names.join(", ")}`,
+    );
+  return { location, identityFile: names.includes("identity") ? join(directory, "identity") : undefined };
+}
