@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
 import { loadConfig } from "../../src/server/flags/load-config.js";
-import { watchPeerExposure } from "../../src/server/tls/peer-exposure.js";
+import { peerPortRisk, watchPeerExposure } from "../../src/server/tls/peer-exposure.js";
 import { type Built, build, ext, pem } from "../support/built-certificates.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
@@ -40,7 +40,7 @@ async function watch(flags: readonly string[]) {
     ...silentLogger,
     warn: (_caller, _text, fields) => void warned.push(fields?.reason),
   });
-  return { exposure, warned };
+  return { exposure, warned, risk: peerPortRisk(loaded.config) };
 }
 
 test.each<[title: string, flags: readonly string[], reason?: string]>([
@@ -69,4 +69,14 @@ test("the report ends when the clients' CA leaves the peer bundle", async () => 
   expect(await exposure()).toBe(shared);
   bundle("moved", other);
   expect(await exposure()).toBeUndefined();
+});
+
+test.each<[title: string, flags: readonly string[], reason?: unknown]>([
+  ["passwords and plaintext", [], "it serves without TLS"],
+  ["passwords and the system's CAs", [tls, "--peer-client-cert-auth"], "it trusts the CAs of the system"],
+  ["passwords and a peer CA", [tls, peers(root)]],
+  ["one CA", [tls, clients(root), peers(root)], shared],
+  ["a missing bundle", [tls, clients(root), `${peers(other)}-gone`], expect.stringContaining("unknown")],
+])("automatic joins with %s", async (_title, flags, reason) => {
+  expect(await (await watch(flags)).risk()).toEqual(reason);
 });

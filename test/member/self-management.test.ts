@@ -1,0 +1,214 @@
+/** The guards around the leader's decisions. If these fail, a stranger joins, a healthy cluster is forced, or a rollback becomes impossible. */
+import { afterEach, expect, test, vi } from "vitest";
+import { silentLogger } from "../../src/base/logger.js";
+import { ownFeatureVersion } from "../../src/core/apply/own-requests.js";
+import type { JoinRequest } from "../../src/core/lifecycle/join.js";
+import { learnerStallMs } from "../../src/core/lifecycle/leader-steps.js";
+import { Membership } from "../../src/core/membership/membership.js";
+import { requireFeatureVersion } from "../../src/core/membership/own-program.js";
+import type { ChangeRequest } from "../../src/core/ports/peer-rpcs.js";
+import { openLifecycle } from "../../src/member/lifecycle/open-lifecycle.js";
+import { nodeClock } from "../../src/server/process/node-clock.js";
+import { MemoryState } from "../support/memory-state.js";
+import { defaultTimers } from "./fakes.js";
+
+afterEach(() => void vi.useRealTimers());
+
+const pass = (ms = 3_000) => vi.advanceTimersByTimeAsync(ms);
+const m3: JoinRequest = {
+  clusterId: 9n,
+  token: "t",
+  name: "m3",
+  peerUrls: ["http://m3:1"],
+  disk: "empty",
+  nonce: "n",
+};
+
+function fakeLog(membership: Membership) {
+  return {
+    requests: {
+      linearize: async () => {},
+      propose: async (_field: number, body: Uint8Array, _caller: unknown, known: Map<bigint, number>) => {
+        requireFeatureVersion(ownFeatureVersion, membership, (id) => known.get(id), "changes");
+        membership.raiseFeatureVersion(ownFeatureVersion);
+        membership.applyLifecycle(body);
+      },
+    },
+    decisions: {
+      inTurn: (_ms: number, act: () => unknown) => act(),
+      checkAutomatic: async () => {},
+      decideNext: async ({ change }: ChangeRequest) => {
+        if ("id" in change) membership.remove(change.id);
+        if ("peerUrls" in change)
+          membership.add(
+            { id: 7n, name: "", peerUrls: change.peerUrls, clientUrls: [], isLearner: true },
+            { replaces: 0n },
+          );
+      },
+    },
+  };
+}
+
+/** The leader m1 of three members, of which m3 is down. `links`: the feature versions of those that it reaches. */
+function setUp({ term = 5, isAuto = true } = {}) {
+  vi.useFakeTimers();
+  const membership = new Membership({ records: new MemoryState() });
+  const voters = [1n, 2n, 3n];
+  for (const id of voters)
+    membership.add({
+      id,
+      name: `m${id}`,
+      peerUrls: [`http://m${id}:1`],
+      clientUrls: ["c"],
+      isLearner: false,
+    });
+  const links = new Map([1n, 2n].map((id) => [id, ownFeatureVersion]));
+  const about = (id: bigint) => ({ isActive: links.has(id), featureVersion: links.get(id) });
+  const learner = { match: 0, state: "probe" };
+  const state = {
+    membership,
+    auth: { enabled: false },
+    alarms: { list: () => [] },
+    mvcc: {},
+    confState: { voters, votersOutgoing: [] },
+  };
+  const raft = {
+    role: "leader",
+    term,
+    log: { committed: 99 },
+    tracker: { progress: new Map([[7n, learner]]) },
+  };
+  const port = {
+    initialNames: ["m1", "m2", "m3"],
+    token: "t",
+    confirmJoinAt: vi.fn(async (_url: string, nonce: string) => nonce === "n"),
+    readSizeFile: async () => "3",
+    peerPortRisk: async (): Promise<string | undefined> => "it serves without TLS",
+    force: vi.fn(),
+  };
+  const cluster = { leader: 1n, isWithoutLeader: false, about, members: () => membership.members() };
+  const ask = vi.fn<() => Promise<unknown>>();
+  const options = { ...defaultTimers, clusterId: 9n, memberId: 1n, name: "m1", requestTimeoutMs: 7_000 };
+  const lifecycle = openLifecycle(options, {
+    ...fakeLog(membership),
+    core: { state, raft: { state: raft }, applied: 10 },
+    cluster,
+    peers: { about, ask },
+    identity: { checkServing: () => {}, origin: { dataId: "d1" } },
+    lifecycle: isAuto ? port : undefined,
+    clock: { ...nodeClock, monotonicMs: () => Date.now() },
+    logger: silentLogger,
+    fail: (error: unknown) => expect.unreachable(String(error)),
+  } as never);
+  lifecycle.start();
+  const join = (more: Partial<JoinRequest> = {}) => lifecycle.answers.join({ ...m3, ...more }, 1_000);
+  const problems = () =>
+    lifecycle
+      .report()!
+      .problems.map(({ text }) => text)
+      .join("\n");
+  return { ...state, lifecycle, join, problems, links, learner, port, cluster, ask };
+}
+
+const waits = (reason: string) => ({ kind: "wait", reason: expect.stringContaining(reason) });
+const admitted = { kind: "admitted", memberId: 7n };
+
+test.each<[string, Partial<JoinRequest>]>([
+  ["another cluster", { clusterId: 8n }],
+  ["--initial-cluster-token differs", { token: "u" }],
+  ["leads to another process", { nonce: "twin" }],
+  ["the leader's scheme", { peerUrls: ["unix://m3:1"] }],
+  ["invalid", { peerUrls: ["m3"] }],
+  ["invalid", { name: "" }],
+])("a request changes nothing: %s", async (reason, more) => {
+  const { join, membership } = setUp();
+  expect(await join(more)).toEqual(waits(reason));
+  expect(membership.isRemoved(3n)).toBe(false);
+});
+
+test("a failed callback is silence, and is reported while the process asks", async () => {
+  const { join, port, problems } = setUp();
+  port.confirmJoinAt.mockRejectedValue(new Error("no such host"));
+  expect(await join()).toEqual(waits("no such host"));
+  expect(problems()).toMatch(/^m3 waits to join/);
+  await pass(8_000);
+  expect(problems()).toBe("");
+});
+
+test("with authentication on, a peer port that admits clients lets nobody join, or choose whom the leader calls", async () => {
+  const { join, port, auth } = setUp();
+  auth.enabled = true;
+  expect(await join({ peerUrls: ["http://x:1"] })).toEqual(waits("peer certificate"));
+  expect(port.confirmJoinAt).not.toHaveBeenCalled();
+  expect(await join()).toEqual(waits("peer certificate"));
+  port.peerPortRisk = async () => undefined;
+  expect(await join()).toEqual(admitted);
+});
+
+test.each([true, false])("beside an older release, only an operator repairs (auto: %s)", async (isAuto) => {
+  const { join, links, membership } = setUp({ isAuto });
+  links.set(2n, ownFeatureVersion - 1);
+  expect(await join()).toEqual(waits(isAuto ? "update or start m2" : "runs without"));
+  const change = { kind: "repair", id: 3n, peerUrls: m3.peerUrls } as const;
+  await fakeLog(membership).decisions.decideNext({ change, isRepeated: false });
+  expect(await join()).toEqual(admitted);
+});
+
+test.each([
+  ["a new cluster logs its size at once", 1, 3],
+  ["a cluster that has switched to auto logs nothing, and can roll back", 5, undefined],
+])("%s", async (_title, term, size) => {
+  const { links, membership } = setUp({ term });
+  links.set(3n, ownFeatureVersion);
+  await pass();
+  expect(membership.lifecycle?.size).toBe(size);
+});
+
+test("the size file counts when it is valid, and all connected voters have it", async () => {
+  const { port, ask, problems, lifecycle, links } = setUp();
+  links.set(3n, ownFeatureVersion);
+  port.readSizeFile = async () => "five";
+  await pass();
+  expect(problems()).toMatch(/^m1 ignores its --cluster-size-file/);
+  port.readSizeFile = async () => "";
+  await pass();
+  expect(problems()).toBe("");
+  links.delete(3n);
+  port.readSizeFile = async () => "5";
+  ask.mockResolvedValue(3);
+  await pass();
+  expect(problems()).toBe("the size 5 is not yet in the --cluster-size-file of m2");
+  ask.mockResolvedValue(5);
+  await pass();
+  expect(lifecycle.report()!.size).toBe(5);
+});
+
+test("a learner is removed after five minutes without progress, but not during its snapshot", async () => {
+  const { join, learner, links, membership } = setUp();
+  await join();
+  await pass(learnerStallMs - 2_000);
+  learner.match++;
+  await pass(learnerStallMs - 2_000);
+  links.set(7n, ownFeatureVersion);
+  learner.state = "snapshot";
+  await pass(10_000);
+  expect(membership.isRemoved(7n)).toBe(false);
+  links.delete(7n);
+  await pass();
+  expect(membership.isRemoved(7n)).toBe(true);
+});
+
+test("only the newest survivor without a quorum is forced, and only with its own data ID", async () => {
+  const { lifecycle, cluster, confState, ask, port } = setUp();
+  ask.mockResolvedValue({ applied: 11 });
+  cluster.isWithoutLeader = true;
+  await expect(lifecycle.force("d1")).rejects.toThrow("reaches a quorum");
+  confState.voters.push(4n, 5n);
+  await expect(lifecycle.force("d1")).rejects.toThrow("m2 has newer data");
+  ask.mockResolvedValue({ applied: 10, hasLeader: true });
+  await expect(lifecycle.force("d1")).rejects.toThrow("m2 still has a leader");
+  ask.mockResolvedValue({ applied: 10 });
+  await expect(lifecycle.force("d2")).rejects.toThrow("has other data");
+  await lifecycle.force("d1");
+  expect(port.force).toHaveBeenCalledOnce();
+});
