@@ -59,6 +59,7 @@ export enum AutomaticChange_Kind {
 export interface IdGrant {
   member: bigint;
   nonce: string;
+  name: string;
 }
 
 export interface LifecycleRecord {
@@ -287,7 +288,7 @@ export const AutomaticChange: MessageFns<AutomaticChange> = {
 };
 
 function createBaseIdGrant(): IdGrant {
-  return { member: 0n, nonce: "" };
+  return { member: 0n, nonce: "", name: "" };
 }
 
 export const IdGrant: MessageFns<IdGrant> = {
@@ -300,6 +301,9 @@ export const IdGrant: MessageFns<IdGrant> = {
     }
     if (message.nonce !== "") {
       writer.uint32(18).string(message.nonce);
+    }
+    if (message.name !== "") {
+      writer.uint32(26).string(message.name);
     }
     return writer;
   },
@@ -331,6 +335,14 @@ export const IdGrant: MessageFns<IdGrant> = {
             }
 
             message.nonce = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.name = reader.string();
             continue;
           }
         }

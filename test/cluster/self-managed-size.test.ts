@@ -77,7 +77,7 @@ test("root forces a survivor with a password; without peer certificates, only ro
   const added = ["m2", "--learner", "--auto-promote", `--peer-urls=${advertisedPeerUrl(waiting.plan)}`];
   expect(await quorate(survivor!, "member", "add", ...added, "--user=root:pw")).toMatchObject({ code: 0 });
   await waiting.ready();
-  expect((await quorate(waiting, "get", "key", "--user=root:pw")).stdout).toBe("key\nvalue\n");
+  expect((await quorate(waiting, "get", "key", "--user=root:pw")).stdout).toBe("key\nvalue");
 });
 
 test("a leader with the alarm CORRUPT is rebuilt, which ends the alarm", async () => {

@@ -8,7 +8,6 @@ import { Membership } from "../../src/core/membership/membership.js";
 import { requireFeatureVersion } from "../../src/core/membership/own-program.js";
 import type { ChangeRequest } from "../../src/core/ports/peer-rpcs.js";
 import { openLifecycle } from "../../src/member/lifecycle/open-lifecycle.js";
-import { nodeClock } from "../../src/server/process/node-clock.js";
 import { MemoryState } from "../support/memory-state.js";
 import { defaultTimers } from "./fakes.js";
 
@@ -96,7 +95,11 @@ function setUp({ term = 5, isAuto = true } = {}) {
     peers: { about, ask },
     identity: { checkServing: () => {}, origin: { dataId: "d1" } },
     lifecycle: isAuto ? port : undefined,
-    clock: { ...nodeClock, monotonicMs: () => Date.now() },
+    clock: {
+      nowMs: Date.now,
+      monotonicMs: Date.now,
+      every: (ms: number, act: () => void) => setInterval(act, ms),
+    },
     logger: silentLogger,
     fail: (error: unknown) => expect.unreachable(String(error)),
   } as never);

@@ -21,7 +21,10 @@ export function isAutomatic(member: MemberRecord, cluster: ManagedCluster): bool
 
 /** Also for a member that has not published its name yet. */
 export function nameOf(member: MemberRecord, cluster: ManagedCluster): string {
-  return member.name || (joinedAs(member, cluster) ?? `the member at ${member.peerUrls.join()}`);
+  const grant = cluster.record.grants.find((one) => one.member === member.id);
+  return (
+    member.name || (grant?.name ?? joinedAs(member, cluster) ?? `the member at ${member.peerUrls.join()}`)
+  );
 }
 
 function joinedAs({ peerUrls }: MemberRecord, { record }: ManagedCluster): string | undefined {

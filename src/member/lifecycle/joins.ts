@@ -105,7 +105,8 @@ export class Joins {
       } else if (step.kind === "grant") {
         // An operator has added it, which must also work beside older releases.
         if (core.state.membership.lifecycle === undefined) return { ...step, kind: "admitted" };
-        await log.write({ $case: "grant", value: { member: step.memberId, nonce: request.nonce } }, caller);
+        const value = { member: step.memberId, nonce: request.nonce, name: request.name };
+        await log.write({ $case: "grant", value }, caller);
       } else return step;
     }
     return { kind: "notLeader", leaderUrls: [] };

@@ -80,7 +80,7 @@ class Cluster implements ManagedCluster {
       nonce: "a",
       ...more,
     };
-    return this.run(() => joinStep(request, this, (id) => this.withEntries.has(id)), request.nonce);
+    return this.run(() => joinStep(request, this, (id) => this.withEntries.has(id)), request);
   }
 
   upkeep(found: Partial<Findings> = {}): string {
@@ -89,12 +89,12 @@ class Cluster implements ManagedCluster {
     );
   }
 
-  private run(next: () => JoinStep | UpkeepStep | undefined, nonce = ""): string {
+  private run(next: () => JoinStep | UpkeepStep | undefined, { nonce = "", name = "" } = {}): string {
     const told: string[] = [];
     for (let step = next(); step !== undefined; step = next()) {
       if (step.kind === "wait") return [...told, step.reason].join("; ");
       if (step.kind === "admitted") return [...told, `admitted as ${step.memberId}`].join("; ");
-      if (step.kind === "grant") this.log({ $case: "grant", value: { member: step.memberId, nonce } });
+      if (step.kind === "grant") this.log({ $case: "grant", value: { member: step.memberId, nonce, name } });
       else if (step.kind === "shrunk") this.log({ $case: "shrunk", value: this.record.size });
       else {
         const { change } = step;
@@ -121,7 +121,7 @@ describe("a process that asks to join", () => {
   test("never gets the id of another process, or one that has acknowledged entries", () => {
     const cluster = new Cluster().stop("m1");
     cluster.ask("m1");
-    cluster.log({ $case: "grant", value: { member: 4n, nonce: "b" } });
+    cluster.log({ $case: "grant", value: { member: 4n, nonce: "b", name: "m1" } });
     expect(cluster.ask("m1", { nonce: "b" })).toBe("removing the learner m1; adding m1; admitted as 5");
     cluster.withEntries.add(5n);
     expect(cluster.ask("m1", { nonce: "b" })).toMatch(/admitted as 6$/);
@@ -183,6 +183,14 @@ describe("the size", () => {
     cluster.ask("m1");
     expect(cluster.upkeep()).toMatch(/^shrinking to 3 waits: .* m1 is still a learner/);
     expect(cluster.start("m1").upkeep()).toBe("removing m4; removing m3");
+  });
+
+  test("knows the name of a voter that has not published it yet", () => {
+    const cluster = five().stop("m1", "m4");
+    cluster.ask("m1");
+    Object.assign(cluster.start("m1").at("m1"), { name: "" });
+    cluster.ask("m4");
+    expect(cluster.scale(3).upkeep()).toBe("removing m4; removing m3");
   });
 
   test("stops shrinking when the remaining members lose their quorum", () => {
