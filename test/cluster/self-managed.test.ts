@@ -1,7 +1,9 @@
 /** Real processes with --initial-cluster-state=auto. Their flags never change, and nobody runs a command to repair them. */
+import { once } from "node:events";
 import { cp, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { planEmbedded } from "../support/embedded-plan.js";
 import { httpGet } from "../support/http-get.js";
 import { freePorts } from "../support/ports.js";
 import { logged, planned, quorate } from "./self-managed.js";
@@ -87,4 +89,18 @@ test("after a rolling switch to auto, damaged data are untouched without a leade
   cluster.start(1);
   await cluster.ready();
   expect(await cluster.value(0)).toBe("value");
+});
+
+test("a removed member comes back in the same program, and keeps its old data", async () => {
+  const { create, path } = await planEmbedded(3);
+  const servers = await Promise.all(
+    [0, 1, 2].map((at) => create(at, { strictReconfigCheck: false }).start()),
+  );
+  const at = servers.findIndex(({ isLeader }) => !isLeader);
+  const removed = servers[at]!;
+  const oldId = removed.memberId!;
+  await using client = servers[(at + 1) % 3]!.client();
+  await Promise.all([once(removed, "ready"), client.cluster.memberRemove(oldId)]);
+  expect(removed.memberId).not.toBe(oldId);
+  expect(await readdir(path(`m${at}`))).toEqual(["member", expect.stringMatching(/^member\.kept-/)]);
 });

@@ -4,7 +4,7 @@
  * A bootstrap has two phases. m0, m1 and m2 are empty, and have drawn the data ids a, b and c. Each hears the other two, and stores the
  * agreement (a, b, c). Each starts when it hears that all have stored it, or that a member runs on it.
  *
- * **A data id is part of at most one stored agreement of its process.** If m2 is wiped and comes back as d, the others withdraw by drawing
+ * **A process stores at most one agreement under one data id.** If m2 is wiped and comes back as d, the others withdraw by drawing
  * new ids. So a stale answer completes no second agreement, and a wiped member, which may have voted, is no initial member any more.
  */
 import type { ClusterId, MemberId } from "../../base/brand.js";
@@ -21,7 +21,7 @@ import {
 } from "./waiting.js";
 
 export interface OwnSituation {
-  readonly process: WaitingProcess;
+  readonly self: WaitingProcess;
   readonly peerUrls: readonly string[];
   readonly initialNames: readonly string[];
   readonly oldData: OldData | undefined;
@@ -86,17 +86,18 @@ function keepData({ dataId }: OldData, text: string): Step {
 }
 
 /** Undefined if this process is an initial member, everybody is empty, and the initial members have the same flags. */
-function objection({ process: own, initialNames }: OwnSituation, heard: readonly Heard[]): Step | undefined {
+function objection({ self: own, initialNames }: OwnSituation, heard: readonly Heard[]): Step | undefined {
   const waiting = heard.filter((answer) => answer.kind === "waiting");
-  const holders = waiting.filter(({ process }) => process.hasData).map(({ process }) => process.name);
+  const all = [own, ...waiting.map((answer) => answer.process)];
+  const holders = all.filter(({ hasData }) => hasData).map(({ name }) => name);
   if (holders.length > 0)
     return wait(`no member runs, but there are data at ${listOf(holders)}`, 'Run "quorate why" there');
-  for (const { name = "", at, process } of waiting) {
+  for (const { name = "", at, process: other } of waiting) {
     if (name === "") continue;
-    if (process.name !== name)
-      return wait(`${process.name} answers at ${at.url}, the URL of ${name}`, "Check --name and DNS");
-    if (process.token !== own.token) return otherFlag(name, "--initial-cluster-token");
-    if (process.initialCluster !== own.initialCluster) return otherFlag(name, "--initial-cluster");
+    if (other.name !== name)
+      return wait(`${other.name} answers at ${at.url}, the URL of ${name}`, "Check --name and DNS");
+    if (other.token !== own.token) return otherFlag(name, "--initial-cluster-token");
+    if (other.initialCluster !== own.initialCluster) return otherFlag(name, "--initial-cluster");
   }
   // A host need not reach its own advertised URL.
   const silent = heard.flatMap((answer) =>
@@ -112,7 +113,6 @@ function objection({ process: own, initialNames }: OwnSituation, heard: readonly
       `there is no cluster yet, and ${own.name} is not in --initial-cluster`,
       `Run "quorate why" at ${listOf(initialNames)}`,
     );
-  const all = [own, ...waiting.map(({ process }) => process)];
   const twin = all.find((one) => all.some(({ name, dataId }) => name === one.name && dataId !== one.dataId));
   return twin && wait(`two processes have the name ${twin.name}`, "Stop one, or give it another --name");
 }
@@ -124,13 +124,13 @@ function otherFlag(name: string, flag: string): Step {
 function initialProcesses(own: OwnSituation, heard: readonly Heard[]): readonly WaitingProcess[] {
   const waiting = heard.filter((answer) => answer.kind === "waiting");
   return own.initialNames.map((name) =>
-    name === own.process.name ? own.process : waiting.find((answer) => answer.name === name)!.process,
+    name === own.self.name ? own.self : waiting.find((answer) => answer.name === name)!.process,
   );
 }
 
 function towardsBootstrap(own: OwnSituation, all: readonly WaitingProcess[]): Step {
   if (own.agreed === undefined && !own.isStateFresh) return { kind: "readState" };
-  const hindered = [own.process, ...all].find(({ state }) => state?.obstacle);
+  const hindered = [own.self, ...all].find(({ state }) => state?.obstacle);
   if (hindered !== undefined)
     return wait(
       `all initial members are empty, but at ${hindered.name}, ${hindered.state!.obstacle}`,
@@ -152,7 +152,7 @@ function towardsBootstrap(own: OwnSituation, all: readonly WaitingProcess[]): St
   const outdated = all.filter(
     (one) => one.agreement && !(isOneState && agreementText(one.agreement) === agreementText(agreement)),
   );
-  if (outdated.includes(own.process)) return { kind: "withdraw" };
+  if (outdated.includes(own.self)) return { kind: "withdraw" };
   if (!isOneState) {
     const shown = all.map(({ name, state }) => `${name}: ${state!.backup || "nothing"}`);
     return wait(
@@ -162,7 +162,7 @@ function towardsBootstrap(own: OwnSituation, all: readonly WaitingProcess[]): St
   }
   // Their ids are about to change.
   if (outdated.length > 0) return waitFor(outdated);
-  if (own.process.agreement === undefined) return { kind: "agree", agreement };
+  if (own.self.agreement === undefined) return { kind: "agree", agreement };
   const missing = all.filter((one) => one.agreement === undefined);
   return missing.length > 0 ? waitFor(missing) : { kind: "bootstrap" };
 }

@@ -97,7 +97,7 @@ export class PlaceFinder {
       const isStateFresh = ports.clock.monotonicMs() - this.stateReadMs < stateFreshMs;
       const heard = await this.unlessStopped(survey(options, ports));
       const agreed = this.hasRestoreFailed ? undefined : this.agreedIdentity;
-      const own = { ...options, process: this.process, initialNames, agreed, isStateFresh };
+      const own = { ...options, self: this.process, initialNames, agreed, isStateFresh };
       const place = await this.take(nextStep(own, heard));
       if (place !== undefined) return place;
     }

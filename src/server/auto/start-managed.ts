@@ -11,7 +11,7 @@ import { watchForRemoval } from "../../member/start/survey.js";
 import { NoIdentity } from "../bootstrap/bootstrap.js";
 import { type RunningServer, startServer } from "../compose.js";
 import { loadAgreement, storeAgreement } from "../data-dir/agreement-file.js";
-import { clusterInLog } from "../data-dir/damage-advice.js";
+import { clusterInLog, withoutAdvice } from "../data-dir/damage-advice.js";
 import { intactLineage, newDataId } from "../data-dir/lineage-file.js";
 import { removeEmptyMember, setDataAside } from "../data-dir/set-aside.js";
 import type { ServerConfig } from "../flags/server-config.js";
@@ -66,7 +66,8 @@ async function startAnew(
   logger: Logger,
   unusable: Unusable,
 ): Promise<RunningServer> {
-  if (unusable instanceof DamageError) logger.error(caller, "cannot run on these data", { error: unusable });
+  if (unusable instanceof DamageError)
+    logger.error(caller, "cannot run on these data", { error: withoutAdvice(unusable) });
   if (unusable === "empty") await removeEmptyMember(config);
   const old = unusable === "empty" ? undefined : await oldDataOf(config, unusable);
   const { kind, identity, oldData } = await waitForPlace(config, host, logger, old);
@@ -83,7 +84,8 @@ async function startAnew(
 async function oldDataOf(config: ServerConfig, cause: DamageError | "removed"): Promise<OldData> {
   const { own } = await clusterInLog(config.walDir);
   const lineage = intactLineage(join(config.dataDir, "member"));
-  const damage = cause !== "removed" && cause.cause instanceof RolledBackError ? "rolledBack" : "damaged";
+  const damage =
+    cause !== "removed" && withoutAdvice(cause) instanceof RolledBackError ? "rolledBack" : "damaged";
   return {
     kind: cause === "removed" ? cause : damage,
     clusterId: own?.clusterId,

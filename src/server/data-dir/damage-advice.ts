@@ -28,6 +28,12 @@ export function withAdvice(error: unknown, known: KnownCluster): unknown {
   return new DamageError(`${error.message}. ${adviceFor(known)}`, { cause: error });
 }
 
+/** For a member that needs no operator. */
+export function withoutAdvice(error: Error): Error {
+  const { cause } = error;
+  return cause instanceof Error && error.message.startsWith(cause.message) ? withoutAdvice(cause) : error;
+}
+
 function adviceFor({ members, own }: KnownCluster): string {
   const repair =
     own === undefined
