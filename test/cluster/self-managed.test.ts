@@ -3,6 +3,9 @@ import { once } from "node:events";
 import { cp, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { silentLogger } from "../../src/base/logger.js";
+import { findRestore } from "../../src/replication/backups/restore.js";
+import { makeAgeKey } from "../support/age-keys.js";
 import { planEmbedded } from "../support/embedded-plan.js";
 import { httpGet } from "../support/http-get.js";
 import { freePorts } from "../support/ports.js";
@@ -103,4 +106,32 @@ test("a removed member comes back in the same program, and keeps its old data", 
   await Promise.all([once(removed, "ready"), client.cluster.memberRemove(oldId)]);
   expect(removed.memberId).not.toBe(oldId);
   expect(await readdir(path(`m${at}`))).toEqual(["member", expect.stringMatching(/^member\.kept-/)]);
+});
+
+test("after each loss of all volumes, the same flags restore the newest encrypted backup", async () => {
+  const cluster = await planned();
+  const { recipientsFile, identityFile } = await makeAgeKey(cluster.path(""), "backups");
+  const backups = cluster.path("backups");
+  const saving = [`--backup-dir=${backups}`, `--backup-recipients-file=${recipientsFile}`];
+  const restoring = [...saving, `--restore-from=${backups}`, `--backup-identity-file=${identityFile}`];
+  const archived = async () =>
+    (await findRestore(backups, { kind: "newest" }, { identityFile, logger: silentLogger })).revision;
+  for (const at of all) cluster.start(at, ...saving);
+  await cluster.ready();
+  for (const value of ["first", "second"]) {
+    const { revision, clusterId } = (await cluster.clients[0]!.kv.put("key", value)).header!;
+    await expect.poll(archived, { interval: 500 }).toBe(Number(revision));
+    await Promise.all(all.map(cluster.wipe));
+    for (const at of all) cluster.start(at, ...restoring);
+    await cluster.ready();
+    for (const at of all) expect(await cluster.value(at)).toBe(value);
+    const header = await cluster.header(0);
+    expect(header.clusterId).not.toBe(clusterId);
+    expect(header.revision).toBeGreaterThan(revision + 1_000_000n);
+  }
+  await cluster.clients[0]!.kv.put("key", "third");
+  await cluster.wipe(2);
+  await logged(cluster.start(2, ...restoring), "joining the cluster as a new member");
+  await cluster.ready();
+  expect(await cluster.value(2)).toBe("third");
 });

@@ -1,5 +1,6 @@
 /** Members with the state auto inside a program. */
-import { readdir, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { expect, test } from "vitest";
 import { planEmbedded } from "../support/embedded-plan.js";
 
@@ -47,4 +48,32 @@ test.each([
   [{ initialCluster: "" }, "auto needs --initial-cluster"],
 ] as const)("refuses %o", async (flags, text) => {
   await expect((await planEmbedded(1)).create(0, flags).start()).rejects.toThrow(text);
+});
+
+test("backups keep a cluster from beginning empty, and from an outdated --restore-from", async () => {
+  const { create, reason, path } = await planEmbedded(1);
+  /** Returns a snapshot, after which the volume is lost. */
+  const runWith = async (backupDir: string, restoreFrom?: string): Promise<string> => {
+    const server = await create(0, { backupDir, restoreFrom }).start();
+    const snapshot = async () => (await readdir(backupDir)).find((name) => name.endsWith(".db"));
+    await expect.poll(snapshot).toBeDefined();
+    await server.stop();
+    await rm(path("m0"), { recursive: true });
+    return join(backupDir, (await snapshot())!);
+  };
+  const file = await runWith(path("old"));
+  expect(await reason({ backupDir: path("old") })).toContain("--backup-dir has backups");
+  expect(await reason({ backupDir: file })).toContain("the backups cannot be used");
+  expect(await reason({ restoreFrom: path("missing") })).toContain("the backups cannot be used");
+
+  // A restore that has failed or crashed is repeated under the stored agreement.
+  const intact = await readFile(file);
+  await writeFile(file, intact.with(-33, intact.at(-33)! ^ 1));
+  expect(await reason({ restoreFrom: file })).toContain("the restore has failed: expected sha256");
+  const agreement = await readFile(path("m0/agreement"), "utf8");
+  await reason({ restoreFrom: file });
+  expect(await readFile(path("m0/agreement"), "utf8")).toBe(agreement);
+  await Promise.all([writeFile(file, intact), mkdir(path("m0/member.restoring-1"))]);
+  await runWith(path("new"), file);
+  expect(await reason({ backupDir: path("new"), restoreFrom: file })).toContain("has a later state");
 });

@@ -29,7 +29,7 @@ export async function planEmbedded(count: number) {
   const reason = async (flags: Partial<ServerOptions> = {}): Promise<string> => {
     let said = "";
     const warn = (_caller: string, text: string): void => {
-      if (!text.startsWith("m0 waits")) return;
+      if (!text.startsWith("m0 waits") || text.includes("it is restoring")) return;
       said = text;
       void server.stop();
     };

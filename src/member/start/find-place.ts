@@ -143,7 +143,7 @@ export class PlaceFinder {
   private async readState(): Promise<undefined> {
     const state = await this.ports.readState().catch((error: Error) => ({
       ...emptyState,
-      obstacle: `the backups cannot be read: ${error.message}`,
+      obstacle: `the backups cannot be used: ${error.message}`,
     }));
     const known = this.record.state;
     // The bump grows with the time, and others may have agreed on the known one.

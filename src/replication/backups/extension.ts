@@ -33,6 +33,14 @@ export const archives: Extension = {
       ),
     ],
   },
+  storedBackups: (values) => {
+    const location = values.text("backup-dir");
+    return {
+      exist: async () => location !== "" && (await import("./restore.js")).hasBackups(location),
+      newest: async (from, logger, identityFile = values.text("backup-identity-file")) =>
+        (await import("./bootstrap-source.js")).newestState(from, location, { identityFile, logger }),
+    };
+  },
   configure: (values) => {
     const location = values.text("backup-dir");
     const recipientsFile = values.text("backup-recipients-file");

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdtemp, readdir, rm, rmdir } from "node:fs/promises";
+import { mkdtemp, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
@@ -28,7 +28,7 @@ import { ConfigError } from "../flags/config-error.js";
 import { parseServerUrls } from "../flags/urls.js";
 import { nodeClock } from "../process/node-clock.js";
 import { withClosedStore } from "./closed-store.js";
-import { isUnused, restoringFolder } from "./data-dir.js";
+import { isUnused, removeUnfinishedRestores, restoringFolder } from "./data-dir.js";
 import { keepEtcdOut } from "./etcd-guard.js";
 import { newDataId, writeLineage } from "./lineage-file.js";
 import type { RestoreFlags } from "./stored-backups.js";
@@ -53,18 +53,19 @@ export async function restoreMember(
 ): Promise<RestoredCluster> {
   const founding = await clusterOf(flags);
   const { dataDir, walDir } = flags;
-  if (!isUnused(dataDir)) {
+  // A server has its own files there. No rename replaces a member or a log.
+  const isServer = flags.dataId !== undefined;
+  if (!isServer && !isUnused(dataDir)) {
     throw new ConfigError(`data-dir ${JSON.stringify(dataDir)} not empty or could not be read`);
   }
-  if (walDir !== undefined && existsSync(walDir)) {
+  if (!isServer && walDir !== undefined && existsSync(walDir)) {
     throw new ConfigError(`wal-dir ${JSON.stringify(walDir)} exists`);
   }
   if (typeof source !== "function" && !flags.skipHashCheck) source.checkSha256();
   const member = join(dataDir, "member");
   const isNew = !existsSync(dataDir);
   makeDirectory(dataDir);
-  for (const name of await readdir(dataDir))
-    if (name.startsWith(restoringFolder)) await rm(join(dataDir, name), { recursive: true });
+  removeUnfinishedRestores(dataDir);
   const unfinished = await mkdtemp(join(dataDir, restoringFolder));
   try {
     const store = join(unfinished, "store");

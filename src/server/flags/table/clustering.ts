@@ -37,7 +37,7 @@ export const clusteringFlags: FlagGroup = {
       "restore-from",
       "string",
       "",
-      "With the state auto: backup directory or URL to restore if all members are empty. Not in etcd.",
+      "With the state auto: backup directory, URL or snapshot file to restore if all members are empty. Not in etcd.",
     ),
     flag(
       "restore-request-dir",

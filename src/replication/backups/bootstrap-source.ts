@@ -1,0 +1,56 @@
+/** The backups as a self-managed cluster sees them before its bootstrap (--restore-from). */
+import { statSync } from "node:fs";
+import { restoreMember } from "../../server/data-dir/restore-member.js";
+import type { RestorableState } from "../../server/data-dir/stored-backups.js";
+import { nodeClock } from "../../server/process/node-clock.js";
+import { openArchive } from "../../storage/backups/open-archive.js";
+import { EtcdFile, sha256Bytes } from "../../storage/etcd/etcd-file.js";
+import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
+import { positionOf } from "../../storage/etcd/snapshot-position.js";
+import { Catalog } from "./catalog.js";
+import { parseLocation, restorablesOf } from "./choose-series.js";
+import { findRestore, hasBackups, type RestoreOptions } from "./restore.js";
+
+/** `from`: as for `snapshot restore`. `backupDir`: where the new cluster will save; "" if nowhere. */
+export async function newestState(
+  from: string,
+  backupDir: string,
+  options: RestoreOptions,
+): Promise<RestorableState> {
+  const isFile = statSync(from, { throwIfNoEntry: false })?.isFile();
+  const state = isFile ? stateOfFile(from) : await findRestore(from, { kind: "newest" }, options);
+  if (await isOutdated(state, from, backupDir))
+    throw new SnapshotError(
+      `--backup-dir has a later state than ${from}; restore from ${backupDir}, or choose another --backup-dir`,
+    );
+  return state;
+}
+
+function stateOfFile(path: string): RestorableState {
+  const file = new EtcdFile(path);
+  try {
+    const { revision } = positionOf(file);
+    const hash = Buffer.from(file.read(file.sizeBytes - sha256Bytes, sha256Bytes)).toString("hex");
+    return {
+      id: `snapshot ${hash}`,
+      revision,
+      timeMs: statSync(path).mtimeMs,
+      restore: (flags) => restoreMember(async () => new EtcdFile(path), flags),
+    };
+  } finally {
+    file.close();
+  }
+}
+
+/** The flag stays after a restore. When that cluster is lost too, a second restore from there would drop all its writes. */
+async function isOutdated(state: RestorableState, from: string, backupDir: string): Promise<boolean> {
+  if (backupDir === "" || backupDir === from || !(await hasBackups(backupDir))) return false;
+  using archive = await openArchive(backupDir);
+  const all = await restorablesOf(await new Catalog(archive).list(nodeClock.nowMs()), archive);
+  // The operator has preferred the chosen series to those that ran beside it.
+  const laterMs = parseLocation(from).directory === backupDir ? state.timeMs : 0;
+  return all.some(
+    ({ timelines, revision, sinceMs }) =>
+      timelines.length > 1 && revision > state.revision && sinceMs >= laterMs,
+  );
+}
