@@ -4,7 +4,7 @@
  * refer to them.
  */
 import { execFileSync } from "node:child_process";
-import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { build as buildWithEsbuild } from "esbuild";
 
@@ -25,12 +25,14 @@ const common = {
 /** The names of the packages that the bundles contain. `packaging/program.mjs` copies their licences. */
 const packages = new Set();
 
+/** Returns the names of the packages in this bundle. */
 async function build(options) {
   const { metafile } = await buildWithEsbuild({ ...options, metafile: true });
-  for (const input of Object.keys(metafile.inputs)) {
-    const [, name] = /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(input) ?? [];
-    if (name !== undefined) packages.add(name);
-  }
+  const names = Object.keys(metafile.inputs).flatMap(
+    (input) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(input)?.[1] ?? [],
+  );
+  for (const name of names) packages.add(name);
+  return [...new Set(names)].sort();
 }
 
 /** Keeps names and short lines for stack traces, but saves a third of the size. */
@@ -126,17 +128,32 @@ async function bundleServer() {
 
 /** The thread for buckets and encryption, which the commands use too. Each library is in files of its own, and is loaded on demand. */
 async function bundleBackupThread() {
-  await build({
+  const outdir = join(serverDirectory, "backups");
+  const names = await build({
     ...common,
     ...compact,
-    entryPoints: ["src/storage/backups/thread/backup-worker.ts"],
-    outdir: join(serverDirectory, "backups"),
+    entryPoints: ["src/server/process/backup-worker.ts"],
+    outdir,
     format: "esm",
     splitting: true,
     // Only from the SDK's ES modules can the unused commands be dropped.
     mainFields: ["module", "main"],
     banner: withRequire,
   });
+  // npm does not install these packages, so their licences come with the bundle.
+  writeFileSync(join(outdir, "licences.txt"), licencesOf(names));
+}
+
+/** Each text once, after the names of its packages. */
+function licencesOf(names) {
+  const namesByText = new Map();
+  for (const name of names) {
+    const read = (file) => readFileSync(join(root, "node_modules", name, file), "utf8");
+    const hasText = existsSync(join(root, "node_modules", name, "LICENSE"));
+    const text = hasText ? read("LICENSE") : JSON.parse(read("package.json")).license;
+    namesByText.set(text, [...(namesByText.get(text) ?? []), name]);
+  }
+  return [...namesByText].map(([text, owners]) => `== ${owners.join(", ")}\n\n${text}\n`).join("\n");
 }
 
 /**

@@ -14,7 +14,7 @@ beforeAll(async () => {
 afterAll(() => directory.remove());
 
 /** Development packages that a build uses. The others have 200 MB, which npm would check and unpack. */
-const forBuilds = /^(?:@types\/.*|diff|esbuild|preact|typescript)$/;
+const forBuilds = /^(?:@(?:aws-sdk|smithy|types)\/.*|age-encryption|diff|esbuild|preact|typescript)$/;
 
 function keepPackagesForBuilds(source: string): void {
   for (const name of ["package.json", "package-lock.json"]) {
@@ -107,8 +107,8 @@ test("the package has what runs and its types, no tests, source maps or modules 
   expect(paths.filter((path) => /\.map$|^test|^src.*\.ts$|dist\/(server|raft|cli)\//.test(path))).toEqual([]);
   // The size of V8's code cache depends on the version of Node.js.
   const written = packed.files.filter(({ path }) => !path.endsWith(".code"));
-  expect(written.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(7.7e6);
-  expect(packed.files.length).toBeLessThan(440);
+  expect(written.reduce((sum, { size }) => sum + size, 0)).toBeLessThan(9.1e6);
+  expect(packed.files.length).toBeLessThan(490);
 });
 
 test("a build after `npm pack`, as one after `npm ci`, has nothing left to do", async () => {

@@ -3,6 +3,7 @@
  * Either side cancels by closing its port, which the exit of its thread does too.
  */
 import type { MessagePort } from "node:worker_threads";
+import { assert } from "../../../base/assert.js";
 
 /** Enough work for some turns of a busy member. */
 const windowItems = 8;
@@ -51,14 +52,14 @@ class Inbox<Message> {
   }
 }
 
-/** Never rejects: the receiver gets the error. Bytes are copied before the next item is taken, so the source may reuse its memory. */
+/** Never rejects: the receiver gets the error. The source may reuse its memory when the next item is taken. */
 export async function sendStream(port: MessagePort, items: AsyncIterable<unknown>): Promise<void> {
   const acknowledgements = new Inbox<true>(port);
   const post = (frame: Frame<unknown>, moved: ArrayBuffer[] = []): void => port.postMessage(frame, moved);
   let sent = 0;
   try {
     for await (const whole of items) {
-      for (const item of whole instanceof Uint8Array ? copiesOf(whole) : [whole]) {
+      for (const item of whole instanceof Uint8Array ? movable(whole) : [whole]) {
         post({ kind: "item", item }, item instanceof Uint8Array ? [item.buffer as ArrayBuffer] : []);
         if (++sent >= windowItems) await acknowledgements.next({ holdsThread: false });
         if (acknowledgements.isClosed) return;
@@ -71,7 +72,19 @@ export async function sendStream(port: MessagePort, items: AsyncIterable<unknown
   }
 }
 
-function* copiesOf(bytes: Uint8Array): Generator<Uint8Array> {
+/** Chunks that came from another thread. Each has memory of its own. */
+const received = new WeakSet<Uint8Array>();
+
+/**
+ * A chunk that only passes from one job to the next is moved, and is empty afterwards. V8 would let tens of megabytes of them pile up
+ * before it collects them. All others are copied.
+ */
+function* movable(bytes: Uint8Array): Generator<Uint8Array> {
+  if (received.has(bytes)) {
+    assert(bytes.length > 0, "a received chunk is passed on once");
+    yield bytes;
+    return;
+  }
   for (let from = 0; from < bytes.length; from += chunkBytesMax)
     yield new Uint8Array(bytes.subarray(from, from + chunkBytesMax));
 }
@@ -89,6 +102,7 @@ export function receiveStream<Item>(
       if (frame?.kind === "end") return;
       if (frame?.kind !== "item") throw toError(frame?.error);
       port.postMessage(true);
+      if (frame.item instanceof Uint8Array) received.add(frame.item);
       yield frame.item;
     }
   })();
