@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { buildRelease, findCommit, type OldRelease } from "../cluster-test/old-release.js";
 import { quorateVersion } from "../src/base/etcd/version.js";
 import { etcdBinary, requireOurBinary, type ServerBinary } from "../test/support/server-binary.js";
+import { measureBackups } from "./backups.js";
 import { writeDocs } from "./docs.js";
 import { gateRows, isSlower, joined, speedMin, speedOf } from "./gate.js";
 import { buildGenerator } from "./generator.js";
@@ -155,6 +156,7 @@ async function main(): Promise<void> {
     console.log(pausesText(result));
   }
   if (options.mode === "steps") console.log(await measureSteps(bench, servers.ours!));
+  if (options.mode === "backups") await measureBackups(bench, plainLaunch(servers.ours!));
   if (options.writeDocs) await writeDocs();
 }
 

@@ -13,6 +13,7 @@ export interface BenchOptions {
     | "profile"
     | "pauses"
     | "steps"
+    | "backups"
     | "micro"
     | "docs"
     | "list"
@@ -53,6 +54,7 @@ Instead of the table:
   --profile          where the CPU time of a put and of a get goes, by file
   --pauses           how late the event loop is while requests of all kinds arrive at once
   --steps            the longest turn of the event loop beside single heavy requests
+  --backups          the cost of encrypted backups in MinIO, in a network namespace; --only log or snapshot
   --micro [PATTERN]  single parts, without a server
   --list             ids of all rows
 `;
@@ -89,6 +91,7 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
       profile: { type: "boolean", default: false },
       pauses: { type: "boolean", default: false },
       steps: { type: "boolean", default: false },
+      backups: { type: "boolean", default: false },
       micro: { type: "boolean", default: false },
       list: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
@@ -102,9 +105,9 @@ export function parseOptions(args: readonly string[], temporaryDirectory: string
     throw new Error("the docs have figures beside etcd, not beside a commit");
   if (values.published && values.only !== undefined) throw new Error("choose one: --published, --only");
   const docsAlone = values["write-docs"] && args.length === 1;
-  const modes = (["help", "list", "micro", "gate", "growth", "profile", "pauses", "steps"] as const).filter(
-    (mode) => values[mode],
-  );
+  const modes = (
+    ["help", "list", "micro", "gate", "growth", "profile", "pauses", "steps", "backups"] as const
+  ).filter((mode) => values[mode]);
   if (modes.length > 1) throw new Error(`choose one: ${modes.map((mode) => `--${mode}`).join(", ")}`);
   return {
     mode: modes[0] ?? (docsAlone ? "docs" : "table"),

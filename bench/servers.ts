@@ -133,11 +133,11 @@ export class BenchCluster {
   }
 
   /** Stops the only member and starts it again. Returns the milliseconds from the start to its first linearizable answer. */
-  async restart(generator: string): Promise<number> {
+  async restart(generator: string, moreArgs: readonly string[] = []): Promise<number> {
     await this.members[0]!.stop();
     const probe = await startProbe(generator, this.endpoints[0]!, restartTimeoutMs);
     const startedAt = performance.timeOrigin + performance.now();
-    this.members = [this.spawn(this.plans[0]!)];
+    this.members = [this.spawn(this.plans[0]!, this.plans, moreArgs)];
     return (await probe.answeredAt) - startedAt;
   }
 
@@ -195,6 +195,10 @@ export class BenchCluster {
     await Promise.all(this.members.map((member) => member.process.kill().catch(() => undefined)));
     for (const link of this.links) link.stop();
     await rm(this.directory, { recursive: true, force: true, maxRetries: 3 });
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.destroy();
   }
 
   private spawn(plan: MemberPlan, plans = this.plans, more: readonly string[] = []): RunningMember {

@@ -82,6 +82,14 @@ groups:
         annotations:
           summary: "The newest backup is older than 36 hours. Look for the log line \"backup failed\"."
 
+      # An idle cluster writes to a bucket less than once a minute.
+      - alert: ArchivedLogTooOld
+        expr: min by (job) (quorate_backup_log_age_seconds{job="quorate"}) > 180
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "A restore would lose the writes of the last {{ $value | humanizeDuration }}. Run quorate why."
+
       - alert: FewFileDescriptors
         expr: process_open_fds{job="quorate"} / process_max_fds{job="quorate"} > 0.8
         for: 10m

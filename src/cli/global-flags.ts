@@ -11,7 +11,7 @@ import {
   switchFlag,
   textFlag,
 } from "../base/go/flags.js";
-import type { LogFields } from "../base/logger.js";
+import type { LogFields, Logger } from "../base/logger.js";
 import { similarName } from "../base/similar-name.js";
 import { CliExit, ExitCode } from "./failure.js";
 import type { CliHost } from "./host.js";
@@ -105,4 +105,11 @@ export function log(
 ): void {
   const ts = new Date().toISOString().replace("Z", "000Z");
   host.error(`${JSON.stringify({ level, ts, caller: "cli", msg: message, ...fields })}\n`);
+}
+
+export function loggerOf(host: CliHost): Pick<Logger, "info" | "warn"> {
+  return {
+    info: (_caller, message, fields = {}) => log(host, "info", message, fields),
+    warn: (_caller, message, fields = {}) => log(host, "warn", message, fields),
+  };
 }

@@ -237,6 +237,9 @@ export const metricCatalogue = {
   quorate_backup_age_seconds: gauge(
     "Age of the newest backup; only with --backup-dir, and +Inf without a backup",
   ),
+  quorate_backup_log_age_seconds: gauge(
+    "Age of the newest state in the archived log; only with --backup-dir",
+  ),
   quorate_member_degraded: gauge("1 while this member is degraded for this cause", ["cause"]),
   quorate_peer_relayed: gauge("1 while messages to this member go through a relay", ["Remote"]),
   quorate_routed_calls_total: counter("Calls that this member has forwarded or redirected", [

@@ -172,6 +172,13 @@ const groups: Readonly<Record<string, readonly CommandEntry[]>> = {
       load: async () => (await import("./snapshot.js")).snapshotCommands[program],
     })),
     {
+      name: "backup",
+      isLater: true,
+      summary: "Lists and verifies continuous backups",
+      programs: ["quorate"],
+      load: async () => (await import("./backup.js")).backupCommand,
+    },
+    {
       name: "hashkv",
       isLater: true,
       summary: "Prints the hash of the keys in a snapshot",

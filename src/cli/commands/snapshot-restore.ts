@@ -5,7 +5,7 @@ import { type FlagValues, intFlag, switchFlag, textFlag } from "../../base/go/fl
 import { formatId } from "../../member/ids.js";
 import { parseLocation } from "../../replication/backups/choose-series.js";
 import type { RestoreTarget } from "../../replication/backups/find-state.js";
-import { findRestore, isRestoreFailure, type RestoreOptions } from "../../replication/backups/restore.js";
+import { findRestore, isRestoreFailure } from "../../replication/backups/restore.js";
 import {
   type RestoredCluster,
   type RestoreFlags,
@@ -14,8 +14,7 @@ import {
 import { isUrl } from "../../storage/backups/object-store.js";
 import type { CommandSpec } from "../command.js";
 import { badArguments, CliFailure, ExitCode, onlyArgument } from "../failure.js";
-import { log } from "../global-flags.js";
-import type { CliHost } from "../host.js";
+import { log, loggerOf } from "../global-flags.js";
 import { refuseOwnDataDir, withSnapshotFile } from "../snapshot-file.js";
 
 /** Revisions stay far below 2^53, up to which numbers are exact. */
@@ -129,11 +128,4 @@ function targetOf(flags: FlagValues): RestoreTarget {
 /** A path that does not exist is reported as a missing file. */
 function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
-}
-
-function loggerOf(host: CliHost): RestoreOptions["logger"] {
-  return {
-    info: (_caller, message, fields = {}) => log(host, "info", message, fields),
-    warn: (_caller, message, fields = {}) => log(host, "warn", message, fields),
-  };
 }

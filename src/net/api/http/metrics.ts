@@ -50,6 +50,9 @@ function refreshMemberMetrics(registry: MetricRegistry, member: Member): void {
   const { backup } = status;
   if (backup !== undefined)
     registry.gauge("quorate_backup_age_seconds").set(backup.ageSeconds ?? Number.POSITIVE_INFINITY);
+  registry.forget("quorate_backup_log_age_seconds");
+  if (backup?.logAgeSeconds !== undefined)
+    registry.gauge("quorate_backup_log_age_seconds").set(backup.logAgeSeconds);
   registry.forget("etcd_cluster_version");
   if (status.clusterVersion !== undefined) {
     registry.gauge("etcd_cluster_version", shortVersion(status.clusterVersion)).set(1);

@@ -156,11 +156,12 @@ describe("/health, as a load balancer sees it", () => {
     await start();
     expect((await call("/health?verbose")).body).toBe('{"health":"true","reason":""}');
     expect((await call("/metrics")).body).not.toContain("quorate_backup_age_seconds");
-    state.status = { ...state.status, backup: { ageSeconds: 61, problem: "a full disk" } };
+    state.status = { ...state.status, backup: { ageSeconds: 61, logAgeSeconds: 7, problem: "a full disk" } };
     expect((await call("/health")).body).toBe('{"health":"true","reason":""}');
     const { status, body } = await call("/health?verbose");
     expect([status, JSON.parse(body).backup]).toEqual([200, { ageSeconds: 61, problem: "a full disk" }]);
     expect((await call("/metrics")).body).toContain("\nquorate_backup_age_seconds 61\n");
+    expect((await call("/metrics")).body).toContain("\nquorate_backup_log_age_seconds 7\n");
     state.status = { ...state.status, backup: { ageSeconds: undefined, problem: undefined } };
     expect((await call("/metrics")).body).toContain("\nquorate_backup_age_seconds +Inf\n");
   });

@@ -1,0 +1,88 @@
+/** If these fail, an operator trusts backups that do not restore. */
+import { readdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { newMessage } from "../../src/base/new-message.js";
+import { PutRequest } from "../../src/gen/etcdserver.js";
+import { endOfLog } from "../../src/replication/backups/log-end.js";
+import { ArchivedMember } from "../replication/backups/archived-member.js";
+import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { run } from "./fake-host.js";
+
+let directory: TempDir;
+let scratch: TempDir;
+let member: ArchivedMember;
+beforeEach(async () => {
+  [directory, scratch] = [await makeTempDir("backups"), await makeTempDir("scratch")];
+  vi.stubEnv("TMPDIR", scratch.path);
+  member = await ArchivedMember.start(directory.path);
+  put();
+  await member.snapshot();
+  put();
+});
+afterEach(async () => {
+  vi.unstubAllEnvs();
+  expect(await readdir(scratch.path)).toEqual([]);
+  await Promise.all([directory.remove(), scratch.remove()]);
+});
+
+function put(): void {
+  member.apply("Put", PutRequest.encode(newMessage(PutRequest, { key: Buffer.from("k") })).finish());
+}
+
+async function backup(...args: string[]) {
+  await member.archiver.stop();
+  const outcome = await run(["backup", ...args], { program: "quorate" });
+  return { ...outcome, out: outcome.out.toString() };
+}
+
+/** Archives revisions 4 and 5 in a segment each, and loses the first. */
+async function loseSegment(): Promise<void> {
+  for (let segments = 0; segments < 2; segments++) {
+    await member.restart();
+    const end = await endOfLog(await member.archive.backups(member.nowMs), member.archive);
+    await member.archiver.begin(end!.backup, end!.last, member.label);
+    put();
+  }
+  const names = (await readdir(directory.path)).filter((name) => name.endsWith(".log"));
+  await rm(join(directory.path, names.sort().at(-2)!));
+}
+
+test("list shows the ranges on both sides of a gap", async () => {
+  await loseSegment();
+  await member.snapshot();
+  put();
+  const { out } = await backup("list", directory.path);
+  expect(out).toMatch(/Z +2 +\S+Z +3 +then a gap: .*\n.*Z +5 +\S+Z +6 +restored by default/);
+  const { series } = JSON.parse((await backup("list", directory.path, "-w", "json")).out);
+  expect(series).toMatchObject([{ clusterId: "7", snapshots: [{ revision: 2 }, { revision: 5 }] }]);
+});
+
+test("verify prints the hash that it has compared", async () => {
+  const recorded = await member.hashKeys();
+  member.archiver.record(recorded);
+  put();
+  const { out } = await backup("verify", directory.path, "-w", "json");
+  expect(JSON.parse(out)).toMatchObject({ revision: 4, hashRevision: 3, hash: recorded.hash });
+});
+
+test.each<[string, () => Promise<unknown>, RegExp]>([
+  ["no hash", async () => {}, /Error: .*recorded no hash/],
+  [
+    "another hash",
+    async () => member.archiver.record({ ...(await member.hashKeys()), hash: 1 }),
+    /Error: .*hash/,
+  ],
+  ["a missing segment", loseSegment, /Error: .*revision 3/],
+])("verify fails with %s", async (_, prepare, text) => {
+  await prepare();
+  expect(await backup("verify", directory.path)).toMatchObject({
+    exitCode: 1,
+    error: expect.stringMatching(text),
+  });
+});
+
+test.each(["list", "verify"])("%s names a location without backups", async (command) => {
+  for (const path of [scratch.path, join(scratch.path, "missing")])
+    expect(await backup(command, path)).toMatchObject({ exitCode: 1, error: expect.stringContaining(path) });
+});
