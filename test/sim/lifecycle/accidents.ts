@@ -10,7 +10,7 @@ import type { Folder } from "./system/volume.js";
 import type { World } from "./world.js";
 
 /** Members that reach each other have this time to find out that their data differ. */
-const noticeSeconds = 10;
+export const noticeSeconds = 10;
 
 export class Accidents implements Record<Accident, () => Promise<void>> {
   /** The volume that each host has lost last. */

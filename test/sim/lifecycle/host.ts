@@ -3,7 +3,7 @@ import { ExitStatus } from "../../../src/server/process/process-life.js";
 import { Dice } from "../dice.js";
 import { Violation } from "../violation.js";
 import { listed } from "./copies.js";
-import type { Namespace } from "./system/net.js";
+import { type Namespace, peerPort } from "./system/net.js";
 import { killed, Process } from "./system/process.js";
 import type { Machine } from "./system/runtime.js";
 import { Folder } from "./system/volume.js";
@@ -24,11 +24,11 @@ export class Host implements Machine {
   flags: readonly string[] = [];
   /** What the member has logged when it last gave up. */
   lastError = "";
-  private member: Process | undefined;
+  protected member: Process | undefined;
   private processes = 0;
 
   constructor(
-    private readonly world: World,
+    protected readonly world: World,
     readonly site: string,
     readonly name: string,
     readonly namespace: Namespace,
@@ -47,7 +47,11 @@ export class Host implements Machine {
   }
 
   get peerUrl(): string {
-    return `http://${this.address}:2380`;
+    return `http://${this.address}:${peerPort}`;
+  }
+
+  protected get listenPeerUrl(): string {
+    return this.peerUrl;
   }
 
   /** The flags that a start and a restore have in common. */
@@ -76,14 +80,14 @@ export class Host implements Machine {
   /** Starts the member unless it runs. `once` are flags for this start only. */
   start(once: readonly string[] = []): void {
     if (this.member?.alive === true) return;
-    const { world, label, clientUrl, peerUrl } = this;
+    const { world, label, clientUrl } = this;
     world.trace.event(`${label} starts ${once.join(" ")}`);
     const { process, programs } = this.spawn({}, (line) => this.logged(line));
     this.member = process;
     const urls = [
       `--listen-client-urls=${clientUrl}`,
       `--advertise-client-urls=${clientUrl}`,
-      `--listen-peer-urls=${peerUrl}`,
+      `--listen-peer-urls=${this.listenPeerUrl}`,
     ];
     const args = [...this.identityFlags, ...urls, ...this.flags, ...once];
     void programs.server().then(({ runServer }) => runServer(args));
@@ -143,7 +147,7 @@ export class Host implements Machine {
     return { process, programs: runtime.load(process, this, env) };
   }
 
-  private logged(line: string): void {
+  protected logged(line: string): void {
     const { level, msg, ts: _ts, caller: _caller, ...fields } = JSON.parse(line);
     const text = `${this.label} ${level}: ${msg} ${JSON.stringify(fields)}`;
     if (level === "fatal" || level === "panic") this.lastError = fields.stacktrace ?? fields.error;

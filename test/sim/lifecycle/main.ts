@@ -3,6 +3,8 @@
  * npm run sim -- --lifecycle --seeds A..B    runs many seeds on all cores, and prints the violations
  *
  *   --minutes M     starts no new seed after M minutes
+ *   --processes N   runs N seeds at once
+ *   --auto          a self-managed cluster (--initial-cluster-state=auto)
  *   --members N     1 or 3; by default the seed decides
  *   --setup NAME    plain, backups, directoryStandby or standby; by default the seed decides
  *   --faults a,b    the accidents in their order, or "none"; by default the seed draws three (options.ts)
@@ -12,7 +14,7 @@
 import { parseArgs } from "node:util";
 import { printHelpIfAsked } from "../../support/script-help.js";
 import { namesIn } from "../names-in.js";
-import { accidents, describeLifecycleOptions, setups } from "./options.js";
+import { accidents, autoAccidents, describeLifecycleOptions, setups } from "./options.js";
 import { type PlantedLifecycleBug, plantedLifecycleBugs } from "./planted-bugs.js";
 import { runLifecycleSeeds } from "./run-seeds.js";
 
@@ -21,6 +23,8 @@ const { values } = parseArgs({
   args: process.argv.slice(2).filter((argument) => argument !== "--"),
   options: {
     lifecycle: { type: "boolean" },
+    auto: { type: "boolean" },
+    processes: { type: "string" },
     seed: { type: "string" },
     seeds: { type: "string" },
     minutes: { type: "string" },
@@ -34,9 +38,10 @@ const { values } = parseArgs({
 
 const { seed = "1", seeds = seed, minutes, members, setup, faults, bug, trace } = values;
 const overrides = {
+  auto: values.auto,
   members: members === undefined ? undefined : Number(namesIn(members, ["1", "3"])[0]),
   setup: setup === undefined ? undefined : namesIn(setup, setups)[0],
-  faults: faults === undefined ? undefined : namesIn(faults, accidents),
+  faults: faults === undefined ? undefined : namesIn(faults, [...new Set([...accidents, ...autoAccidents])]),
   bug:
     bug === undefined
       ? undefined
@@ -45,12 +50,17 @@ const overrides = {
 };
 const [from = 1, to = from] = seeds.split("..").map(Number);
 const limitMs = Number(minutes ?? Number.POSITIVE_INFINITY) * 60_000;
+const processes = values.processes === undefined ? undefined : Number(values.processes);
 
-const results = await runLifecycleSeeds({ from, to, limitMs }, overrides, ({ options, violation, lines }) => {
-  if (from === to) console.log(lines.join("\n"));
-  if (violation !== undefined) console.log(`${describeLifecycleOptions(options)}\n  ${violation}`);
-  return false;
-});
+const results = await runLifecycleSeeds(
+  { from, to, limitMs, processes },
+  overrides,
+  ({ options, violation, lines }) => {
+    if (from === to) console.log(lines.join("\n"));
+    if (violation !== undefined) console.log(`${describeLifecycleOptions(options)}\n  ${violation}`);
+    return false;
+  },
+);
 const failed = results.filter(({ violation }) => violation !== undefined).length;
 const seconds = Math.round(results.reduce((sum, { simulatedMs }) => sum + simulatedMs, 0) / 1_000);
 const summary = `${results.length} seeds, ${seconds} simulated seconds, ${failed} with a violation\n`;

@@ -16,15 +16,38 @@ export const accidents = [
 ] as const;
 export type Accident = (typeof accidents)[number];
 
+/** The same with --initial-cluster-state=auto: auto/accidents.ts. */
+export const autoAccidents = [
+  "restartAll",
+  "wipeOne",
+  "wipeMost",
+  "wipeInitial",
+  "wipeAll",
+  "corruptOne",
+  "corruptAll",
+  "oldVolume",
+  "lostComeBack",
+  "sameName",
+  "emptyTwin",
+  "resize",
+  "resizeAndBack",
+  "resizeAndWipe",
+  "scaleToOne",
+] as const;
+export type AutoAccident = (typeof autoAccidents)[number];
+
 /** What has the data besides the members: nothing, backups, backups and a standby of them, or a standby over the network. */
 export const setups = ["plain", "backups", "directoryStandby", "standby"] as const;
+const autoSetups = setups.slice(0, 2);
 
 export interface LifecycleOptions {
   readonly seed: number;
+  /** With --initial-cluster-state=auto. */
+  readonly auto: boolean;
   readonly members: number;
   readonly setup: (typeof setups)[number];
   /** In this order. */
-  readonly faults: readonly Accident[];
+  readonly faults: readonly (Accident | AutoAccident)[];
   readonly verbose: boolean;
 }
 
@@ -34,25 +57,30 @@ export type LifecycleOverrides = {
 
 export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides): LifecycleOptions {
   const dice = (name: string): Dice => Dice.of(seed, name);
-  const members = overrides.members ?? dice("members").pick([1, 3, 3]);
-  const setup = overrides.setup ?? dice("setup").pick(setups);
+  const { auto = false, verbose = false } = overrides;
+  const members = overrides.members ?? dice("members").pick(auto ? [3] : [1, 3, 3]);
+  const setup = overrides.setup ?? dice("setup").pick(auto ? autoSetups : setups);
   const isPossible = (accident: Accident): boolean => {
     if (["wipeOne", "wipeTwo", "rollBackTwo"].includes(accident)) return members === 3;
     if (accident === "longerList") return members === 1;
     return ["wipeAll", "oldVolumes", "rollBack"].includes(accident) || hasBackups({ setup });
   };
-  const possible = accidents.filter(isPossible);
+  if (auto && (members !== 3 || !autoSetups.includes(setup)))
+    throw new Error("--auto runs three initial members without a standby");
+  const possible: LifecycleOptions["faults"] = auto ? autoAccidents : accidents.filter(isPossible);
   const faults = overrides.faults ?? [1, 2, 3].map((at) => dice(`accident ${at}`).pick(possible));
-  const impossible = faults.find((fault) => !isPossible(fault));
+  const impossible = faults.find((fault) => !possible.includes(fault));
   if (impossible !== undefined)
-    throw new Error(`${impossible} cannot happen with --members ${members} --setup ${setup}`);
-  return { seed, members, setup, faults, verbose: overrides.verbose ?? false };
+    throw new Error(
+      `${impossible} cannot happen with ${auto ? "--auto " : ""}--members ${members} --setup ${setup}`,
+    );
+  return { seed, auto, members, setup, faults, verbose };
 }
 
 export function hasBackups({ setup }: Pick<LifecycleOptions, "setup">): boolean {
   return setup === "backups" || setup === "directoryStandby";
 }
 
-export function describeLifecycleOptions({ seed, members, setup, faults }: LifecycleOptions): string {
-  return `--lifecycle --seed ${seed} --members ${members} --setup ${setup} --faults ${faults.join() || "none"}`;
+export function describeLifecycleOptions({ seed, auto, members, setup, faults }: LifecycleOptions): string {
+  return `--lifecycle ${auto ? "--auto " : ""}--seed ${seed} --members ${members} --setup ${setup} --faults ${faults.join() || "none"}`;
 }

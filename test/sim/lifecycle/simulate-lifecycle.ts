@@ -3,9 +3,11 @@ import { Dice } from "../dice.js";
 import { outsidePromises } from "../scheduler.js";
 import { supervised } from "../supervised.js";
 import { Accidents } from "./accidents.js";
+import { liveSelfManaged } from "./auto/live.js";
 import { Operator } from "./operator.js";
-import { hasBackups, type LifecycleOptions } from "./options.js";
-import { Site } from "./site.js";
+import { type Accident, hasBackups, type LifecycleOptions } from "./options.js";
+import { runBounded } from "./run-bounded.js";
+import { type Manifest, Site } from "./site.js";
 import { startStandby } from "./standby.js";
 import { Namespace } from "./system/net.js";
 import type { Runtime } from "./system/runtime.js";
@@ -26,11 +28,11 @@ export function simulateLifecycle(options: LifecycleOptions, runtime: Runtime): 
     const { scheduler, trace } = world;
     let isOver = false;
     scheduler.after(0, undefined, async () => {
-      await live(world).catch(world.violated);
+      await (options.auto ? liveSelfManaged : live)(world, manifestOf(world)).catch(world.violated);
       isOver = true;
     });
     supervised(options.seed, world.violated, () =>
-      scheduler.run(Number.POSITIVE_INFINITY, () => isOver || world.violation !== undefined),
+      runBounded(scheduler, () => isOver || world.violation !== undefined),
     );
     return {
       options,
@@ -43,8 +45,7 @@ export function simulateLifecycle(options: LifecycleOptions, runtime: Runtime): 
   });
 }
 
-async function live(world: World): Promise<void> {
-  const { options, dice, trace } = world;
+function manifestOf({ options, dice }: World): Manifest {
   const backupFlags = [
     "--backup-dir=/backups",
     `--backup-interval=${dice.pick(["10s", "24h"])}`,
@@ -52,7 +53,12 @@ async function live(world: World): Promise<void> {
   ];
   const logFlags = dice.pick([[], ["--snapshot-count=20", "--snapshot-catchup-entries=10"]]);
   const flags = [...logFlags, ...(hasBackups(options) ? backupFlags : [])];
-  const site = new Site(world, "a", new Namespace(), { subnet: "10.0.0", members: options.members, flags });
+  return { subnet: "10.0.0", members: options.members, flags };
+}
+
+async function live(world: World, manifest: Manifest): Promise<void> {
+  const { options, dice, trace } = world;
+  const site = new Site(world, "a", new Namespace(), manifest);
   const operator = new Operator(world, site);
   const accidents = new Accidents(world, site, operator);
   site.start();
@@ -65,7 +71,7 @@ async function live(world: World): Promise<void> {
     trace.event(`ACCIDENT ${accident}`);
     const crashes = Dice.of(options.seed, `crash at ${world.scheduler.nowUs}`);
     void world.pause(crashes.exponential(30)).then(() => crashes.pick(site.hosts).crash());
-    await accidents[accident]();
+    await accidents[accident as Accident]();
     await operator.recover();
     // Retention, resyncs and the deletion of data that were set aside take their time.
     await world.pause(dice.pick([1, 10, 35]));

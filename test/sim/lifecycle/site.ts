@@ -17,13 +17,15 @@ export interface Manifest {
 }
 
 export class Site {
-  readonly hosts: readonly Host[];
+  hosts: readonly Host[];
+  /** The keys of its acknowledged writes. */
+  readonly written: string[] = [];
   private readonly library: ReturnType<Programs["client"]>;
   private readonly clients = new Map<Host, QuorateClient>();
 
   /** `name` is one letter. */
   constructor(
-    private readonly world: World,
+    protected readonly world: World,
     readonly name: string,
     readonly namespace: Namespace,
     readonly manifest: Manifest,
@@ -65,6 +67,7 @@ export class Site {
     if ((await this.ask(host, ({ kv }) => kv.put(key, "", { timeoutMs }))) === undefined) return undefined;
     trace.detail(`${host.label} acknowledges ${key}`);
     copies.owed.add(key);
+    this.written.push(key);
     return key;
   }
 

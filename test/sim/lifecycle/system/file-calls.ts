@@ -78,6 +78,7 @@ export class FileCalls {
   }
 
   rename(from: string, to: string): void {
+    this.process.beginDiskStep();
     const [node, old] = [this.#get(from, "rename"), this.#find(to)];
     if (old instanceof Folder && old.size > 0) throw systemError("ENOTEMPTY", "rename", to);
     this.#parent(to, "rename").set(basename(to), node);
@@ -87,6 +88,7 @@ export class FileCalls {
 
   rm(path: string, { force = false, recursive = false } = {}): void {
     if (force && !this.exists(path)) return;
+    this.process.beginDiskStep();
     const old = this.#get(path, "rm");
     if (old instanceof Folder && !recursive) throw systemError("EISDIR", "rm", path);
     this.#parent(path, "rm").delete(basename(path));
@@ -113,9 +115,13 @@ export class FileCalls {
     this.#open.delete(fd);
   }
 
-  fsync(): void {}
+  fsync(): void {
+    this.process.beginDiskStep();
+  }
 
-  fdatasync(): void {}
+  fdatasync(): void {
+    this.process.beginDiskStep();
+  }
 
   ftruncate(fd: number, size: number): void {
     const file = this.#file(fd);
@@ -188,7 +194,7 @@ export class FileCalls {
   #find(path: string): File | Folder | undefined {
     // Its promises may continue until the end of the event in which it has exited.
     if (!this.process.alive) throw new SimulatedCrash("exit");
-    let node: File | Folder | undefined = this.root;
+    let node: File | Folder | undefined = path === "" ? undefined : this.root;
     for (const name of resolve("/", path).split("/"))
       if (name !== "") node = node instanceof Folder ? node.get(name) : undefined;
     return node;

@@ -10,11 +10,47 @@ interface Address {
   readonly port: number;
 }
 
+type Route = (deliver: () => void) => void;
+
+export const peerPort = 2380;
+
 /** Hosts that reach each other. Another namespace can have the same addresses. */
 export class Namespace {
   readonly listeners = new Map<string, Listener>();
   /** By address: how long it takes to connect to this host, as with slow DNS. */
   readonly connectDelaysUs = new Map<string, number>();
+  /** DNS: the addresses of each name. */
+  readonly names = new Map<string, readonly string[]>();
+  /** The hosts on one side of a partition, and the packets that wait for its end. */
+  private partition: { readonly side: readonly string[]; readonly held: (() => void)[] } | undefined;
+
+  cutOff(side: readonly string[]): void {
+    this.heal();
+    this.partition = { side, held: [] };
+  }
+
+  heal(): void {
+    for (const deliver of this.partition?.held ?? []) deliver();
+    this.partition = undefined;
+  }
+
+  /** A partition spares clients, so that the checks see both sides. */
+  route(from: string, to: string, port: number): Route {
+    return (deliver) => {
+      const { side = [], held = [] } = this.partition ?? {};
+      if (port === peerPort && side.includes(from) !== side.includes(to)) held.push(deliver);
+      else deliver();
+    };
+  }
+}
+
+export function dnsModule({ names }: Namespace, process: Process) {
+  const lookup = async (name: string) => {
+    const addresses = isIP(name) ? [name] : await process.inPool(() => names.get(name) ?? []);
+    if (addresses.length === 0) throw systemError("ENOTFOUND", "getaddrinfo", name);
+    return addresses.map((address) => ({ address, family: 4 }));
+  };
+  return { lookup };
 }
 
 export function netModule(namespace: Namespace, ownAddress: string, process: Process) {
@@ -27,13 +63,15 @@ export function netModule(namespace: Namespace, ownAddress: string, process: Pro
       if (listener === undefined || socket.destroyed) return;
       socket.other = new Socket(listener.process, ownAddress, delayUs);
       socket.other.other = socket;
+      socket.route = namespace.route(ownAddress, listener.hostAddress, port);
+      socket.other.route = socket.route;
       listener.accept(socket.other);
       socket.emit("connect");
     });
     return socket;
   };
   const createServer = (_options: object, accept: Listener["accept"]) =>
-    new Listener(namespace, process, accept);
+    new Listener(namespace, ownAddress, process, accept);
   return { BlockList, SocketAddress, isIP, isIPv4, isIPv6, connect, createServer };
 }
 
@@ -42,6 +80,7 @@ class Listener extends EventEmitter {
 
   constructor(
     private readonly namespace: Namespace,
+    readonly hostAddress: string,
     readonly process: Process,
     readonly accept: (socket: Socket) => void,
   ) {
@@ -75,6 +114,7 @@ class Listener extends EventEmitter {
 
 class Socket extends Duplex {
   other: Socket | undefined;
+  route: Route | undefined;
   bytesRead = 0;
   readonly remotePort = 0;
 
@@ -117,9 +157,11 @@ class Socket extends Duplex {
   /** Null ends the stream. */
   private send(bytes: Buffer | null): void {
     const { other } = this;
-    other?.process.after(this.delayUs, () => {
-      other.bytesRead += bytes?.length ?? 0;
-      if (!other.destroyed) other.push(bytes);
-    });
+    this.route?.(() =>
+      other?.process.after(this.delayUs, () => {
+        other.bytesRead += bytes?.length ?? 0;
+        if (!other.destroyed) other.push(bytes);
+      }),
+    );
   }
 }

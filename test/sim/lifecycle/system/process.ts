@@ -24,6 +24,8 @@ export class Process implements Owner {
   readonly ended = new Later<number>();
   /** Its sockets, which close when it ends. */
   readonly handles = new Set<{ release(): void }>();
+  /** It is killed just before this many further syncs, renames or deletions are done. */
+  diskStepsLeft = Number.POSITIVE_INFINITY;
 
   constructor(readonly deps: ProcessDeps) {}
 
@@ -40,6 +42,12 @@ export class Process implements Owner {
   /** Runs `work` after the time that a disk takes, unless the process ends before. */
   inPool<Result>(work: () => Result): Promise<Result> {
     return this.deps.scheduler.sleep(this.deps.dice.exponential(500), this).then(work);
+  }
+
+  beginDiskStep(): void {
+    if (--this.diskStepsLeft > 0) return;
+    this.end(killed);
+    throw new SimulatedCrash("killed");
   }
 
   print(text: string | Uint8Array): void {

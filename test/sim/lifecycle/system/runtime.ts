@@ -14,7 +14,7 @@ import type * as entry from "./entry.js";
 import { FileCalls } from "./file-calls.js";
 import { fsModules } from "./fs.js";
 import { levelModule } from "./level.js";
-import { type Namespace, netModule } from "./net.js";
+import { dnsModule, type Namespace, netModule } from "./net.js";
 import type { Process } from "./process.js";
 import type { Folder } from "./volume.js";
 
@@ -44,6 +44,7 @@ export class Runtime {
       ...fsModules(files, process),
       level: levelModule(files, process),
       net: netModule(machine.namespace, machine.address, process),
+      "dns/promises": dnsModule(machine.namespace, process),
       crypto: cryptoModule(process),
       perf_hooks: { performance: globals.performance },
     };
@@ -86,8 +87,6 @@ const statelessModules = {
     createServer: () => Object.assign(new events(), { close: nothing, closeIdleConnections: nothing }),
   },
   tls: { TLSSocket: class {} },
-  // All URLs have IP addresses.
-  "dns/promises": { lookup: async (address: string) => [{ address, family: 4 }] },
   // The product works without its native packages.
   module: { createRequire: nothing },
   tty: { isatty: () => false },
