@@ -97,6 +97,8 @@ test("a lost member that is restored from a backup and started beside the others
     expect(text).toMatch(advice);
     expect(text.split("Advice for production")[0]).not.toMatch(/m1|m2|one file/);
   }
+  for (const path of ["livez", "health?serializable=true"]) expect(await probe(m3, path)).toBe(200);
+  expect(await probe(m3, "readyz/serializable_read")).toBe(503);
   // It says nothing that the cluster never had, or no longer has.
   await expect(ctl(m3, "get", "a", "--consistency=s")).rejects.toThrow("serves no data");
   await expect(ctl(m3, "snapshot", "save", join(plan.directory.path, "old"))).rejects.toThrow(

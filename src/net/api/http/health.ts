@@ -28,9 +28,9 @@ const takesWrites = "takes_writes";
 /** The same. In `/readyz` it fails only if the member cannot serve, and at its own path for every degradation. */
 const notDegraded = "not_degraded";
 
-const livezChecks: CheckList = [["serializable_read", ({ member }) => readFailure(member, "serializable")]];
+const livezChecks: CheckList = [["serializable_read", ({ member }) => livenessFailure(member)]];
 const readyzChecks: CheckList = [
-  ...livezChecks,
+  ["serializable_read", ({ member }) => readFailure(member, "serializable")],
   [
     "data_corruption",
     async ({ member }) =>
@@ -58,9 +58,16 @@ async function overallHealth(
   const shortage = options.excludedAlarms.has("NOSPACE") ? undefined : member.upkeep.shortage(0);
   if (shortage !== undefined && shortage !== passingShortage) return `NOSPACE: ${shortage}`;
   if (!options.serializable && member.upkeep.status().leader === 0n) return "RAFT NO LEADER";
-  const failure = await readFailure(member, options.serializable ? "serializable" : "linearizable");
+  const failure = await (options.serializable
+    ? livenessFailure(member)
+    : readFailure(member, "linearizable"));
   if (failure !== undefined) return `RANGE ERROR:${failure}`;
   return options.serializable ? undefined : refusal();
+}
+
+/** A member that waits for its peers refuses reads on purpose, and a restart would not help it. */
+async function livenessFailure(member: Member): Promise<string | undefined> {
+  return member.upkeep.status().apart === undefined ? readFailure(member, "serializable") : undefined;
 }
 
 async function readFailure(
