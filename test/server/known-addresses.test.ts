@@ -38,10 +38,20 @@ test("a member that starts again while DNS is down finds the others where a conn
   for (const failure of [undefined, "silent"] as const) {
     dns = failure;
     expect(await after.lookup("m2.test")).toEqual(["10.0.0.1", "10.0.0.2"]);
+    // A wildcard certificate is checked by this name.
+    expect(await after.reverse("10.0.0.1")).toEqual(["m2.test"]);
   }
-  expect(await after.reverse("10.0.0.1")).toEqual([]);
   dns = ["10.0.0.9"];
   await expect.poll(() => start().lookup("m2.test")).toEqual(dns);
+});
+
+test("an address loses its name once DNS gives that another one", async () => {
+  const system = { lookup: answer, reverse: () => Promise.reject(new Error("no such record")) };
+  const addresses = new KnownAddresses({ dataDir: directory.path }, { log: silentLogger, system });
+  await addresses.lookup("m2.test");
+  addresses.reached("m2.test", "10.0.0.1");
+  dns = ["10.0.0.9"];
+  expect(await addresses.reverse("10.0.0.1")).toEqual([]);
 });
 
 test("an address that has not worked is not remembered", async () => {

@@ -58,12 +58,15 @@ export class KnownAddresses implements Resolver {
     });
   }
 
-  /** The host names of an address. For one that this member knows, DNS gets no more time: `lookup` says the same. */
-  reverse(address: string): Promise<readonly string[]> {
+  /** The host names of an address. Without an answer of DNS in time, they are the known names that `lookup` still gives it for. */
+  async reverse(address: string): Promise<readonly string[]> {
     const answer = this.system.reverse(address);
-    const isKept = [...this.kept.values()].some((addresses) => addresses.includes(address));
-    if (!isKept) return answer;
-    return Promise.race([answer, pause(answerMsMax, undefined, false).then(() => [])]);
+    const known = [...this.kept.keys()].filter((name) => this.kept.get(name)!.includes(address));
+    if (known.length === 0) return answer;
+    const names = await Promise.race([answer.catch(() => {}), pause(answerMsMax, undefined, false)]);
+    if (names !== undefined) return names;
+    const current = await Promise.all(known.map((name) => this.lookup(name)));
+    return known.filter((_, at) => current[at]!.includes(address));
   }
 
   /** A member has just answered at `name`, and at this address of it. */
