@@ -125,7 +125,7 @@ export async function differenceOf(
   return undefined;
 }
 
-function sortedTexts(urls: readonly ServerUrl[]): string {
+export function sortedTexts(urls: readonly ServerUrl[]): string {
   return urls.map(normalText).sort().join();
 }
 

@@ -14,7 +14,7 @@ import type { MemberIdentity } from "../../member/settings.js";
 import { ConfigError } from "../flags/config-error.js";
 import { isOneOf, loggedUrls, type ServerUrl, urlTexts } from "../flags/urls.js";
 import type { ResolveHost } from "./host-resolver.js";
-import { differenceOf, type InitialCluster } from "./initial-cluster.js";
+import { differenceOf, type InitialCluster, sortedTexts } from "./initial-cluster.js";
 import { findSuccessor } from "./successor.js";
 
 /** Asks the member at a peer URL. Rejects if it does not answer in time. */
@@ -160,7 +160,14 @@ async function match(
   };
   if (cluster.size !== directory.members.length) refuse("member count is unequal");
   const found = new Map<string, MemberRecord>();
-  for (const member of directory.members) {
+  // Equal URLs first: they need no DNS, which may have forgotten the host of a dead member.
+  for (const [name, configured] of cluster) {
+    const text = sortedTexts(configured);
+    const member = directory.members.find(({ peerUrls }) => sortedTexts(loggedUrls(peerUrls)) === text);
+    if (member !== undefined) found.set(name, member);
+  }
+  const matched = new Set(found.values());
+  for (const member of directory.members.filter((one) => !matched.has(one))) {
     const urls = loggedUrls(member.peerUrls);
     let difference: string | undefined;
     for (const [name, configured] of cluster) {

@@ -33,7 +33,10 @@ function join(...known: readonly (readonly MemberRecord[] | undefined)[]): Promi
         members,
       };
     },
-    resolveHost: async (host) => [host],
+    resolveHost: async (host) => {
+      if (host === "10.0.0.2") throw new Error("the host of m2 has left DNS");
+      return [host === "q.test" ? "10.0.0.3" : host];
+    },
   });
 }
 
@@ -51,6 +54,10 @@ test("a member that was replaced joins although the first member still knows the
 test("a new member joins through any member that is there", async () => {
   expect(await join(undefined, [m1, m2, q])).toEqual(joined);
   await expect(join(undefined, undefined)).rejects.toThrow("cannot fetch cluster info from peer urls");
+});
+
+test("only the hosts of URLs that differ are resolved", async () => {
+  expect(await join([{ ...q, peerUrls: ["http://q.test:2380"] }, m2, m1])).toEqual(joined);
 });
 
 test("a member that nobody has added does not join", async () => {
