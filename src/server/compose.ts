@@ -190,14 +190,7 @@ async function openAll(
   });
   defragAtStart(config.startDefragBytes, { upkeep: member.upkeep, logger }).catch(fail);
   // A client that asks for the members at once finds the URLs of this one.
-  const hasLeader = published.then(() => member.ready());
-  hasLeader.then(
-    () => member.parts.backups.look(),
-    () => {}, // The caller handles it.
-  );
-  const ready = hasLeader.then(async () => {
-    for (const hooks of allHooks) await hooks.ready?.();
-  });
+  const ready = published.then(() => becomeReady(member, allHooks));
   ready.catch(() => {}); // The caller handles it.
   return {
     ready,
@@ -226,6 +219,12 @@ async function openAll(
     member,
     dialers,
   };
+}
+
+async function becomeReady(member: RunningMember, allHooks: readonly ExtensionHooks[]): Promise<void> {
+  await member.ready();
+  void member.parts.backups.look();
+  for (const hooks of allHooks) await hooks.ready?.();
 }
 
 /** The clients still get the answers of their open requests. */

@@ -1,5 +1,5 @@
 /** A process outlives its member: after a repair, `member force`, or the loss of a self-managed member's place, it starts the next one. */
-import { DamageError } from "../base/etcd/errors.js";
+import { DamageError, isStoreError } from "../base/etcd/errors.js";
 import type { Logger } from "../base/logger.js";
 import type { Unusable } from "./auto/start-managed.js";
 import type { Successor } from "./bootstrap/successor.js";
@@ -37,8 +37,17 @@ export function endOf(server: RunningServer, { bootstrap }: ServerConfig): Promi
   ]);
 }
 
-export function isReadyBefore(ending: Promise<MemberEnd>, { ready }: RunningServer): Promise<boolean> {
-  return Promise.race([ending.then(() => false), ready.then(() => true)]);
+/** A removed member gives up its wait for a leader before it knows whether it comes back. That is no failed start. */
+export async function isReadyBefore(
+  ending: Promise<MemberEnd>,
+  { ready }: Pick<RunningServer, "ready">,
+): Promise<boolean> {
+  try {
+    return await Promise.race([ending.then(() => false), ready.then(() => true)]);
+  } catch (error) {
+    if (isStoreError(error, "Stopped")) return false;
+    throw error;
+  }
 }
 
 /** Stops `server` before a restart. Damage that is known can also fail its last flush. */

@@ -1,9 +1,11 @@
 /** A member that was removed: its clients must go on at the others at once, not only when its process has ended. */
 import { expect, test, vi } from "vitest";
+import { storeError } from "../../src/base/etcd/errors.js";
 import { limits } from "../../src/base/limits.js";
 import { connect } from "../../src/client/index.js";
 import { startCluster } from "../../src/embedded/testing.js";
 import { RunningMember } from "../../src/member/member.js";
+import { isReadyBefore } from "../../src/server/restarts.js";
 
 /** It only ends what hangs. Time stands still for the members, so a member that waited for a timeout would never answer. */
 const timeoutMs = 120_000;
@@ -36,4 +38,11 @@ test("clients of a removed follower go on at the other members before any timeou
   await Promise.all([done, farewell]);
   await client.kv.put("a", "after");
   expect((await client.kv.get("a")).kvs[0]!.value.toString()).toBe("after");
+});
+
+test("a member that is removed before it is ready has not failed to start", async () => {
+  const looksForSuccessor = new Promise<never>(() => {});
+  const after = (error: Error) => isReadyBefore(looksForSuccessor, { ready: Promise.reject(error) });
+  expect(await after(storeError("Stopped"))).toBe(false);
+  await expect(after(new Error("a fault"))).rejects.toThrow("a fault");
 });
