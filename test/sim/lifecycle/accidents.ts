@@ -58,6 +58,20 @@ export class Accidents implements Record<Accident, () => Promise<void>> {
     site.start();
   }
 
+  /** One volume returns to a snapshot. A leader notices that, if it remembers what the member has acknowledged. */
+  async rollBackOne(): Promise<void> {
+    const { world, site } = this;
+    const host = world.dice.pick(site.hosts);
+    const snapshot = host.volume.copy();
+    // So it is a follower.
+    host.stop();
+    await world.pause(3);
+    host.start();
+    await world.pause(5);
+    host.mount(snapshot);
+    host.start();
+  }
+
   /** Two volumes return to a snapshot. The third member runs meanwhile, or returns later. It must keep what only it has. */
   async rollBackTwo(): Promise<void> {
     const { world, site } = this;

@@ -27,3 +27,9 @@ test("a restore beside a twin asks which backups to take, and its seed gives the
   });
   expect(trace).toContain("snapshot restore /backups#");
 });
+
+test("a member whose volume was rolled back names the command that repairs it", async () => {
+  const trace = await passing(1, { members: 3, setup: "plain", faults: ["rollBackOne"] });
+  expect(trace).toMatch(/fatal.*its volume was rolled back.*etcdctl member repair/);
+  expect(trace).not.toContain("opens the manual");
+});

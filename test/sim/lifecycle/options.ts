@@ -8,6 +8,7 @@ export const accidents = [
   "wipeAll",
   "oldVolumes",
   "rollBack",
+  "rollBackOne",
   "rollBackTwo",
   "emptyTwin",
   "restoredTwin",
@@ -61,7 +62,7 @@ export function lifecycleOptionsOf(seed: number, overrides: LifecycleOverrides):
   const members = overrides.members ?? dice("members").pick(auto ? [3] : [1, 3, 3]);
   const setup = overrides.setup ?? dice("setup").pick(auto ? autoSetups : setups);
   const isPossible = (accident: Accident): boolean => {
-    if (["wipeOne", "wipeTwo", "rollBackTwo"].includes(accident)) return members === 3;
+    if (["wipeOne", "wipeTwo", "rollBackOne", "rollBackTwo"].includes(accident)) return members === 3;
     if (accident === "longerList") return members === 1;
     return ["wipeAll", "oldVolumes", "rollBack"].includes(accident) || hasBackups({ setup });
   };
