@@ -104,6 +104,7 @@ describe.each([
 test("the package has what runs and its types, no tests, source maps or modules of the bundled server", () => {
   const paths = packed.files.map(({ path }) => path);
   expect(paths).toContain("dist/client/index.d.ts");
+  expect(paths).toContain("dist/bundle/server/backups/backup-worker.js");
   expect(paths.filter((path) => /\.map$|^test|^src.*\.ts$|dist\/(server|raft|cli)\//.test(path))).toEqual([]);
   // The size of V8's code cache depends on the version of Node.js.
   const written = packed.files.filter(({ path }) => !path.endsWith(".code"));
