@@ -9,10 +9,8 @@ import type { Snapshot } from "./types.js";
 
 /** A member has lost entries that it had acknowledged. */
 export class RolledBackError extends Error {
-  constructor(lastIndex: number, acknowledged: number) {
-    super(
-      `the Raft log ends at entry ${lastIndex}, but this member has acknowledged entry ${acknowledged}: its volume was rolled back`,
-    );
+  constructor(evidence: string) {
+    super(`${evidence}: its volume was rolled back`);
   }
 }
 
@@ -41,7 +39,9 @@ export function handleAppend(state: RaftState, message: AppendMessage): void {
 export function handleHeartbeat(state: RaftState, message: HeartbeatMessage): void {
   // A leader names only entries that this member has acknowledged.
   if (message.commit > state.log.lastIndex())
-    throw new RolledBackError(state.log.lastIndex(), message.commit);
+    throw new RolledBackError(
+      `the Raft log ends at entry ${state.log.lastIndex()}, but this member has acknowledged entry ${message.commit}`,
+    );
   state.log.commitTo(message.commit);
   state.log.decideTo(message.decided ?? 0);
   const { from: to, context } = message;

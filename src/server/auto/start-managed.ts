@@ -1,17 +1,19 @@
 /** Starts a member with --initial-cluster-state=auto: on its data if they are usable, and otherwise after a wait for its place. */
 import { join } from "node:path";
-import { DamageError } from "../../base/etcd/errors.js";
+import { DamageError, isStoreError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import { storedOrigin } from "../../core/identity/lineage.js";
 import type { OldData } from "../../core/lifecycle/waiting.js";
 import { RolledBackError } from "../../core/raft/follower-log.js";
 import { formatId } from "../../member/ids.js";
 import { type Place, PlaceFinder } from "../../member/start/find-place.js";
+import { watchSoleVoter } from "../../member/start/sole-voter.js";
 import { watchForRemoval } from "../../member/start/survey.js";
 import { NoIdentity } from "../bootstrap/bootstrap.js";
 import { type RunningServer, startServer } from "../compose.js";
+import { knownTo } from "../compose-member.js";
 import { loadAgreement, storeAgreement } from "../data-dir/agreement-file.js";
-import { clusterInLog, withoutAdvice } from "../data-dir/damage-advice.js";
+import { clusterInLog, withAdvice, withoutAdvice } from "../data-dir/damage-advice.js";
 import { intactLineage, newDataId } from "../data-dir/lineage-file.js";
 import { removeEmptyMember, setDataAside } from "../data-dir/set-aside.js";
 import type { ServerConfig } from "../flags/server-config.js";
@@ -48,10 +50,17 @@ export async function startManaged(
   const outcome = known ?? (await startServer(config, host, logger).catch(asUnusable));
   const isUnusable = typeof outcome === "string" || outcome instanceof DamageError;
   const server = isUnusable ? await startAnew(config, host, logger, outcome) : outcome;
-  const calls = peerCalls(config, server.dialers);
-  const stopWatching = watchForRemoval(server.member, options, { ...calls, clock: host.clock });
+  const ports = { ...peerCalls(config, server.dialers), clock: host.clock };
+  const stopWatching = watchForRemoval(server.member, options, ports);
   server.ready.then(stopWatching, stopWatching);
-  return server;
+  const outgrown = server.ready.then(() => watchSoleVoter(server.member, options, ports));
+  const failed = new Promise<Error>((resolve) => {
+    void server.failed.then(resolve);
+    outgrown.catch((error: Error) => {
+      if (!isStoreError(error, "Stopped")) resolve(withAdvice(error, knownTo(server.member)) as Error);
+    });
+  });
+  return { ...server, failed };
 }
 
 function asUnusable(error: unknown): Unusable {

@@ -33,3 +33,8 @@ test("a member whose volume was rolled back names the command that repairs it", 
   expect(trace).toMatch(/fatal.*its volume was rolled back.*etcdctl member repair/);
   expect(trace).not.toContain("opens the manual");
 });
+
+test("a self-managed cluster replaces a lost volume without a command, and its seed gives the same run again", async () => {
+  const trace = await passing(twiceEvery, { auto: true, setup: "plain", faults: ["wipeOne"] });
+  expect(trace).not.toContain(" $ ");
+});

@@ -27,6 +27,7 @@ export const autoAccidents = [
   "corruptOne",
   "corruptAll",
   "oldVolume",
+  "oldSoleVoter",
   "lostComeBack",
   "sameName",
   "emptyTwin",

@@ -22,6 +22,11 @@ const expected: Readonly<Record<PlantedLifecycleBug, LifecycleOverrides & { read
   "prunes-any": { members: 1, setup: "backups", faults: ["restoredTwin", "restore"], foundBy: "last copy" },
   "restores-any": { members: 1, setup: "backups", faults: ["emptyTwin", "restore"], foundBy: "right backup" },
   "second-cluster": { members: 1, setup: "plain", faults: ["longerList"], foundBy: "one cluster" },
+  "ignored-service": { auto: true, setup: "plain", faults: ["wipeInitial"], foundBy: "no new cluster" },
+  "ignored-backups": { auto: true, setup: "backups", faults: ["wipeAll"], foundBy: "no new cluster" },
+  "deletes-damaged": { auto: true, setup: "plain", faults: ["corruptAll"], foundBy: "last copy" },
+  "trusted-sole-voter": { auto: true, setup: "plain", faults: ["oldSoleVoter"], foundBy: "one cluster" },
+  "kept-learner": { auto: true, setup: "plain", faults: ["wipeOne"], foundBy: "full size" },
 };
 
 test.each(Object.keys(expected) as PlantedLifecycleBug[])(

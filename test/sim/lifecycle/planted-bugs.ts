@@ -1,4 +1,4 @@
-/** Mistakes that release 0.3.0 had. Each process has its own modules, so they are planted in the source. */
+/** Mistakes that release 0.3.0 had, and those of self-managed membership. Each process has its own modules, so they are planted in the source. */
 import type { Edit } from "./system/product.js";
 
 /** Makes `statement` the first one of a function or a private method. */
@@ -36,6 +36,20 @@ export const plantedLifecycleBugs = {
       "identityOfEmpty",
       "answers = answers.filter(({ clusterId }) => clusterId === member.own.clusterId)",
     ),
+  ],
+  /** Empty initial members bootstrap, although later ones have the data. */
+  "ignored-service": [
+    beginning("member/start/survey.ts", "survey", "options = { ...options, serviceUrls: [] }"),
+  ],
+  /** After the loss of all volumes, the cluster comes up ready and empty beside its backups. */
+  "ignored-backups": [beginning("server/auto/initial-state.ts", "earlierData", 'return ""')],
+  /** Damaged data count as none. */
+  "deletes-damaged": [beginning("server/auto/start-managed.ts", "asUnusable", 'return "empty"')],
+  /** The old volume of a sole voter serves beside the cluster that has grown from it. */
+  "trusted-sole-voter": [beginning("member/start/sole-voter.ts", "checkVoters", "return")],
+  /** The leader waits for a learner that has lost its admission in a crash. */
+  "kept-learner": [
+    beginning("core/lifecycle/leader-steps.ts", "renewal", 'if (member.isLearner) return wait("")'),
   ],
 } satisfies Record<string, readonly Edit[]>;
 

@@ -11,9 +11,16 @@ import type { Pod } from "./pod.js";
 import { autoFlags, StatefulSet } from "./stateful-set.js";
 import type { Trouble } from "./trouble.js";
 
+interface Snapshot {
+  readonly pod: Pod;
+  readonly volume: Folder;
+  /** The number of bootstraps and restores before it. */
+  readonly cluster: number;
+  readonly size: number;
+}
+
 export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> {
-  /** `cluster` counts the bootstraps and restores before the snapshot. */
-  private readonly snapshots: { pod: Pod; volume: Folder; cluster: number }[] = [];
+  private readonly snapshots: Snapshot[] = [];
   private cluster = 0;
   private mayHaveRebuilt = false;
 
@@ -26,7 +33,8 @@ export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> 
 
   snapshotVolumes(): void {
     const { cluster } = this;
-    for (const pod of this.set.hosts) this.snapshots.push({ pod, volume: pod.volume.copy(), cluster });
+    for (const pod of this.set.hosts)
+      this.snapshots.push({ pod, volume: pod.volume.copy(), cluster, size: this.set.hosts.length });
   }
 
   /** Starts empty pods, of which one may lose its volume again on the way. */
@@ -88,21 +96,18 @@ export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> 
     await this.restartAll();
   }
 
-  /** One volume returns to any earlier time. The operator wipes it only if it is from an earlier cluster. */
+  /** One volume returns to any earlier time. */
   async oldVolume(): Promise<void> {
-    const { world, set, checks } = this;
-    const { pod, volume, cluster } = world.dice.pick(
-      this.snapshots.filter(({ pod }) => set.hosts.includes(pod)),
+    await this.rollBack(
+      this.world.dice.pick(this.snapshots.filter(({ pod }) => this.set.hosts.includes(pod))),
     );
-    pod.mount(volume.copy());
-    checks.mayLoseLatest();
-    if (cluster === this.cluster) return this.rebuild(pod);
-    pod.start();
-    await this.trouble.end();
-    await world.pause(noticeSeconds);
-    await checks.oneCluster();
-    pod.mount();
-    pod.start();
+  }
+
+  /** The volume is from a time when its member was a quorum by itself. */
+  async oldSoleVoter(): Promise<void> {
+    await this.scaleToOne();
+    await this.checks.recovery();
+    await this.rollBack(this.snapshots.at(-1)!);
   }
 
   /** The operator has forced a survivor, but the others were only down. They are a quorum of the old members. */
@@ -203,6 +208,20 @@ export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> 
     };
     flip();
     return flip;
+  }
+
+  /** The operator must give up a volume of an earlier cluster, and one whose member has continued its log alone. */
+  private async rollBack({ pod, volume, cluster, size }: Snapshot): Promise<void> {
+    const { world, checks } = this;
+    pod.mount(volume.copy());
+    checks.mayLoseLatest();
+    if (cluster === this.cluster && size > 1) return this.rebuild(pod);
+    pod.start();
+    await this.trouble.end();
+    await world.pause(noticeSeconds + 1);
+    await checks.oneCluster();
+    pod.mount();
+    pod.start();
   }
 
   /** The second rebuild in an hour takes the command that `why` prints. */
