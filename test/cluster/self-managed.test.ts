@@ -32,6 +32,11 @@ test("a majority waits for the last member and says so; a member with another to
     stdout: expect.stringMatching(/^! m1 waits: no answer from .*\n {2}A silent/),
   });
 
+  // So a client with other endpoints repeats it there.
+  await expect(cluster.clients[0]!.kv.put("key", "value")).rejects.toMatchObject({
+    mayHaveBeenApplied: false,
+  });
+
   const wrong = cluster.start(2, "--initial-cluster-token=other");
   await logged(first, "m3 has another --initial-cluster-token");
   expect(await wrong.stop()).toEqual({ code: null, signal: "SIGTERM" });

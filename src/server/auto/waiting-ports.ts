@@ -15,6 +15,8 @@ import { errorMapper } from "../error-mapper.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import type { Listeners } from "../network/listeners.js";
 
+const noMember = new RpcStatus(StatusCode.Unavailable, "its process runs, and waits to become a member");
+
 /** Rejects as `Listeners.open` does. */
 export async function openWaitingPorts(
   config: ServerConfig,
@@ -29,7 +31,7 @@ export async function openWaitingPorts(
     ...common,
     endpoint: "peer",
     keepaliveMinTimeMs: 0,
-    service: new RefusingService(waitingMethods(finder), refusal, logger),
+    service: new RefusingService(waitingMethods(finder), () => noMember, logger),
   });
   const client = {
     ...common,
