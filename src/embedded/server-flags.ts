@@ -53,7 +53,7 @@ export interface ServerFlags {
   readonly peerServiceUrl?: string | readonly string[] | undefined;
   /** With the state auto: file with the wanted number of members. Not in etcd. */
   readonly clusterSizeFile?: string | undefined;
-  /** With the state auto: backup directory or URL to restore if all members are empty. Not in etcd. */
+  /** With the state auto: backup directory, URL or snapshot file to restore if all members are empty. Not in etcd. */
   readonly restoreFrom?: string | undefined;
   /** Without --restore-from: directory whose files "from" and "identity" give a waiting member that location and its private key. Not in etcd. */
   readonly restoreRequestDir?: string | undefined;
