@@ -35,9 +35,10 @@ export const archives: Extension = {
   },
   storedBackups: (values) => {
     const location = values.text("backup-dir");
+    const usualIdentityFile = values.text("backup-identity-file");
     return {
       exist: async () => location !== "" && (await import("./restore.js")).hasBackups(location),
-      newest: async (from, logger, identityFile = values.text("backup-identity-file")) =>
+      newest: async (from, logger, identityFile = usualIdentityFile) =>
         (await import("./bootstrap-source.js")).newestState(from, location, { identityFile, logger }),
     };
   },
