@@ -92,7 +92,7 @@ describe("in a real shell", () => {
     expect(out.split("\n")).toEqual([
       "complete -o default -F __start_etcdctl etcdctl",
       "member",
-      "add list promote remove repair replace update",
+      "add force list promote remove repair replace scale update",
       "json",
       "endpoint",
       "",

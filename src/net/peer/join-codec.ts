@@ -8,7 +8,7 @@ export const joinForm = {
   asker: "anyone",
   toRequest: (request: JoinRequest): WireRequest => ({ ...request, peerUrls: [...request.peerUrls] }),
   fromRequest: (request: WireRequest): JoinRequest => {
-    const disk = joinerDisks.find((known) => known === request.disk);
+    const disk = joinerDisks.find((known) => known === (request.disk || "empty"));
     if (disk === undefined) throw new Refusal("newer", "an unknown reason to join");
     return { ...request, disk };
   },

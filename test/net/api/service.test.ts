@@ -113,6 +113,7 @@ describe("a learner", () => {
     health: { degradation: undefined },
     header: () => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision: store.revision }),
     identity: oneCluster,
+    lifecycle: { report: () => undefined },
   } as unknown as Member;
   const registry = new MetricRegistry();
   const leases = { ttlSecondsMin: 1 };
