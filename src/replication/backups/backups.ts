@@ -276,9 +276,11 @@ export class Backups implements MemberBackups {
     const following =
       newest === undefined ? [] : backups.slice(backups.indexOf(newest)).map(({ name }) => name);
     const isAstray = archiver.backup !== undefined && !following.includes(archiver.backup);
-    if (!archiver.isActive && end !== undefined && following.includes(end.backup))
+    if (!archiver.isActive && end !== undefined && following.includes(end.backup)) {
       await archiver.begin(end.backup, end.last, label);
-    else if (!isAstray) await archiver.relabel(label);
+      // A snapshot does not cure a failing bucket, and would displace an older one.
+      if (!archiver.isActive && archive.disk === undefined && !this.isSnapshotOld) return;
+    } else if (!isAstray) await archiver.relabel(label);
     // After a change of the recipients, the new keys alone must soon be enough.
     const hasOtherKeys = (newest?.summary?.fingerprint ?? "") !== archive.codec.fingerprint;
     const isScheduled = newest === undefined || isAstray || hasOtherKeys || this.isSnapshotOld;

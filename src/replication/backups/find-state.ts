@@ -7,6 +7,7 @@ import type { EpochMs, Index, Revision } from "../../base/brand.js";
 import { branchPointOf } from "../../core/replication/timelines.js";
 import type { Archive } from "../../storage/backups/archive.js";
 import { type BackupFiles, newestFirst } from "../../storage/backups/backup-files.js";
+import { BackupKeyError } from "../../storage/backups/encryption/key-error.js";
 import type { Batch } from "../../storage/backups/segment-format.js";
 import { SnapshotError } from "../../storage/etcd/snapshot-error.js";
 import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
@@ -146,9 +147,14 @@ async function* batchesTo(
   found: Reach,
 ): AsyncGenerator<Batch> {
   let point = startOf(candidate);
-  for await (const batch of chain.batches()) {
-    point = after(point, batch);
-    yield batch;
+  try {
+    for await (const batch of chain.batches()) {
+      point = after(point, batch);
+      yield batch;
+    }
+  } catch (error) {
+    // The recipients may have changed right after the target.
+    if (!(error instanceof BackupKeyError && reaches(point, target))) throw error;
   }
   const reach = reachAt(point, chain, target);
   if (!reach.isEnough) throw new SnapshotError(unreachable(target, reach));

@@ -63,9 +63,7 @@ export class LogTail {
     let hasGap = false;
     for (let read = ""; ; ) {
       const current = this.backupsNow(backups);
-      const segments = current.flatMap((files) => [
-        ...new Map(files.segments.map((one) => [one.writer, one])).values(),
-      ]);
+      const segments = current.flatMap(lastOfEachWriter);
       const paths = segments.map(({ path }) => path);
       if (paths.join() === read) break;
       read = paths.join();
@@ -210,4 +208,9 @@ export class LogTail {
   private gone(): LogGone {
     return new LogGone(`the backups have no entry after ${this.last.index} of the same log`);
   }
+}
+
+/** A head does not stand in for a plain file, which may have entries at the same position. */
+function lastOfEachWriter({ segments }: BackupFiles): ArchiveSegment[] {
+  return [...new Map(segments.map((one) => [`${one.writer} ${one.summary === undefined}`, one])).values()];
 }

@@ -12,7 +12,7 @@ import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { leaseMetrics } from "../../../src/core/lease/lease-metrics.js";
 import type { ReplicatedState } from "../../../src/core/member/replicated-state.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
-import type { StoreView } from "../../../src/core/ports/revision-store.js";
+import type { RevisionStore, StoreView } from "../../../src/core/ports/revision-store.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
 import { branchPointOf } from "../../../src/core/replication/timelines.js";
 import { restoreState } from "../../../src/member/start/restore-state.js";
@@ -33,7 +33,7 @@ import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 
 export const startMs = Date.UTC(2026, 11, 19, 18);
 
-export function stateOf(store: LevelRevisionStore): Promise<ReplicatedState> {
+export function stateOf(store: RevisionStore): Promise<ReplicatedState> {
   const flags = { learnersMax: 1, leaseTtlSecondsMin: 2, hashPassword: String };
   return restoreState(store, flags, {
     leaseMetrics: leaseMetrics(new MetricRegistry()),

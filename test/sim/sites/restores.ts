@@ -112,7 +112,7 @@ export class Restores {
       const archive = simulatedArchive(disk, this.deps.options.seed);
       const found = await findState(archive, until, world.nowMs);
       const state = await this.restore(disk.openSnapshot(found.snapshot), (store, snapshotRecord) =>
-        replayLog(store, found.batches(archive), { until, snapshotRecord }, nodeClock),
+        replayLog(store, found.batches(archive), { until, snapshotRecord, checksHashes: true }, nodeClock),
       );
       const { revision } = state.mvcc;
       const isOther = until.kind === "revision" && revision !== until.revision;
