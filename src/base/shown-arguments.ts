@@ -8,13 +8,18 @@ export function isSecret(flag: string): boolean {
   return /password|user/i.test(flag);
 }
 
+/** Other tools take credentials in the URL of a bucket. Such a URL is refused here, but only after it was logged. */
+export function withoutCredentials(text: string): string {
+  return text.replace(/\b(s3:\/\/).*[@?].*/is, `$1${hidden}`);
+}
+
 /** Flags as `--name=value` or `--name value`. */
 export function shownArguments(args: readonly string[]): readonly string[] {
   return args.map((argument, at) => {
     const before = args[at - 1] ?? "";
     if (/^--?[\w-]+$/.test(before) && isSecret(before)) return hidden;
     const [, name = ""] = /^(--?[\w-]+)=/.exec(argument) ?? [];
-    return isSecret(name) ? `${name}=${hidden}` : argument;
+    return isSecret(name) ? `${name}=${hidden}` : withoutCredentials(argument);
   });
 }
 

@@ -3,7 +3,7 @@
  * the flag too, even to the same value.
  */
 import { carriageReturnText } from "../../base/given-text.js";
-import { hidden, isSecret } from "../../base/shown-arguments.js";
+import { hidden, isSecret, withoutCredentials } from "../../base/shown-arguments.js";
 import { ConfigError } from "./config-error.js";
 import { environmentName } from "./flag-table.js";
 import type { FlagValues, Notice } from "./flag-values.js";
@@ -37,7 +37,7 @@ export function applyEnvironment(environment: Environment, values: FlagValues): 
     }
     setFromVariable(values, name, variable, text);
     if (text.endsWith("\r")) values.advise(carriageReturnText, { "environment-variable": variable });
-    const shown = isSecret(name) ? hidden : text;
+    const shown = isSecret(name) ? hidden : withoutCredentials(text);
     notices.push({
       level: "info",
       message: "recognized and used environment variable",
