@@ -66,6 +66,8 @@ export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> 
 
   async wipeAll(): Promise<void> {
     const { world, set, checks } = this;
+    const isArchived = async () => world.copies.in(world.backups).has(checks.known.at(-1)!);
+    if (hasBackups(world.options)) await world.soon(noticeSeconds, isArchived);
     for (const pod of set.pods) pod.mount();
     this.cluster++;
     const archived = world.copies.in(world.backups);

@@ -9,6 +9,8 @@ import type { Trouble } from "./trouble.js";
 
 /** The cluster has its size this long after the last crash, partition, late name or command. */
 const recoverySecondsMax = 30;
+/** Empty members that are going to bootstrap have done so after this much calm. */
+const bootstrapSeconds = 6;
 
 export class Checks {
   /** The keys that all members had when the cluster was last whole. */
@@ -47,8 +49,9 @@ export class Checks {
 
   /** For a while, no pod of `set` serves without `keys`. */
   async noNewCluster(keys = this.known, set = this.set): Promise<void> {
-    await this.world.pause(noticeSeconds);
-    for (const pod of set.hosts) checkHas("no new cluster", pod, await set.read(pod), keys);
+    const check = async (pod: Pod) => checkHas("no new cluster", pod, await set.read(pod), keys);
+    for (let seconds = 0; Math.min(seconds, this.trouble.calmSeconds) < bootstrapSeconds; seconds++)
+      await Promise.all([this.world.pause(1), ...set.hosts.map(check)]);
   }
 
   /** Of the pods that reach each other, all that accept writes share them. */
