@@ -1,6 +1,6 @@
 /**
- * `npm run package`: makes what operators install, in `dist/packages/`: an archive, a Debian package, and a container image as a file.
- * Names select some of them: `npm run package -- archive`.
+ * `npm run package`: makes what operators install, in `dist/packages/`: an archive, a Debian package, a container image as a file,
+ * and a Helm chart. Names select some of them: `npm run package -- archive`.
  *
  * All bring the same Node.js, whatever Node.js runs this program: npm fetches it where it is missing. The same commit gives the same bytes on
  * the same machine.

@@ -16,6 +16,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { buildChart } from "./chart.mjs";
 import { buildDebianPackage } from "./debian.mjs";
 import { buildImage } from "./image.mjs";
 import { buildImageRoot } from "./image-root.mjs";
@@ -44,6 +45,7 @@ const makers = {
   },
   deb: buildDebianPackage,
   image: buildImage,
+  chart: buildChart,
   // The file system of the image as a folder. `Dockerfile` copies it.
   "image-root": (program, release) => {
     buildImageRoot(program, join(release.output, "image-root"));
@@ -99,7 +101,7 @@ const { values, positionals } = parseArgs({
     large: { type: "boolean", default: false },
   },
 });
-const names = positionals.length > 0 ? positionals : ["archive", "deb", "image"];
+const names = positionals.length > 0 ? positionals : ["archive", "deb", "image", "chart"];
 const unknown = names.find((name) => makers[name] === undefined);
 if (unknown !== undefined)
   throw new Error(`"${unknown}" is none of the packages: ${Object.keys(makers).join(", ")}`);

@@ -1,8 +1,30 @@
 # Three members, each on a node of its own: kubectl apply -f quorate.yaml
 #
 # Put the image into your registry first, and write its name here (docs/operate/containers.md). Clients in the cluster use
-# http://quorate:2379.
-
+# http://quorate:2379. For five members, change both "size" and "replicas".
+#
+# This is what the Helm chart renders with its defaults.
+---
+# Nodes are drained one at a time, so the quorum stays.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: quorate
+  labels: { app: quorate }
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: quorate }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: quorate
+  labels: { app: quorate }
+data:
+  # The number of members. It changes together with the replicas of the StatefulSet.
+  size: "3"
+---
 # Gives each member a name: quorate-0.quorate-members.
 apiVersion: v1
 kind: Service
@@ -17,6 +39,7 @@ spec:
   ports:
     - { name: client, port: 2379 }
     - { name: peer, port: 2380 }
+    - { name: metrics, port: 2381 }
 ---
 apiVersion: v1
 kind: Service
@@ -28,16 +51,6 @@ spec:
   ports:
     - { name: client, port: 2379 }
 ---
-# Two of three members are a majority, so nodes are drained one after the other.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: quorate
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app: quorate }
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -46,70 +59,109 @@ metadata:
 spec:
   serviceName: quorate-members
   replicas: 3
-  # A member is ready when it reaches a majority, so the first one must not wait alone.
+  # A member is ready when it reaches a quorum, so the first one must not wait alone.
   podManagementPolicy: Parallel
-  # A new image replaces the members one after the other. The next one waits until the last one is ready.
   updateStrategy: { type: RollingUpdate }
   selector:
     matchLabels: { app: quorate }
   template:
     metadata:
-      labels: { app: quorate }
+      labels:
+        app: quorate
     spec:
+      automountServiceAccountToken: false
+      # A Service named etcd would set variables that look like flags.
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        runAsNonRoot: true
+        seccompProfile:
+          type: RuntimeDefault
       affinity:
         podAntiAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: { app: quorate }
-      securityContext:
-        runAsNonRoot: true
-        fsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: { app: quorate }
       containers:
         - name: etcd
           image: registry.example.com/quorate/etcd:0.3.1
+          imagePullPolicy: IfNotPresent
+          resources:
+            limits:
+              memory: 2Gi
+            requests:
+              cpu: 250m
+              memory: 256Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          terminationMessagePolicy: FallbackToLogsOnError
+          # A member sizes its heap at its start.
+          resizePolicy:
+            - { resourceName: memory, restartPolicy: RestartContainer }
           command:
             - etcd
             - --name=$(NAME)
             - --data-dir=/var/lib/etcd/data
             - --listen-client-urls=http://0.0.0.0:2379
-            - --advertise-client-urls=http://$(NAME).quorate-members:2379
+            - --advertise-client-urls=http://$(NAME).quorate-members.$(NAMESPACE).svc:2379
             - --listen-peer-urls=http://0.0.0.0:2380
             - --initial-advertise-peer-urls=http://$(NAME).quorate-members:2380
+            - --listen-metrics-urls=http://0.0.0.0:2381
             - --initial-cluster=quorate-0=http://quorate-0.quorate-members:2380,quorate-1=http://quorate-1.quorate-members:2380,quorate-2=http://quorate-2.quorate-members:2380
-            # Without compaction, the history grows until the cluster rejects writes (NOSPACE).
+            - --initial-cluster-state=auto
+            - --peer-service-url=http://quorate-members:2380
+            - --cluster-size-file=/etc/quorate/config/size
+            - --restore-request-dir=/etc/quorate/restore
             - --auto-compaction-retention=1h
           env:
             - name: NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: { fieldPath: metadata.namespace }
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
+            - { name: metrics, containerPort: 2381 }
+          # The metrics port needs no client certificate. A member that waits for the others is live, but not ready.
           startupProbe:
-            httpGet: { path: "/readyz?exclude=takes_writes", port: client }
+            httpGet: { path: /livez, port: metrics }
             periodSeconds: 2
-            failureThreshold: 150
+            timeoutSeconds: 5
+            failureThreshold: 300
           readinessProbe:
-            httpGet: { path: "/readyz?exclude=takes_writes", port: client }
+            httpGet: { path: "/readyz?exclude=takes_writes", port: metrics }
+            periodSeconds: 5
             timeoutSeconds: 5
           livenessProbe:
-            httpGet: { path: /livez, port: client }
+            httpGet: { path: /livez, port: metrics }
             timeoutSeconds: 10
             failureThreshold: 6
-          resources:
-            requests: { cpu: 250m, memory: 256Mi }
-            # A member refuses writes before its keys fill this memory.
-            limits: { memory: 2Gi }
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/etcd }
+            - { name: config, mountPath: /etc/quorate/config, readOnly: true }
+            - { name: restore, mountPath: /etc/quorate/restore, readOnly: true }
+      volumes:
+        - name: config
+          configMap: { name: quorate }
+        # Creating this Secret restores an empty cluster. A new flag could not: a rollout stops at the first pod that is not ready.
+        - name: restore
+          secret: { secretName: quorate-restore, optional: true }
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]

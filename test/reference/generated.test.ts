@@ -33,8 +33,9 @@ test.each([
   "examples/compose.yaml",
   "examples/kubernetes/quorate.yaml",
   "examples/kubernetes/kubeadm/config.yaml",
+  "packaging/chart/Chart.yaml",
 ])("%s has the release number of package.json", async (file) => {
-  const release = /(?<=quorateVersion = "|quorate\/etcd:|-quorate-)\d[\w.-]*/g;
+  const release = /(?<=quorateVersion = "|quorate\/etcd:|-quorate-|^(?:version|appVersion): )\d[\w.-]*/gm;
   expect(read(file)).toMatch(release);
   await expectCurrent(file, read(file).replace(release, version));
 });

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import { parse, parseAllDocuments } from "yaml";
+import { parse } from "yaml";
 import { pythonWith } from "../../compat/prepare.js";
 import { writeTlsFiles } from "../../support/certificates.js";
 import { TestProcess } from "../../support/child-process.js";
@@ -32,15 +32,9 @@ async function validate(file: string): Promise<void> {
     await run(python, ["-m", "kubernetes_validate", "--strict", "-k", version, file], directory.path);
 }
 
-interface Container {
-  readonly command: readonly string[];
-  readonly readinessProbe: { readonly httpGet: { readonly path: string } };
-}
-
 /** A member as a manifest describes it. The others know it as `host`. */
 interface Described {
   readonly host: string;
-  readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -51,14 +45,14 @@ async function start(members: readonly Described[]): Promise<void> {
     [`http://${host}:2379`, `http://127.0.0.1:${ports[2 * at]}`],
     [`http://${host}:2380`, `http://127.0.0.1:${ports[2 * at + 1]}`],
   ]);
-  for (const [at, { host, args, env }] of members.entries()) {
+  for (const [at, { host, env }] of members.entries()) {
     const local = (text: string): string =>
       addresses.reduce(
         (result, [from, to]) => result.replaceAll(from!, to!),
         text.replaceAll("http://0.0.0.0", `http://${host}`),
       );
     const data = join(directory.path, `data-${ports[2 * at]}`);
-    const process = new TestProcess(requireOurBinary().path, [...args.map(local), `--data-dir=${data}`], {
+    const process = new TestProcess(requireOurBinary().path, [`--data-dir=${data}`], {
       env: Object.fromEntries(Object.entries(env).map(([name, value]) => [name, local(value)])),
     });
     running.push(process);
@@ -69,27 +63,14 @@ async function start(members: readonly Described[]): Promise<void> {
     );
 }
 
-test("the API of Kubernetes accepts the StatefulSet, and its three members form a cluster", async () => {
-  await validate(manifest);
-  const objects = parseAllDocuments(readFileSync(manifest, "utf8")).map((document) => document.toJS());
-  const set = objects.find(({ kind }) => kind === "StatefulSet").spec;
-  const [container] = set.template.spec.containers as readonly Container[];
-  const names = Array.from({ length: set.replicas }, (_, at) => `quorate-${at}`);
-  await start(
-    names.map((name) => ({
-      host: `${name}.${set.serviceName}`,
-      args: container!.command.slice(1).map((arg) => arg.replaceAll("$(NAME)", name)),
-      env: {},
-    })),
-  );
-});
+// `npm run chart-test` runs it.
+test("old and new releases of Kubernetes accept the example manifest", () => validate(manifest));
 
 test("the members of the Compose file form a cluster", async () => {
   const { services } = parse(readFileSync(join(examples, "compose.yaml"), "utf8"), { merge: true });
   await start(
     Object.entries<{ environment: Described["env"] }>(services).map(([host, { environment }]) => ({
       host,
-      args: [],
       env: environment,
     })),
   );

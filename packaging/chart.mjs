@@ -1,0 +1,21 @@
+/** The Helm chart as an archive, laid out as `helm package` does it. */
+import { copyFileSync, createWriteStream, mkdirSync, readdirSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { gzip, setModes, tar } from "./tar.mjs";
+
+const source = join(import.meta.dirname, "chart");
+
+/** `program` is the folder with the program. */
+export async function buildChart(program, release) {
+  const folder = join(dirname(program), "chart/quorate");
+  mkdirSync(folder, { recursive: true });
+  // The alerts are a symbolic link, which an archive of Helm cannot hold.
+  for (const name of readdirSync(source, { recursive: true })) {
+    if (statSync(join(source, name)).isDirectory()) mkdirSync(join(folder, name));
+    else copyFileSync(join(source, name), join(folder, name));
+  }
+  setModes(folder);
+  const file = join(release.output, `quorate-${release.version}-chart.tgz`);
+  await tar(dirname(folder), "quorate", release, gzip(release), createWriteStream(file));
+  return [file];
+}

@@ -1,0 +1,76 @@
+{{/* What the pods of the members and of the CronJob have in common. */}}
+
+{{- define "quorate.pod" -}}
+automountServiceAccountToken: false
+# A Service named etcd would set variables that look like flags.
+enableServiceLinks: false
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- range $field, $value := pick .Values "nodeSelector" "tolerations" "priorityClassName" "serviceAccountName" }}
+{{- if $value }}
+{{ toYaml (dict $field $value) }}
+{{- end }}
+{{- end }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.container" -}}
+image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+resources: {{- toYaml .Values.resources | nindent 2 }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+terminationMessagePolicy: FallbackToLogsOnError
+{{- with .Values.backup.credentialsSecret }}
+envFrom:
+  - secretRef: { name: {{ quote . }} }
+{{- end }}
+{{- end }}
+
+{{/* The next three continue a list, and may be empty. */}}
+{{- define "quorate.env" -}}
+{{- with .Values.backup.region }}
+- { name: AWS_REGION, value: {{ quote . }} }
+{{- end }}
+{{- with .Values.backup.endpoint }}
+- { name: AWS_ENDPOINT_URL_S3, value: {{ quote . }} }
+{{- end }}
+{{- if .Values.backup.caSecret }}
+- { name: AWS_CA_BUNDLE, value: /etc/quorate/bucket/ca.crt }
+{{- end }}
+{{- with .Values.extraEnv }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.volumeMounts" -}}
+{{- if .Values.backup.existingClaim }}
+- { name: backups, mountPath: /backups }
+{{- end }}
+{{- if .Values.backup.caSecret }}
+- { name: bucket, mountPath: /etc/quorate/bucket, readOnly: true }
+{{- end }}
+{{- with .Values.extraVolumeMounts }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{- define "quorate.volumes" -}}
+{{- with .Values.backup.existingClaim }}
+- name: backups
+  persistentVolumeClaim: { claimName: {{ quote . }} }
+{{- end }}
+{{- with .Values.backup.caSecret }}
+- name: bucket
+  secret: { secretName: {{ quote . }}, items: [{ key: ca.crt, path: ca.crt }] }
+{{- end }}
+{{- with .Values.extraVolumes }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,109 @@
+image:
+  # Required: where you have pushed the image, such as registry.example.com/quorate/etcd.
+  repository: ""
+  # Default: the version of the chart.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# The number of members: odd, from initialMembers to 2 × initialMembers − 1. A change restarts no pod. 0 pauses the cluster.
+replicas: 3
+# The number of members that bootstrap the cluster. Never change it after the installation.
+initialMembers: 3
+
+# The name of the StatefulSet and of the clients' Service. Default: that of the release, with "-quorate" if it lacks this word.
+fullnameOverride: ""
+clusterDomain: cluster.local
+
+# Without compaction, the history grows until the cluster rejects writes (NOSPACE). "0" turns it off.
+autoCompactionRetention: 1h
+
+# Kubernetes refuses a change of these after the installation.
+persistence:
+  size: 8Gi
+  # Empty: the default class.
+  storageClass: ""
+
+resources:
+  requests: { cpu: 250m, memory: 256Mi }
+  # A member refuses writes before its keys fill this memory.
+  limits: { memory: 2Gi }
+
+# Each Secret has tls.crt, tls.key and ca.crt. Both certificates must allow server and client authentication.
+tls:
+  # Creates two CAs and both Secrets with cert-manager.
+  certManager: false
+  # For the client port. Valid for 127.0.0.1, *.<name>-members.<namespace>.svc, and the names that clients use.
+  serverSecret: ""
+  # For the peer port, from a CA that signs nothing else. Valid for <name>-members and *.<name>-members.
+  peerSecret: ""
+  # Clients of a port with TLS need a certificate.
+  clientCertAuth: true
+
+auth:
+  # Has the password or its bcrypt hash. Turns authentication on before the first client is served. Needs TLS at the peer port.
+  rootPasswordSecret: ""
+  rootPasswordKey: password
+
+backup:
+  # s3://bucket/prefix
+  url: ""
+  # Instead of a bucket: a ReadWriteMany claim, which is mounted at /backups.
+  existingClaim: ""
+  # Its keys become variables, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Pods read it at their start.
+  credentialsSecret: ""
+  region: ""
+  # The URL of a provider other than AWS.
+  endpoint: ""
+  # Has the endpoint's private CA as ca.crt.
+  caSecret: ""
+  # Public keys of age. Empty: backups are not encrypted.
+  recipients: []
+  # As --backup-interval, --backup-keep and --backup-max-age.
+  interval: 24h
+  keep: 7
+  maxAge: ""
+  # A CronJob that runs `quorate backup verify`.
+  verify:
+    # Such as "0 4 * * *". Empty: none.
+    schedule: ""
+    # Has a private key of age as "identity". Only this job mounts it.
+    identitySecret: ""
+
+# Only members reach the peer port.
+networkPolicy:
+  enabled: false
+  # Who reaches the other two ports, as "from" of an ingress rule. Empty: everybody.
+  clientsFrom: []
+  metricsFrom: []
+
+# For the Prometheus Operator.
+monitoring:
+  serviceMonitor: false
+  alerts: false
+  # The labels by which your Prometheus selects both.
+  labels: {}
+
+# required: each member needs a node of its own. preferred: members may share one.
+antiAffinity: required
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+# An existing one, for example with a web identity for the bucket.
+serviceAccountName: ""
+podAnnotations: {}
+podLabels: {}
+podSecurityContext:
+  runAsNonRoot: true
+  # Set it to null where the platform assigns the group, as OpenShift does.
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+
+# More flags of the members, such as --quota-backend-bytes=4294967296.
+extraArgs: []
+# For the members and the CronJob.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
