@@ -3,7 +3,8 @@ import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { fileErrorText } from "../../base/file-error.js";
 import { toUtf8 } from "../../base/given-text.js";
-import { bcryptHash, passwordBytesMax } from "../../net/api/auth/passwords.js";
+import { limits } from "../../base/limits.js";
+import { bcryptHash } from "../../net/api/auth/passwords.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 
 export type RootSecret = { readonly password: string } | { readonly hash: string };
@@ -29,7 +30,7 @@ export function readRootSecret(path: string): RootSecret {
     if (!bcryptHash.test(hash)) throw invalid("the bcrypt hash is malformed");
     return { hash };
   }
-  if (Buffer.byteLength(line) > passwordBytesMax)
-    throw invalid(`the password is longer than ${passwordBytesMax} bytes`);
+  if (Buffer.byteLength(line) > limits.passwordBytesMax)
+    throw invalid(`the password is longer than ${limits.passwordBytesMax} bytes`);
   return { password: line };
 }

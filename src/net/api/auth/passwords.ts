@@ -5,13 +5,11 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { utf8Bytes, utf8Text } from "../../../base/bytes.js";
 import { storeError } from "../../../base/etcd/errors.js";
+import { limits } from "../../../base/limits.js";
 import type { Clock } from "../../../core/ports/clock.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { HashQueue, type HashQueueDeps } from "./hash-queue.js";
 import { WrongTries } from "./wrong-tries.js";
-
-/** Bcrypt ignores the bytes after these. */
-export const passwordBytesMax = 72;
 
 type CallOfClient = Pick<CallContext, "cancelled" | "onCancel" | "peer">;
 
@@ -43,7 +41,7 @@ export class Passwords {
 
   /** Errors: RpcStatus Unknown above 72 bytes, RequestTooManyRequests. */
   async hash(password: string, call: CallOfClient): Promise<string> {
-    if (utf8Bytes(password).length > passwordBytesMax)
+    if (utf8Bytes(password).length > limits.passwordBytesMax)
       throw new RpcStatus(StatusCode.Unknown, "bcrypt: password length exceeds 72 bytes");
     const address = addressOf(call);
     const salt = this.options.cost;
@@ -59,7 +57,7 @@ export class Passwords {
     // Anybody can send a name and a password of a megabyte. They count in the account of the connection only while the call lasts, so the
     // queue gets short forms, and the caller stops waiting when its client has gone.
     const user = createHash("sha256").update(logIn.user).digest("base64");
-    const password = utf8Text(utf8Bytes(logIn.password.slice(0, passwordBytesMax + 1)));
+    const password = utf8Text(utf8Bytes(logIn.password.slice(0, limits.passwordBytesMax + 1)));
     const checked = this.check({ ...logIn, user, password }, call);
     return new Promise((resolve, reject) => {
       checked.then(resolve, reject);
