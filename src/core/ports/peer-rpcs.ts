@@ -149,6 +149,6 @@ export interface BackupReport {
   readonly savedMs: EpochMs;
   /** The log is archived up to here. 0 if it does not archive it. */
   readonly archivedIndex: Index;
-  /** It has archived what was written until then. 0: nothing yet, or release 0.3.0. */
+  /** The log is archived until then, as far as it knows. 0 from release 0.3 and earlier ones. */
   readonly archivedUntilMs: EpochMs;
 }

@@ -145,7 +145,7 @@ export class Backups implements MemberBackups {
       isAble: this.isAble,
       savedMs,
       archivedIndex: archiver.archivedIndex,
-      archivedUntilMs: archiver.archivedUntilMs,
+      archivedUntilMs: archiver.archivedUntilMs || this.heardUntilMs,
     };
   }
 

@@ -337,3 +337,17 @@ test("the member that saves continues unless it fails or is gone", () => {
   expect(choose(idle, failed, idle)).toBe(1n);
   expect(choose(failed)).toBe(1n);
 });
+
+test("every member knows the age of the archived log, also before its first write", async () => {
+  const [other, saver] = [start(1n, { of: [1n, 2n] }), start(2n, { of: [1n, 2n] })];
+  const agesAfter = async (ms: number) => {
+    log.nowMs += ms;
+    await other.look();
+    return [other, saver].map((backups) => backups.status().logAgeSeconds);
+  };
+  await saver.look();
+  expect(await agesAfter(9_000)).toEqual([9, 9]);
+  put();
+  await saver.beforeLogCompaction(log.applied);
+  expect(await agesAfter(2_000)).toEqual([2, 2]);
+});
