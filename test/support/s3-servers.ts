@@ -63,7 +63,6 @@ export async function startSeaweed(): Promise<S3Server> {
       "-ip.bind=127.0.0.1",
       "-master.telemetry=false",
       "-master.peers=none",
-      "-master.raftHashicorp",
     ],
     ...["-master.volumeSizeLimitMB=64", "-volume.max=64", "-filer.localSocket=filer.sock"],
     ...["-s3", "-s3.config=s3.json", "-s3.port.iceberg=0", "-s3.localSocket=s3.sock"],

@@ -35,7 +35,10 @@ async function* run(
 }
 
 parentPort!.on("message", ({ job, input, output }: JobMessage) => {
-  const chunks = receiveStream<Uint8Array>(input, () => new Error("the input has failed"));
+  const chunks = receiveStream<Uint8Array>(
+    input,
+    (sent) => new Error(sent?.message ?? "the job was cancelled"),
+  );
   const cancelled = new AbortController();
   output.once("close", () => cancelled.abort());
   void sendStream(output, collecting(run(job, collecting(chunks), cancelled.signal)));

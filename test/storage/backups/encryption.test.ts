@@ -85,6 +85,15 @@ describe("the codec", () => {
     expect(String(await open(await buffer(encrypt(letters(), recipients))))).toBe("abc");
   });
 
+  test("keeps no copy of a chunk that passes between two jobs, and refuses to pass it twice", async () => {
+    const identities = await readIdentities(first.identityFile);
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of encrypt([Buffer.from("text")], recipients)) chunks.push(chunk);
+    expect(String(await buffer(decrypt(chunks, identities, "object")))).toBe("text");
+    expect(chunks.filter(({ length }) => length > 0)).toEqual([]);
+    await expect(buffer(encrypt(chunks, recipients))).rejects.toThrow("a received chunk is passed on once");
+  });
+
   function endless() {
     const state = { readBytes: 0, isClosed: false };
     function* chunks() {

@@ -255,6 +255,12 @@ function testOtherFaults(): void {
 const download = () => condaTool("minio").then(() => condaTool("weed"));
 
 describeInOwnNetwork("the S3 store", download, () => {
+  // It has no volumes in its first 15 s, which pass during the other tests.
+  let seaweed: S3Server;
+  beforeAll(async () => {
+    seaweed = await startSeaweed();
+    return seaweed.stop;
+  });
   describe("with MinIO", () => {
     use(startMinio);
     testObjects();
@@ -262,7 +268,7 @@ describeInOwnNetwork("the S3 store", download, () => {
     testOtherFaults();
   });
   describe("with SeaweedFS", () => {
-    use(startSeaweed);
+    use(async () => seaweed);
     testObjects();
   });
 });
