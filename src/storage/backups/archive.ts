@@ -41,7 +41,7 @@ export class Archive implements Disposable {
   }
 
   pathOf(name: string): string {
-    return this.disk ? join(this.location, name) : `${this.location.replace(/\/+$/, "")}/${name}`;
+    return this.disk ? join(this.location, name) : `${this.location}/${name}`;
   }
 
   /** In the order of their times. */
