@@ -10,7 +10,8 @@ export function isSecret(flag: string): boolean {
 
 /** Other tools take credentials in the URL of a bucket. Such a URL is refused here, but only after it was logged. */
 export function withoutCredentials(text: string): string {
-  return text.replace(/\b(s3:\/\/).*[@?].*/is, `$1${hidden}`);
+  const at = text.search(/\bs3:\/\//i);
+  return at >= 0 && /[@?]/.test(text.slice(at)) ? `${text.slice(0, at)}s3://${hidden}` : text;
 }
 
 /** Flags as `--name=value` or `--name value`. */

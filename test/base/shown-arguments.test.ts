@@ -31,3 +31,8 @@ test("the value of a password may look like a flag, and a path may contain the w
     "/users",
   ]);
 });
+
+test("credentials in the URL of a bucket are hidden", () => {
+  const args = ["--backup-dir=s3://id:se/cret@bucket", "s3://bucket?key=secret", "s3://bucket/prefix"];
+  expect(shownArguments(args)).toEqual(["--backup-dir=s3://(not shown)", "s3://(not shown)", args[2]]);
+});
