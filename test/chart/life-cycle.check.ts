@@ -185,7 +185,7 @@ test("two volumes are lost, and one command at the survivor is enough", async ()
   await release.connect({ endpoints: [`${release.host(2)}:2379`] }).kv.get(served.key);
   await release.crash([0, 1], wipe);
   await allStarted();
-  const advice = /quorate member force \w+/;
+  const advice = /quorate member force \w+ --endpoints=\S+/;
   await expect.poll(() => release.why(2)).toMatch(advice);
   const command = advice.exec(await release.why(2))![0].split(" ");
   const startMs = performance.now();
