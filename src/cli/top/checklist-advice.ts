@@ -28,7 +28,7 @@ export function checklistAdvice(members: readonly Reporting[]): readonly Problem
       "History grows until writes fail. Set --auto-compaction-retention 1h, unless a client compacts, as Kubernetes does",
     ),
     // One member archives for all.
-    ...(lacking("backups").length === members.length ? [noBackups] : []),
+    ...(members.length > 0 && lacking("backups").length === members.length ? [noBackups] : []),
     ...atMembers(
       "clientTls",
       "A client port serves without TLS",
