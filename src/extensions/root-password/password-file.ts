@@ -10,7 +10,7 @@ import { ConfigError } from "../../server/flags/config-error.js";
 export type RootSecret = { readonly password: string } | { readonly hash: string };
 
 /** `htpasswd` prints the user's name and a colon before the hash. */
-const hashLine = /^(?:[^:]*:)?(\$2[a-z]?\$\d\d\$.*?)\s*$/;
+const hashLine = /^(?:[^:]*:)?(\$2[a-z]?\$\d\d\$.*)/;
 
 /** The file has one line: a password, whose spaces count, or a bcrypt hash. Errors: ConfigError. */
 export function readRootSecret(path: string): RootSecret {
@@ -25,7 +25,7 @@ export function readRootSecret(path: string): RootSecret {
   const [line, ...others] = bytes.toString().match(/[^\r\n]+/g) ?? [];
   if (others.length > 0) throw invalid("the file has more than one line");
   if (!line?.trim()) throw invalid("the file is empty");
-  const hash = hashLine.exec(line)?.[1];
+  const hash = hashLine.exec(line.trimEnd())?.[1];
   if (hash !== undefined) {
     if (!bcryptHash.test(hash)) throw invalid("the bcrypt hash is malformed");
     return { hash };
