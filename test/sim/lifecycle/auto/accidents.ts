@@ -277,7 +277,11 @@ export class AutoAccidents implements Record<AutoAccident, () => Promise<void>> 
     const commands = stepsIn(lines.join(" ").replaceAll('\\"', '"')).filter(
       (step) => step.kind === "command",
     );
-    const words = commands.find((step) => step.words[2] === subcommand)?.words.slice(0, 4);
+    // Each survivor has its own command to force it.
+    const isForTarget = (word: string) => !word.startsWith("--endpoints") || word.includes(target.clientUrl);
+    const words = commands
+      .find((step) => step.words[2] === subcommand && step.words.every(isForTarget))
+      ?.words.slice(0, 4);
     return (
       words !== undefined && (await target.type([...words, `--endpoints=${target.clientUrl}`])).status === 0
     );
