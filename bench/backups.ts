@@ -133,9 +133,9 @@ async function putPods({ endpoints }: BenchCluster, pods: number): Promise<void>
 
 async function hasBackup({ endpoints }: BenchCluster): Promise<boolean> {
   const answer = await fetch(`http://${endpoints[0]}/health?verbose`);
-  const { backup } = (await answer.json()) as { backup: { ageSeconds?: number; problem?: string } };
+  const { backup } = (await answer.json()) as { backup: { ageSeconds: number | null; problem?: string } };
   if (backup.problem !== undefined) throw new Error(backup.problem);
-  return backup.ageSeconds !== undefined;
+  return backup.ageSeconds !== null;
 }
 
 async function secondsOf(work: () => Promise<void>): Promise<number> {
