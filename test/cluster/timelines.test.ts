@@ -302,13 +302,10 @@ test("a repair by members that came back on old volumes keeps the newer writes",
   for (const member of [m1, m2])
     await expect.poll(() => ctl(member, "member", "list")).toContain("unstarted");
   start(m3);
-  await repair;
+  await expect(repair).rejects.toThrow(/diverged|another cluster/);
 
   await stop(m1, m2, m3);
-  const [rebuilt, kept] = readdirSync(m3.dataDir).map((name) => join(m3.dataDir, name));
-  expect(kept).toContain("member.kept-");
-  rmSync(rebuilt!, { recursive: true });
-  renameSync(kept!, rebuilt!);
+  expect(readdirSync(m3.dataDir)).toEqual(["member"]);
   await restart(m3, "--force-new-cluster");
   await healthy(m3);
   expect(await ctl(m3, "get", "newer")).toBe("newer\n1\n");
