@@ -48,6 +48,18 @@ async function loseSegment(): Promise<void> {
   await rm(join(directory.path, names.sort().at(-2)!));
 }
 
+async function loseSnapshotOfLaterSeries(): Promise<void> {
+  member.archiver.record(await member.hashKeys());
+  put();
+  await member.archiver.stop();
+  const { nowMs } = member;
+  member = await ArchivedMember.start(directory.path, 2);
+  member.nowMs = nowMs;
+  await member.snapshot();
+  put();
+  await rm((await member.archive.backups(member.nowMs)).at(-1)!.snapshot!);
+}
+
 test("list shows the ranges on both sides of a gap", async () => {
   await loseSegment();
   await member.snapshot();
@@ -74,6 +86,7 @@ test.each<[string, () => Promise<unknown>, RegExp]>([
     /Error: .*hash/,
   ],
   ["a missing segment", loseSegment, /Error: .*revision 3/],
+  ["a later series without a snapshot", loseSnapshotOfLaterSeries, /Error: .*revision 4.*no snapshot/],
 ])("verify fails with %s", async (_, prepare, text) => {
   await prepare();
   expect(await backup("verify", directory.path)).toMatchObject({

@@ -14,6 +14,7 @@ import type { SnapshotPosition } from "../../storage/etcd/snapshot-position.js";
 import { Catalog } from "./catalog.js";
 import { chooseSeries, lineOf, restorablesOf } from "./choose-series.js";
 import { LogChain } from "./log-chain.js";
+import { endOfLog } from "./log-end.js";
 import { backupsIn, hasSnapshot, type Series, sharesMembers } from "./series.js";
 
 export type RestoreTarget =
@@ -25,7 +26,7 @@ export type RestoreTarget =
 export interface FoundState extends Pick<Reach, "index" | "revision" | "timeMs"> {
   readonly files: BackupFiles;
   readonly snapshot: string;
-  /** For the newest state: why the log ends early, if a crash has cut it. */
+  /** For the newest state: why the log ends early, if a crash has cut it or a later series has no snapshot. */
   readonly warning: string | undefined;
   /** The log after it, at least up to the target. Errors: SnapshotError, and those of the system. */
   batches(archive: Archive): AsyncIterable<Batch>;
@@ -55,7 +56,8 @@ export async function findState(
   nowMs: EpochMs,
   choice?: string,
 ): Promise<FoundState> {
-  const complete = await candidatesIn(archive, target, nowMs, choice);
+  const all = await new Catalog(archive).list(nowMs);
+  const complete = await candidatesIn(all, archive, target, choice);
   const oldest = complete.at(-1)!;
   const candidates = complete.filter((candidate) => !isAfter(candidate, target));
   const [newest] = candidates;
@@ -68,11 +70,12 @@ export async function findState(
     const reach = await reachOf(candidate, chainOf(candidate, archive), target);
     if (reach.isEnough) {
       const batches = (from: Archive) => batchesTo(target, candidate, chainOf(candidate, from), reach);
+      const rivals = target.kind === "newest" && choice === undefined ? all : [];
       return {
         ...reach,
         files: candidate.files,
         snapshot: candidate.snapshot,
-        warning: reach.problem,
+        warning: reach.problem ?? (await orphanedLog(rivals, candidate, reach, archive)),
         batches,
       };
     }
@@ -89,13 +92,12 @@ export async function findState(
 
 /** The snapshots of the chosen series, and for an earlier state also of those before it. The newest first; at least one. */
 async function candidatesIn(
+  all: readonly Series[],
   archive: Archive,
   target: RestoreTarget,
-  nowMs: EpochMs,
   choice: string | undefined,
 ): Promise<Candidate[]> {
   const location = { directory: archive.location, choice };
-  const all = await new Catalog(archive).list(nowMs);
   const restorables = await restorablesOf(all, archive);
   const chosen = chooseSeries(restorables, location);
   const line = target.kind === "newest" ? [chosen] : lineOf(chosen, restorables);
@@ -110,6 +112,22 @@ async function candidatesIn(
         : { files, snapshot, backups, position: archive.positionOf(files, series) };
     });
   });
+}
+
+/** Describes a log that went on after `reach` in a series whose only snapshot has failed or is lost. */
+async function orphanedLog(
+  all: readonly Series[],
+  candidate: Candidate,
+  reach: Reach,
+  archive: Archive,
+): Promise<string | undefined> {
+  for (const { backups } of all.toReversed()) {
+    if (backups.some((files) => hasSnapshot(files) || candidate.backups.includes(files))) continue;
+    const end = await endOfLog(backups, archive);
+    if (end?.revision !== undefined && end.timeMs > reach.timeMs)
+      return `the later backup ${end.backup} reaches revision ${end.revision}, but its series has no snapshot`;
+  }
+  return undefined;
 }
 
 function mayShareLog(series: Series, other: Series): boolean {
