@@ -30,6 +30,14 @@ test("a log is not taken for an empty disk because --wal-dir is wrong", async ()
   await expect(create(0, { walDir: path("other") }).start()).rejects.toThrow("set --wal-dir");
 });
 
+test("an empty member deletes no other files in its --wal-dir", async () => {
+  const { create, path } = await planEmbedded(1);
+  await mkdir(path("disk/other"), { recursive: true });
+  await expect(create(0, { walDir: path("disk") }).start()).rejects.toThrow(path("disk"));
+  expect(await readdir(path("disk"))).toEqual(["other"]);
+  await create(0, { walDir: path("disk/other") }).start();
+});
+
 test("no empty cluster begins beside a store without its log, or beside data that were set aside", async () => {
   const { create, reason, path } = await planEmbedded(1);
   await (await create(0).start()).stop();

@@ -17,6 +17,7 @@ import type { Clock } from "../../core/ports/clock.js";
 import { continues, type Origin, relationOf } from "../../core/replication/identity.js";
 import { renameDurably, syncDirectory } from "../../storage/directory.js";
 import { spaceOf } from "../../storage/disk-space.js";
+import { walExists } from "../../storage/wal/open.js";
 import type { Successor } from "../bootstrap/successor.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { intactLineage, newDataId } from "./lineage-file.js";
@@ -54,9 +55,10 @@ export async function setDataAside(
   }
 }
 
-/** Removes a member directory that has no entry of a leader, and no backup. */
-export function removeEmptyMember(config: DataDirs): Promise<void> {
-  return removeAll(config, "");
+/** Removes a member directory that has no entry of a leader, and no backup. A `--wal-dir` without a log is not the member's. */
+export async function removeEmptyMember(config: DataDirs): Promise<void> {
+  if (await walExists(config.walDir)) await removeAll(config, "");
+  else await remove(pathsOf(config, "")[0]);
 }
 
 /** The ids by which `--discard-data` names the data that were set aside. */
