@@ -29,10 +29,17 @@ export async function watchSoleVoter(
 }
 
 /** Every other voter of its log's past has been removed. So one that has not is of a future that this member has lost. */
-function checkVoters({ memberId, parts }: RunningMember, { origin, members }: ClusterDirectory): void {
+export function checkVoters(
+  { memberId, parts }: RunningMember,
+  { origin, members, removed }: ClusterDirectory,
+): void {
   const own = parts.identity.origin;
-  if (origin?.dataIds[formatId(memberId)] !== own.dataId || origin.forcedId !== own.forcedId) return;
+  if (origin?.dataIds[formatId(memberId)] !== own.dataId) return;
   const { membership } = parts.core.state;
+  // Forced ids have no order. But the cluster that this member has left by force lacks the removals of that force.
+  const isForcedLater =
+    origin.forcedId !== "" && membership.removedIds().every((id) => removed?.includes(id));
+  if (origin.forcedId !== own.forcedId && !isForcedLater) return;
   const later = members.find(
     ({ id, isLearner }) => !isLearner && id !== memberId && !membership.isRemoved(id),
   );
