@@ -12,6 +12,7 @@ const root = resolve(import.meta.dirname, "..");
 /** A layer imports only layers above it in this list (ARCHITECTURE.md, "Layers"). */
 const layers = [
   "base",
+  "memory",
   "gen",
   "http2",
   "core",
@@ -50,7 +51,7 @@ const optionalLayers = ["replication", "extensions"];
 const knowExtensions = ["src/server/extensions.ts", "src/server/programs.ts"];
 
 /** Only these folders may import `base/runtime`. */
-const runtimeUsers = ["src/base/runtime/", "src/server/", "src/http2/", "src/cli/"];
+const runtimeUsers = ["src/base/runtime/", "src/memory/", "src/server/", "src/http2/", "src/cli/"];
 
 /** Node.js and V8 do not document these. They stand in `runtime` alone, so that a new version of Node.js breaks one layer. */
 const undocumented: readonly (readonly [what: string, pattern: RegExp])[] = [

@@ -1,11 +1,11 @@
 /**
  * The bounds of queues, batches and buffers, each with its reason. A comment names the flag that changes a bound.
- * Those that depend on the memory of the container are in memory-shares.ts.
+ * Those that depend on the memory of the container are in memory/shares.ts.
  */
 const kib = 1024;
 const mib = 1024 * kib;
 
-/** The parts of a limit at which memory is tight, full and critical (memory-gauge.ts). */
+/** The parts of a limit at which memory is tight, full and critical (memory/gauge.ts). */
 export const pressureParts = {
   /** Keys fill at most two thirds. Above four fifths, V8 spends most of the time on collections. */
   heap: [0.72, 0.8, 0.88],

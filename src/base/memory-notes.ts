@@ -1,5 +1,5 @@
 /**
- * Brings the next measurement of memory (memory-gauge.ts) nearer, for work that no connection counts. The measurement may collect garbage
+ * Brings the next measurement of memory (memory/gauge.ts) nearer, for work that no connection counts. The measurement may collect garbage
  * and empty the caches before the note returns.
  */
 import { limits } from "./limits.js";

@@ -1,9 +1,9 @@
 /** The one memory budget of this process. Members that share a process share it. */
 import { limits, pressureParts } from "../base/limits.js";
-import { MemoryBudget, MemoryUse } from "../base/memory-budget.js";
 import { hearMemoryNotes } from "../base/memory-notes.js";
 import { processMemory } from "../base/process-memory.js";
 import { collectInSteps, collectNow } from "../base/runtime/garbage-collector.js";
+import { MemoryBudget, MemoryUse } from "../memory/budget.js";
 import { http2Limits } from "./limits.js";
 
 export const clientMemory: MemoryBudget = new MemoryBudget({

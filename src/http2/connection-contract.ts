@@ -1,5 +1,5 @@
 /** What a connection says to its owner, and what it offers to the code that handles its received frames. */
-import type { MemoryAccount } from "../base/memory-budget.js";
+import type { MemoryAccount } from "../memory/budget.js";
 import type { FloodGuard } from "./flood-guard.js";
 import type { FlowWindows } from "./flow-control.js";
 import type { Keepalive, KeepaliveOptions } from "./keepalive.js";

@@ -4,7 +4,7 @@
  */
 import type { Socket } from "node:net";
 import { assert } from "../base/assert.js";
-import type { MemoryAccount } from "../base/memory-budget.js";
+import type { MemoryAccount } from "../memory/budget.js";
 import type { ConnectionOptions, ConnectionOwner, ReceivingEnd } from "./connection-contract.js";
 import { lingerThenDestroy } from "./fair-timer.js";
 import { FloodGuard } from "./flood-guard.js";

@@ -5,8 +5,8 @@
 import { AssertionError } from "../base/assert.js";
 import { copyBytes, emptyBytes, partsBytes } from "../base/bytes.js";
 import { LongMessage } from "../base/long-message.js";
-import type { MemoryAccount } from "../base/memory-budget.js";
 import { nextShare, waitOver } from "../base/next-turn.js";
+import type { MemoryAccount } from "../memory/budget.js";
 import type { CallMeter } from "./call-meter.js";
 import { compressMessage } from "./compression.js";
 import type { Connection } from "./connection.js";

@@ -2,8 +2,8 @@
 import { Later, type LaterListener } from "../base/later.js";
 import { limits } from "../base/limits.js";
 import { LongMessage } from "../base/long-message.js";
-import { MemoryUse } from "../base/memory-budget.js";
-import { reusedMemory } from "../base/reused-memory.js";
+import { MemoryUse } from "../memory/budget.js";
+import { reusedMemory } from "../memory/buffer-pool.js";
 import { decompressMessage } from "./compression.js";
 import { GrpcCall } from "./grpc-call.js";
 import {

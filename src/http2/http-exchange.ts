@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { Readable, Writable } from "node:stream";
 import { assert } from "../base/assert.js";
 import { limits } from "../base/limits.js";
-import type { MemoryAccount } from "../base/memory-budget.js";
+import type { MemoryAccount } from "../memory/budget.js";
 import { clientMemory } from "./client-memory.js";
 import type { Connection } from "./connection.js";
 import { keepableSlice } from "./grpc-framing.js";

@@ -4,9 +4,9 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { type MemoryAccount, MemoryUse, Tally } from "../base/memory-budget.js";
 import { parseInSteps } from "../base/runtime/http1-steps.js";
 import { sharedInterval, sharedIntervalMs } from "../base/shared-interval.js";
+import { type MemoryAccount, MemoryUse, Tally } from "../memory/budget.js";
 import { clientMemory } from "./client-memory.js";
 import { fairTimeout } from "./fair-timer.js";
 import { http2Limits } from "./limits.js";

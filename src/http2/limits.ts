@@ -39,7 +39,7 @@ export const http2Limits = {
   /** Streams of a closed connection that are cancelled in one turn of the event loop: a few milliseconds. */
   streamsCancelledAtOnce: 500,
 
-  // for the rough account of a connection (base/memory-budget.ts)
+  // for the rough account of a connection (memory/budget.ts)
   /** An idle connection: its socket, its tables of header fields, its parser. */
   connectionBytes: 12 * kib,
   /** What the kernel takes from the container for the socket of an idle connection. */
@@ -103,7 +103,7 @@ export const http2Limits = {
   earlyMessageBytesMax: 64 * kib,
   /** Decoded requests that wait for the handler of one stream. Later ones wait as bytes, which take a fiftieth of the memory. */
   queuedRequestsMax: 64,
-  /** Messages from this size on are assembled in memory that is used again (base/reused-memory.ts). */
+  /** Messages from this size on are assembled in memory that is used again (memory/buffer-pool.ts). */
   reusedMessageBytesMin: 4 * kib,
 
   // sending

@@ -9,8 +9,8 @@ import { readFileSync } from "node:fs";
 import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import { type MemoryAccount, MemoryUse, unlimitedAccount } from "../base/memory-budget.js";
 import { acceptedSocket } from "../base/runtime/tls-server.js";
+import { type MemoryAccount, MemoryUse, unlimitedAccount } from "../memory/budget.js";
 import { clientMemory } from "./client-memory.js";
 import { http2Limits } from "./limits.js";
 

@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import { reusedMemory } from "../base/reused-memory.js";
+import { reusedMemory } from "../memory/buffer-pool.js";
 import { http2Limits } from "./limits.js";
 import { defaultFramePayloadBytesMax, FrameType, frameHeaderBytes } from "./protocol.js";
 
@@ -35,7 +35,7 @@ export class Output {
   private discarded = false;
   /** The last frame, if more data can be added to it: a DATA frame that is not flushed yet. */
   private readonly growing: GrowingFrame = { buffer: undefined, at: 0, streamId: 0, length: 0 };
-  /** Lent memory (reused-memory.ts) that is free after the next flush. */
+  /** Lent memory (memory/buffer-pool.ts) that is free after the next flush. */
   private lent: Uint8Array[] = [];
   flushRequested = false;
 

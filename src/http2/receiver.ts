@@ -11,7 +11,7 @@
  */
 
 import { limits } from "../base/limits.js";
-import { type MemoryAccount, MemoryUse } from "../base/memory-budget.js";
+import { type MemoryAccount, MemoryUse } from "../memory/budget.js";
 import { fairTimeout } from "./fair-timer.js";
 import type { FlowWindows } from "./flow-control.js";
 import { http2Limits } from "./limits.js";

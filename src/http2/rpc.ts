@@ -6,7 +6,7 @@ import type { X509Certificate } from "node:crypto";
 import { GrpcCode } from "../base/grpc-code.js";
 import type { Later } from "../base/later.js";
 import type { LongMessage } from "../base/long-message.js";
-import type { MemoryAccount } from "../base/memory-budget.js";
+import type { MemoryAccount } from "../memory/budget.js";
 
 /** gRPC status codes (https://github.com/grpc/grpc/blob/master/doc/statuscodes.md). */
 export const StatusCode = { Ok: 0, ...GrpcCode } as const;
@@ -68,7 +68,7 @@ export interface CallContext {
   /** The memory account of the call's connection. */
   readonly account: MemoryAccount;
   /**
-   * For work that takes about `bytes` (base/memory-turns.ts). Returns a promise if it must wait for its turn; that also resolves when the
+   * For work that takes about `bytes` (memory/turns.ts). Returns a promise if it must wait for its turn; that also resolves when the
    * call is cancelled. The turn ends with the call. `account`: by default that of the call.
    */
   turn(bytes: number, account?: MemoryAccount): Promise<void> | undefined;

@@ -4,9 +4,9 @@
  * large response does not delay the small ones.
  */
 import { concatBytes, copyBytes, emptyBytes } from "../base/bytes.js";
-import { type MemoryAccount, MemoryUse } from "../base/memory-budget.js";
-import { Pressure } from "../base/memory-gauge.js";
-import { reusedMemory } from "../base/reused-memory.js";
+import { type MemoryAccount, MemoryUse } from "../memory/budget.js";
+import { reusedMemory } from "../memory/buffer-pool.js";
+import { Pressure } from "../memory/gauge.js";
 import type { FlowWindows } from "./flow-control.js";
 import { http2Limits } from "./limits.js";
 import type { Output } from "./output.js";

@@ -1,6 +1,7 @@
 /** What calls by gRPC and calls as JSON have in common: their deadline, their cancellation and their end. */
-import type { MemoryAccount } from "../base/memory-budget.js";
+
 import { setTimeout } from "../base/timers.js";
+import type { MemoryAccount } from "../memory/budget.js";
 import { type CallMeter, countEnd, startTimeMs } from "./call-meter.js";
 import { clientMemory } from "./client-memory.js";
 import { deadlineExceeded } from "./grpc-status.js";

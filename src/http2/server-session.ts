@@ -1,6 +1,6 @@
 /** The server's side of one HTTP/2 connection: each request becomes a gRPC call or an HTTP exchange. */
 import type { Socket } from "node:net";
-import { MemoryUse } from "../base/memory-budget.js";
+import { MemoryUse } from "../memory/budget.js";
 import { acceptedEncodings } from "./compression.js";
 import { Connection } from "./connection.js";
 import type { ConnectionOptions, ConnectionOwner } from "./connection-contract.js";

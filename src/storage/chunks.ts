@@ -1,7 +1,7 @@
 /** Long streams of bytes in chunks. */
 import { createHash } from "node:crypto";
 import { concatBytes, emptyBytes } from "../base/bytes.js";
-import { reusedMemory } from "../base/reused-memory.js";
+import { reusedMemory } from "../memory/buffer-pool.js";
 
 /** Cuts bytes into chunks of one size. The receiver may keep a chunk, so each has its own memory, which it may give back to the pool. */
 export class Chunks {

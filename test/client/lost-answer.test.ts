@@ -2,13 +2,13 @@
 import { createServer, type Http2Server, type IncomingHttpHeaders, type ServerHttp2Stream } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, test, vi } from "vitest";
-import { unlimitedAccount } from "../../src/base/memory-budget.js";
 import { connect, GrpcCode, type QuorateClient, QuorateClientError } from "../../src/client/index.js";
 import { clientLimits } from "../../src/client/limits.js";
 import { Mutex, openSession } from "../../src/client/recipes/index.js";
 import { startServer } from "../../src/embedded/testing.js";
 import { noConnection } from "../../src/http2/rpc.js";
 import { passingShortage } from "../../src/member/context.js";
+import { unlimitedAccount } from "../../src/memory/budget.js";
 
 const opened: { stop(): void }[] = [];
 afterEach(() => {

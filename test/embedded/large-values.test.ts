@@ -1,5 +1,5 @@
 /**
- * Members use the memory of a request again (src/base/reused-memory.ts). If they do that too early, a value changes after its answer:
+ * Members use the memory of a request again (src/memory/buffer-pool.ts). If they do that too early, a value changes after its answer:
  * into that of another client, or into the bytes with which tests overwrite free memory.
  */
 import { expect, test } from "vitest";

@@ -2,12 +2,12 @@
 
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { MemoryUse, unlimitedAccount } from "../../src/base/memory-budget.js";
 import { FlowWindows } from "../../src/http2/flow-control.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { ConnectionError, ErrorCode, StreamError } from "../../src/http2/protocol.js";
 import { Receiver } from "../../src/http2/receiver.js";
 import { Stream } from "../../src/http2/stream.js";
+import { MemoryUse, unlimitedAccount } from "../../src/memory/budget.js";
 import { FakeMemory } from "../support/fake-memory.js";
 
 test("a send window grows up to 2^31-1 and no further", () => {

@@ -1,7 +1,6 @@
 /** The way of requests to the handler of a stream, and the back-pressure in both directions. */
 
 import { describe, expect, test } from "vitest";
-import { MemoryUse, unlimitedAccount } from "../../src/base/memory-budget.js";
 import { callMeter } from "../../src/http2/call-meter.js";
 import type { Connection } from "../../src/http2/connection.js";
 import { messagePrefix } from "../../src/http2/grpc-framing.js";
@@ -12,6 +11,7 @@ import type { RequestHead } from "../../src/http2/request-head.js";
 import { type BidiMethod, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { cancelledStatus } from "../../src/http2/served-call.js";
 import { Stream } from "../../src/http2/stream.js";
+import { MemoryUse, unlimitedAccount } from "../../src/memory/budget.js";
 import { FakeMemory } from "../support/fake-memory.js";
 
 /** A call whose client has room or not. Its handler runs until the test ends. */

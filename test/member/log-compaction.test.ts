@@ -5,11 +5,11 @@
 
 import { describe, expect, it } from "vitest";
 import { emptyBytes } from "../../src/base/bytes.js";
-import { memoryShares } from "../../src/base/memory-shares.js";
 import { LogCompaction, retainedFrom } from "../../src/core/member/log-compaction.js";
 import { MemoryLog } from "../../src/core/raft/log-store.js";
 import type { Progress } from "../../src/core/raft/tracker/progress.js";
 import { EntryType, emptyConfState } from "../../src/core/raft/types.js";
+import { memoryShares } from "../../src/memory/shares.js";
 import { CoreCluster, electionTimeoutMs, tickMs } from "../core/lease/core-cluster.js";
 
 const cutAt = 100;

@@ -13,8 +13,8 @@ import { CoreCluster, type TestMember } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
 import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
-vi.mock("../../src/base/memory-shares.js", async (original) => {
-  const real = await original<typeof import("../../src/base/memory-shares.js")>();
+vi.mock("../../src/memory/shares.js", async (original) => {
+  const real = await original<typeof import("../../src/memory/shares.js")>();
   const memoryShares = { ...real.memoryShares, proposedBytesMax: 2_500, uncommittedBytesMax: 4_500 };
   return { ...real, memoryShares };
 });

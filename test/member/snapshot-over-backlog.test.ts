@@ -2,9 +2,9 @@
 
 import { expect, test } from "vitest";
 import { emptyBytes } from "../../src/base/bytes.js";
-import { memoryShares } from "../../src/base/memory-shares.js";
 import { encodeChangeContext } from "../../src/core/membership/member-record.js";
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
+import { memoryShares } from "../../src/memory/shares.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { confState, entry, snapshotAt } from "../core/raft/network.js";
 

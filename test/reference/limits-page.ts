@@ -1,13 +1,13 @@
 /** docs/reference/limits.md, from the constants of the code. */
 import { failures, type PlainErrorCode } from "../../src/base/etcd/errors.js";
 import { limits, pressureParts } from "../../src/base/limits.js";
-import { divideMemory, type memoryShares } from "../../src/base/memory-shares.js";
 import { clientLimits } from "../../src/client/limits.js";
 import { auditLimits } from "../../src/extensions/audit/limits.js";
 import { dnsLimits } from "../../src/extensions/dns/limits.js";
 import { keyListLimits } from "../../src/extensions/keys/limits.js";
 import { rebootLimits } from "../../src/extensions/reboots/limits.js";
 import { http2Limits } from "../../src/http2/limits.js";
+import { divideMemory, type memoryShares } from "../../src/memory/shares.js";
 import { standbyLimits } from "../../src/replication/standby/limits.js";
 import { configOf } from "../server/flags/loaded.js";
 import { page, table } from "./markdown.js";

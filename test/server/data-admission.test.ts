@@ -71,7 +71,7 @@ test("an embedded member in a container that its program has filled refuses only
     import { DataAdmission } from ${admissionModule};
     import { processMemory } from ${built("base/process-memory.js")};
     import { clientMemory } from ${built("http2/client-memory.js")};
-    import { MemoryUse } from ${built("base/memory-budget.js")};
+    import { MemoryUse } from ${built("memory/budget.js")};
     processMemory.containerBytes = 2 ** 30;
     function accepts(owner, part, sizes) {
       const admission = new DataAdmission(owner, console);

@@ -1,9 +1,9 @@
 /** If this fails, a member refuses all writes after one burst of small buffers, until it is restarted. */
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { Pressure } from "../../src/base/memory-gauge.js";
 import { processMemory } from "../../src/base/process-memory.js";
 import { clientMemory } from "../../src/http2/client-memory.js";
+import { Pressure } from "../../src/memory/gauge.js";
 import { hasGlibc, loadTrim } from "../../src/server/process/free-pages.js";
 import { planCluster, startMember } from "../support/cluster.js";
 import { isLeftOut } from "../support/leave-out.js";

@@ -15,7 +15,7 @@ import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
-import { memoryShares } from "../../src/base/memory-shares.js";
+import { memoryShares } from "../../src/memory/shares.js";
 import { formatConsoleLine, formatJsonLine, LogTimestamps } from "../../src/server/log/log-format.js";
 import { openLogOutput, StreamOutput } from "../../src/server/log/log-output.js";
 import { LogWriter, openLogWriter } from "../../src/server/log/log-writer.js";

@@ -7,7 +7,6 @@ import { DamageError } from "../../src/base/etcd/errors.js";
 import { Histogram, MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { limits } from "../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
-import { memoryShares } from "../../src/base/memory-shares.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
 import { Acquaintances } from "../../src/core/identity/lineage.js";
 import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
@@ -27,6 +26,7 @@ import {
 } from "../../src/member/ports.js";
 import type { AssembleOptions } from "../../src/member/settings.js";
 import { decodeIdentity, encodeIdentity } from "../../src/member/start/log-identity.js";
+import { memoryShares } from "../../src/memory/shares.js";
 import { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
 import type { Branch, Coverage } from "./coverage.js";

@@ -1,6 +1,6 @@
 /** Small limits for the simulator. A simulated cluster would never reach the real ones. */
 import { limits } from "../../src/base/limits.js";
-import { memoryShares } from "../../src/base/memory-shares.js";
+import { memoryShares } from "../../src/memory/shares.js";
 import { changeLimits, type SomeLimits } from "../support/changed-limits.js";
 import type { Dice } from "./dice.js";
 

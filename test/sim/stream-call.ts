@@ -6,8 +6,8 @@
 
 import { concatBytes, copyBytes } from "../../src/base/bytes.js";
 import { StoreError } from "../../src/base/etcd/errors.js";
-import { unlimitedAccount } from "../../src/base/memory-budget.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../src/http2/rpc.js";
+import { unlimitedAccount } from "../../src/memory/budget.js";
 import { requestStream } from "../support/request-stream.js";
 import type { MemberProcess } from "./member-process.js";
 import type { Running } from "./process.js";

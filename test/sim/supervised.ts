@@ -1,5 +1,5 @@
 /** Runs a simulation with small limits, and catches what goes wrong in a promise that nobody waits for. */
-import { reusedMemory } from "../../src/base/reused-memory.js";
+import { reusedMemory } from "../../src/memory/buffer-pool.js";
 import { Dice } from "./dice.js";
 import { makeLimitsSmall } from "./small-limits.js";
 import { SimulatedCrash } from "./violation.js";

@@ -1,10 +1,10 @@
 /** Callers and calls for tests that need no particular one. */
 
 import { MetricRegistry } from "../../src/base/etcd/metrics.js";
-import { unlimitedAccount } from "../../src/base/memory-budget.js";
 import { anonymous, type Caller } from "../../src/core/auth/caller.js";
 import type { CallContext, RpcMethod } from "../../src/http2/rpc.js";
 import type { Member } from "../../src/member/contract.js";
+import { unlimitedAccount } from "../../src/memory/budget.js";
 import { LeaderLoss } from "../../src/net/api/leader-loss.js";
 import { type Renew, type ServiceMethod, served } from "../../src/net/api/service.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";

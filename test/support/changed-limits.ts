@@ -1,6 +1,6 @@
 /** Changes limits and shares of memory for a test, whichever of the two has the name. */
 import { limits } from "../../src/base/limits.js";
-import { memoryShares } from "../../src/base/memory-shares.js";
+import { memoryShares } from "../../src/memory/shares.js";
 
 export type SomeLimits = Partial<Record<keyof typeof limits | keyof typeof memoryShares, number>>;
 

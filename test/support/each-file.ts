@@ -2,7 +2,10 @@
  * Runs before each test file. The files of one process share its modules (test/all.config.ts). Here stands what makes
  * them independent, and quick.
  */
+
+import { EventEmitter } from "node:events";
 import { readFileSync } from "node:fs";
+import { Socket } from "node:net";
 import { afterAll, afterEach, beforeEach, chai, expect, vi } from "vitest";
 
 /**
@@ -17,8 +20,9 @@ if (needsOwnModules.test(readFileSync(expect.getState().testPath!, "utf8"))) {
 
 // After the reset, so that these are the modules which the file gets.
 const { limits } = await import("../../src/base/limits.js");
-const { fitShares } = await import("../../src/base/memory-shares.js");
-const { reusedMemory } = await import("../../src/base/reused-memory.js");
+const { fitShares } = await import("../../src/memory/shares.js");
+const { reusedMemory } = await import("../../src/memory/buffer-pool.js");
+const { isOverwrittenSoon } = await import("../../src/base/runtime/shared-reads.js");
 const { clientLimits } = await import("../../src/client/limits.js");
 const { standbyLimits } = await import("../../src/replication/standby/limits.js");
 const { killLeftProcesses } = await import("./child-process.js");
@@ -27,6 +31,13 @@ afterAll(killLeftProcesses);
 
 // What uses memory that it has given back then finds wrong bytes at once.
 reusedMemory.overwritesFree = true;
+// The same for bytes in the buffer that all sockets read into.
+Socket.prototype.emit = function (event: string, ...args: unknown[]) {
+  const isHeard = EventEmitter.prototype.emit.call(this, event, ...args);
+  const [chunk] = args;
+  if (event === "data" && chunk instanceof Uint8Array && isOverwrittenSoon(chunk)) chunk.fill(0xdb);
+  return isHeard;
+};
 
 // A member of an earlier file has fitted the shares to the host, and left free buffers. The first call only marks them as unused.
 fitShares(Number.POSITIVE_INFINITY);

@@ -1,7 +1,8 @@
 /** A process whose memory a test sets, with a budget on it. */
-import { MemoryBudget } from "../../src/base/memory-budget.js";
-import type { MemorySource } from "../../src/base/memory-gauge.js";
+
 import type { CallContext } from "../../src/http2/rpc.js";
+import { MemoryBudget } from "../../src/memory/budget.js";
+import type { MemorySource } from "../../src/memory/gauge.js";
 import { patientCall } from "./callers.js";
 
 export class FakeMemory implements MemorySource {

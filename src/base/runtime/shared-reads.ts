@@ -10,7 +10,6 @@
  * its private `_handle` to a new socket that is created with `onread`. A socket without `_handle` is left unchanged.
  */
 import { type OnReadOpts, Socket, type SocketConstructorOpts } from "node:net";
-import { reusedMemory } from "../reused-memory.js";
 
 interface HandleOwner {
   _handle?: object | null;
@@ -46,7 +45,6 @@ export function sharedReads(socketOf: () => Socket): OnReadOpts {
     callback: (length) => {
       if (length >= passedOnBytesMin) {
         socketOf().emit("data", shared.subarray(0, length));
-        if (reusedMemory.overwritesFree) shared.fill(0xdb, 0, length);
       } else {
         const chunk = Buffer.allocUnsafe(length);
         shared.copy(chunk, 0, 0, length);

@@ -13,8 +13,8 @@ import {
   varintSize,
   wireBytes,
 } from "../../base/protowire.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest } from "../../gen/membership.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import { rootName } from "../auth/auth-store.js";
 import { anonymous, type Identity, type LoggedIdentity } from "../auth/caller.js";
 import { decodeV2Request } from "./v2-request.js";
@@ -105,7 +105,7 @@ export interface RaftRequest extends Omit<ProposedRequest, "identity"> {
   readonly isFromEtcd: boolean;
 }
 
-/** The caller becomes an owner of the memory of a large entry (base/reused-memory.ts). */
+/** The caller becomes an owner of the memory of a large entry (memory/buffer-pool.ts). */
 export function encodeRaftRequest(request: ProposedRequest): Uint8Array {
   const { id, field, body } = request;
   const identity = encodeIdentity(request.identity);

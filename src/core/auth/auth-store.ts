@@ -10,10 +10,10 @@ import type { Revision } from "../../base/brand.js";
 import { copyBytes, emptyBytes } from "../../base/bytes.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { isPermissionRange, type KeySpan } from "../../base/key-interval.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type Permission, Permission_Type } from "../../gen/auth.js";
+import { memoryShares } from "../../memory/shares.js";
 import { everything, type Grants, grantsBytes, grantsOfRoles } from "./grants.js";
 import { isSameRange, mergeAsEtcd } from "./merge-permission.js";
 import {

@@ -4,7 +4,7 @@
  */
 import type { Index } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
+import { memoryShares } from "../../memory/shares.js";
 import { dataBytes } from "../raft/entry-page.js";
 import type { Message } from "../raft/message.js";
 import type { RaftLog } from "../raft/raft-log.js";

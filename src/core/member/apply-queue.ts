@@ -14,8 +14,8 @@
 import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import type { Wait } from "../../base/steps.js";
+import { memoryShares } from "../../memory/shares.js";
 import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { StorageApplyMessage } from "../raft/message.js";

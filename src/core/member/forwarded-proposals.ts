@@ -1,5 +1,5 @@
 /** Proposals that other members have forwarded to this one. Some must wait until raft takes them, and some must not reach the log. */
-import { memoryShares } from "../../base/memory-shares.js";
+import { memoryShares } from "../../memory/shares.js";
 import { canonicalEntry } from "../apply/canonical-request.js";
 import { dataBytes } from "../raft/entry-page.js";
 import type { Message, Proposal, ProposeMessage } from "../raft/message.js";

@@ -5,7 +5,7 @@
 
 import type { Index } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { MemoryLog } from "../raft/log-store.js";
 import type { Progress } from "../raft/tracker/progress.js";
 
@@ -94,7 +94,7 @@ export class LogCompaction {
 
   /**
    * Drops old entries between two compactions if all together have more bytes than stay at a compaction. Their memory takes the next ones
-   * (base/reused-memory.ts).
+   * (memory/buffer-pool.ts).
    */
   trim(applied: Index, readers: LogReaders): void {
     this.bytesToTrim = 0;

@@ -6,7 +6,7 @@
 import { allocatePooledBytes, emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { wireBytes } from "../../base/protowire.js";
-import { reusedMemory } from "../../base/reused-memory.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import { encodeRangeEnd, headerBytes, headerBytesMax, type ResponseHeader } from "./encode.js";
 import type { PairSink } from "./range-cursor.js";
 import type { RangeResult } from "./range-result.js";

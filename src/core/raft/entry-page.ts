@@ -27,7 +27,7 @@ export function entriesSizeBytes(entries: readonly Entry[]): number {
 
 /**
  * True if an entry is so large that its data stays in the memory in which it came. The log is then an owner of that memory, from where
- * the entry is appended until it is dropped (base/reused-memory.ts).
+ * the entry is appended until it is dropped (memory/buffer-pool.ts).
  */
 export function staysInPlace({ data }: Pick<Entry, "data">): boolean {
   return data.length >= limits.entryBufferBytesMin;

@@ -11,7 +11,7 @@ import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../base/reused-memory.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import { entrySizeBytes } from "./codec.js";
 import { pageEnd, staysInPlace } from "./entry-page.js";
 import { PackedEntries } from "./packed-entries.js";

@@ -26,7 +26,7 @@ const transferContext = latin1ToBytes("CampaignTransfer");
 
 /**
  * An encoded message in parts; their concatenation is the message. Large entries are parts themselves and are not copied: whoever keeps
- * a part must share its memory (base/reused-memory.ts), and nobody may modify it.
+ * a part must share its memory (memory/buffer-pool.ts), and nobody may modify it.
  */
 export type MessageParts = readonly Uint8Array[];
 

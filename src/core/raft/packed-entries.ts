@@ -8,7 +8,7 @@
  * the page was dropped. That is why reading an entry copies its data.
  *
  * A large entry stays in the memory in which it came, and the page refers to it: copying it here, and back for each reader, would take
- * longer than all other work on the log. The log is an owner of that memory (base/reused-memory.ts) and gives it back with the entry.
+ * longer than all other work on the log. The log is an owner of that memory (memory/buffer-pool.ts) and gives it back with the entry.
  *
  * Example, with pages that have room for two entries: the data "abc", "defg", "hi" make the pages "abcdefg" (data
  * ends 3 and 7) and "hi" (end 2). `dropFirst(1)` keeps the first page and counts from its second entry on.
@@ -17,7 +17,7 @@ import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { copyBytes, emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../base/reused-memory.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import { staysInPlace } from "./entry-page.js";
 import type { Entry, EntryType } from "./types.js";
 

@@ -8,7 +8,6 @@ import { bytesToLatin1, latin1ToBytes, utf8Text } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { type KeySpan, prefixSpan } from "../../base/key-interval.js";
 import type { Logger } from "../../base/logger.js";
-import { unlimitedAccount } from "../../base/memory-budget.js";
 import { nextShare, waitOver } from "../../base/next-turn.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { decodeKeyValue, type KeyValue } from "../../core/mvcc/key-value.js";
@@ -16,6 +15,7 @@ import { wholeRange } from "../../core/mvcc/requests.js";
 import type { Clock } from "../../core/ports/clock.js";
 import { Event_EventType } from "../../gen/kv.js";
 import type { Member } from "../../member/contract.js";
+import { unlimitedAccount } from "../../memory/budget.js";
 import { KeyEventReader } from "../../net/api/key-events.js";
 import type { FeedMessage, RecordChange } from "./records.js";
 

@@ -3,7 +3,6 @@
 import { emptyBytes, latin1ToBytes, utf8Bytes, utf8Text } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { intervalOf, prefixSpan } from "../../base/key-interval.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import { waitOver } from "../../base/next-turn.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import { type Caller, ownServer } from "../../core/auth/caller.js";
@@ -17,6 +16,7 @@ import {
   TxnRequest,
 } from "../../gen/etcdserver.js";
 import type { Member } from "../../member/contract.js";
+import { memoryShares } from "../../memory/shares.js";
 import { deleteOp, putOp } from "../../net/api/lease-keys.js";
 import { lackOfSpace, refuseForSpace } from "../../net/api/quota.js";
 import type { RebootStore } from "./reboot-store.js";

@@ -5,11 +5,11 @@
 
 import { assert } from "../../base/assert.js";
 import type { Index, MemberId } from "../../base/brand.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import { HealthDetector, healthFigures, isSilent, type Symptoms } from "../../core/health/detector.js";
 import type { Vitals } from "../../core/health/vitals.js";
 import { noMember } from "../../core/raft/message.js";
 import { jointVoterIds } from "../../core/raft/quorum.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { PartContext } from "../context.js";
 import type { LogBacklog } from "../log-backlog.js";

@@ -4,7 +4,7 @@
  * client has gone.
  */
 import type { RequestId } from "../../base/brand.js";
-import { memoryShares } from "../../base/memory-shares.js";
+import { memoryShares } from "../../memory/shares.js";
 
 export class ProposalWindow {
   private proposedBytes = 0;

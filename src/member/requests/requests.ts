@@ -9,7 +9,6 @@ import { emptyBytes } from "../../base/bytes.js";
 import { notBegunError, StoreError, storeError } from "../../base/etcd/errors.js";
 import { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import { canonicalRequest } from "../../core/apply/canonical-request.js";
 import { ownRequest } from "../../core/apply/own-requests.js";
 import { encodeRaftRequest, RequestField } from "../../core/apply/raft-request.js";
@@ -24,6 +23,7 @@ import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
 import { withoutGapOperands } from "../../core/mvcc/gap-compares.js";
 import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-change.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";

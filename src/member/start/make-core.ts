@@ -1,10 +1,10 @@
 /** Makes the core of a member, and its raft, from what was loaded. */
 
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import { draw48Bits } from "../../base/prng.js";
 import { type CoreDeps, MemberCore } from "../../core/member/core.js";
 import { RaftNode } from "../../core/raft/node.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { MemberPorts } from "../ports.js";
 import type { AssembleOptions, MemberIdentity } from "../settings.js";
 import type { Loaded } from "./load.js";

@@ -10,7 +10,6 @@ import type { LeaseId } from "../../base/brand.js";
 import { allocateBytes, emptyBytes } from "../../base/bytes.js";
 import type { LaterListener } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
-import { type MemoryAccount, MemoryUse } from "../../base/memory-budget.js";
 import { ProtoWriter } from "../../base/protowire.js";
 import { decodeLeaseId, encodeLeaseId } from "../../core/apply/lease-requests.js";
 import type { Caller } from "../../core/auth/caller.js";
@@ -18,6 +17,7 @@ import type { KeptSeconds } from "../../core/lease/renewal.js";
 import { headerBytes } from "../../core/mvcc/encode.js";
 import type { RequestStream, RequestTaker, ResponseSink } from "../../http2/rpc.js";
 import type { HeaderFields, Member } from "../../member/contract.js";
+import { type MemoryAccount, MemoryUse } from "../../memory/budget.js";
 import type { CallRow } from "./call-row.js";
 import type { Admit, BidiService } from "./service.js";
 

@@ -4,7 +4,6 @@ import { concatBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import type { KeySpan } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
-import { MemoryUse, Tally } from "../../base/memory-budget.js";
 import { nextShare, waitOver } from "../../base/next-turn.js";
 import { finish } from "../../base/steps.js";
 import type { EncodedEvents } from "../../core/mvcc/watch/event-batch.js";
@@ -15,6 +14,7 @@ import { WatchResponse } from "../../gen/etcdserver.js";
 import type { Event } from "../../gen/kv.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
+import { MemoryUse, Tally } from "../../memory/budget.js";
 
 /** Events of one range. With them, all up to `revision` have come. A very large revision comes in several batches. */
 export interface KeyEvents {

@@ -2,9 +2,9 @@
 import { latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { LongMessage } from "../../base/long-message.js";
-import { type MemoryAccount, MemoryUse, Tally } from "../../base/memory-budget.js";
 import { bytesFieldSize, ProtoWriter } from "../../base/protowire.js";
 import type { Answered } from "../../http2/rpc.js";
+import { type MemoryAccount, MemoryUse, Tally } from "../../memory/budget.js";
 
 const keysField = 5;
 /** Of a key in the list. Its text belongs to the index. */

@@ -1,10 +1,10 @@
 /**
  * Decides when another snapshot may begin. Unlike other long answers, a snapshot keeps its memory until its end, so a turn that expires
- * (base/memory-turns.ts) does not bound it.
+ * (memory/turns.ts) does not bound it.
  */
 import { limits } from "../../base/limits.js";
-import { Pressure } from "../../base/memory-gauge.js";
 import { pause } from "../../base/timers.js";
+import { Pressure } from "../../memory/gauge.js";
 import type { Wanted } from "./long-work.js";
 
 export class SnapshotRoom {

@@ -1,7 +1,8 @@
 /** The memory of the watches of one call: in the account of its connection, and their gaps in the measurement of the heap. */
-import { type MemoryAccount, MemoryUse } from "../../base/memory-budget.js";
+
 import { processMemory } from "../../base/process-memory.js";
 import { type WatchKeys, watchGapBytes, watchMemoryBytes } from "../../core/mvcc/watch/watch.js";
+import { type MemoryAccount, MemoryUse } from "../../memory/budget.js";
 
 export class WatchMemory {
   private bytes = 0;

@@ -14,11 +14,11 @@ import type { Index, MemberId, Term } from "../../base/brand.js";
 import { allocateBytes, concatBytes, emptyBytes, partsBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { ProtoError, ProtoReader } from "../../base/protowire.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import { readEntry } from "../../core/raft/codec.js";
 import { type AppendMessage, type Message, noMember } from "../../core/raft/message.js";
 import { checkConsecutive, decodeMessage, type MessageParts } from "../../core/raft/message-codec.js";
 import type { Entry } from "../../core/raft/types.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import { isReused, isWithLog } from "../peer/received-message.js";
 
 export const streamKinds = ["msgapp", "message"] as const;
@@ -60,7 +60,7 @@ interface LongFrame {
 
 /**
  * Puts the chunks of a stream together and reads its messages. Entries that need several chunks are put together in reused memory
- * (base/reused-memory.ts), where the log keeps the large ones.
+ * (memory/buffer-pool.ts), where the log keeps the large ones.
  */
 export class FrameReader {
   private chunks: Uint8Array[] = [];

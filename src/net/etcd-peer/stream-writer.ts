@@ -3,10 +3,10 @@
 import { concatBytes } from "../../base/bytes.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
 import type { HttpResponse } from "../../http2/server-contract.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import { aliveFrames, encodeFrame, type StreamKind } from "./frames.js";
 
 /** Up to this size, one write of a copy is faster than a write of the parts. */

@@ -5,8 +5,8 @@
 import { partsBytes } from "../../base/bytes.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 
 export class Outlet {
   /** Written since the peer last kept up. */

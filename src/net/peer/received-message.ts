@@ -1,10 +1,10 @@
 /** The memory of received Raft messages. The log keeps large entries where they are, so that memory is used again when it drops them. */
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import { staysInPlace } from "../../core/raft/entry-page.js";
 import type { Message } from "../../core/raft/message.js";
 import { decodeMessage } from "../../core/raft/message-codec.js";
 import { newMemory } from "../../http2/grpc-framing.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 
 /** True for the size of a message that arrives in several chunks, and is put together in reused memory. */
 export function isReused(sizeBytes: number): boolean {

@@ -2,10 +2,10 @@
 import { containerBytes } from "../../base/container-memory.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
-import { fitShares, memoryShares } from "../../base/memory-shares.js";
 import { nextTurn } from "../../base/next-turn.js";
 import { ampleRoom } from "../../core/ports/disk-headroom.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
+import { fitShares, memoryShares } from "../../memory/shares.js";
 import { openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
 import { nodeClock } from "../process/node-clock.js";

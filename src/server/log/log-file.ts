@@ -5,7 +5,7 @@
 
 import { close, fstat, fstatSync, write, writeSync } from "node:fs";
 import { promisify } from "node:util";
-import { memoryShares } from "../../base/memory-shares.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { LogRotator } from "./log-rotation.js";
 
 export interface LogOutput {

@@ -1,8 +1,8 @@
 /** The outputs of the log: a standard stream or a file. Files can be rotated by size. */
 
 import { constants, fstatSync, openSync, writeSync } from "node:fs";
-import { memoryShares } from "../../base/memory-shares.js";
 import { setTimeout } from "../../base/timers.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { LogRotation } from "../flags/config-parts.js";
 import { blockUntil, FileOutput, type LogOutput } from "./log-file.js";
 import { LogRotator } from "./log-rotation.js";

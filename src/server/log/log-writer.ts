@@ -7,7 +7,7 @@
  */
 
 import { type LogFields, type Logger, type LogLevel, logLevels } from "../../base/logger.js";
-import { memoryShares } from "../../base/memory-shares.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { LogConfig } from "../flags/config-parts.js";
 import type { LogOutput } from "./log-file.js";
 import { formatConsoleLine, formatJsonLine, type LogLine, LogTimestamps } from "./log-format.js";

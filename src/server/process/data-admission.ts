@@ -20,13 +20,13 @@
 import { getHeapStatistics } from "node:v8";
 import { limits, pressureParts, usableContainerPart } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
-import { MemoryUse } from "../../base/memory-budget.js";
-import { dividedBytesOf } from "../../base/memory-shares.js";
 import { processMemory } from "../../base/process-memory.js";
 import { collectInSteps } from "../../base/runtime/garbage-collector.js";
 import { sharedInterval } from "../../base/shared-interval.js";
 import { clientMemory } from "../../http2/client-memory.js";
 import { type DataKind, dataKinds, passingShortage } from "../../member/context.js";
+import { MemoryUse } from "../../memory/budget.js";
+import { dividedBytesOf } from "../../memory/shares.js";
 
 const caller = "server/heap";
 const mib = 1024 * 1024;

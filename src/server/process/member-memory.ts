@@ -1,10 +1,10 @@
 /** What connects a member to the memory budget: the metrics of what clients hold, and the measurements that apply causes. */
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import { MemoryUse } from "../../base/memory-budget.js";
-import { Pressure } from "../../base/memory-gauge.js";
 import { noteGarbage } from "../../base/memory-notes.js";
 import type { MemberCore } from "../../core/member/core.js";
 import { clientMemory } from "../../http2/client-memory.js";
+import { MemoryUse } from "../../memory/budget.js";
+import { Pressure } from "../../memory/gauge.js";
 
 /** A lease with its countdown and its record. */
 const leaseBytes = 450;

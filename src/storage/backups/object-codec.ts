@@ -2,7 +2,7 @@
 
 import { pipeline } from "node:stream";
 import { DamageError } from "../../base/etcd/errors.js";
-import { reusedMemory } from "../../base/reused-memory.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import { BackupKeyError } from "./encryption/key-error.js";
 import type { Identities, Recipients } from "./encryption/key-files.js";
 
@@ -13,7 +13,7 @@ export interface ObjectCodec {
   readonly fingerprint: string;
   /** Of the names of what it encodes. */
   readonly ending: string;
-  /** May give pooled chunks back (base/reused-memory.ts). */
+  /** May give pooled chunks back (memory/buffer-pool.ts). */
   encode(content: Chunks): Chunks;
   /** By the ending of `path`. Errors: DamageError, BackupKeyError, and those of `stored`. */
   decode(stored: Chunks, path: string): Chunks;

@@ -1,5 +1,5 @@
 /** Moves the content of etcd's file into an empty store, with little memory and in short steps. */
-import { memoryShares } from "../../base/memory-shares.js";
+
 import { nextTurn } from "../../base/next-turn.js";
 import {
   encodeNumber,
@@ -8,6 +8,7 @@ import {
   scheduledCompactionKey,
 } from "../../core/member/replicated-state.js";
 import type { AppliedPosition, RevisionStore } from "../../core/ports/revision-store.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { type ImportChoices, type ImportedRevisions, importSnapshot } from "./import-snapshot.js";
 

@@ -5,9 +5,9 @@
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { noteAllocation } from "../../base/memory-notes.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import { StepSort } from "../../base/step-sort.js";
 import type { Steps } from "../../base/steps.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { BucketName } from "./etcd-schema.js";
 import type { BucketPair } from "./save-state.js";
 

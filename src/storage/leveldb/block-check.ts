@@ -7,10 +7,10 @@
 
 import { equalBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { DiskHeadroom } from "../../core/ports/disk-headroom.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import { Block } from "./block-codec.js";
 import { headsOf } from "./block-heads.js";
 import type { IndexedBlock } from "./block-index.js";

@@ -3,7 +3,7 @@
  * use. So files are emptied while there still is the space to move their blocks.
  */
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { CompactionCursor } from "./compaction.js";
 import type { DurableContent } from "./durable-content.js";
 import type { RevisionStoreDeps } from "./store-deps.js";

@@ -4,8 +4,8 @@
  * block that was all alive at the last compaction is skipped, unless one of its revisions has died since.
  */
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import type { Block } from "./block-codec.js";
 import type { BlockIndex } from "./block-index.js";
 import { packBlocks } from "./block-packer.js";

@@ -3,10 +3,10 @@
 import { assert } from "../../base/assert.js";
 import { emptyBytes, latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
+import { memoryShares } from "../../memory/shares.js";
 import type { Block } from "./block-codec.js";
 import { BlockFiles } from "./block-files.js";
 import { headsOf } from "./block-heads.js";

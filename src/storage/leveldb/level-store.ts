@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { Level } from "level";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
+import { memoryShares } from "../../memory/shares.js";
 import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
 import { BlockDirectory } from "./block-directory.js";
 import type { BlockDisk } from "./block-disk.js";

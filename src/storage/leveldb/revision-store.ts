@@ -18,7 +18,6 @@ import { assert } from "../../base/assert.js";
 import type { Index, Revision } from "../../base/brand.js";
 import { keptLatin1 } from "../../base/bytes.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
-import { memoryShares } from "../../base/memory-shares.js";
 import { waitOver } from "../../base/next-turn.js";
 import type { Wait } from "../../base/steps.js";
 import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
@@ -37,6 +36,7 @@ import type {
   StoreSnapshot,
   StoreView,
 } from "../../core/ports/revision-store.js";
+import { memoryShares } from "../../memory/shares.js";
 import { shareBlocks } from "../snapshot/share-blocks.js";
 import { LevelSnapshot } from "../snapshot/snapshot-source.js";
 import { BlockCheck } from "./block-check.js";

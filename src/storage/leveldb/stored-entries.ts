@@ -5,7 +5,7 @@
 
 import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../base/reused-memory.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
 import type { BlockFiles } from "./block-files.js";
 import type { FilePart } from "./file-runs.js";
 import { decodeStoredKey, recordKinds, type StoredBlockKey, withoutLocation } from "./keys.js";

@@ -11,9 +11,9 @@
 import type { Revision } from "../../base/brand.js";
 import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
-import { reusedMemory } from "../../base/reused-memory.js";
 import type { Fetch, FetchPurpose, RevisionId } from "../../core/mvcc/contract.js";
+import { reusedMemory } from "../../memory/buffer-pool.js";
+import { memoryShares } from "../../memory/shares.js";
 import { cachedPair } from "./block-cache.js";
 import { blockHeaderBytes, directoryEntryBytes } from "./block-codec.js";
 import type { BlockFiles } from "./block-files.js";

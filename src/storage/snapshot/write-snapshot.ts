@@ -6,7 +6,7 @@
 import { assert } from "../../base/assert.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../base/memory-shares.js";
+import { memoryShares } from "../../memory/shares.js";
 import { Block } from "../leveldb/block-codec.js";
 import { BlockFiles } from "../leveldb/block-files.js";
 import { headsOf } from "../leveldb/block-heads.js";

@@ -2,10 +2,10 @@
 import { afterEach, expect, test } from "vitest";
 import { emptyBytes, utf8Bytes } from "../../../src/base/bytes.js";
 import { keyAlone } from "../../../src/base/key-interval.js";
-import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
 import { AuthStore } from "../../../src/core/auth/auth-store.js";
 import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
+import { fitShares, memoryShares } from "../../../src/memory/shares.js";
 import { MemoryRecords } from "../lease/core-cluster.js";
 
 afterEach(() => fitShares(Number.POSITIVE_INFINITY));

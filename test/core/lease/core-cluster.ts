@@ -6,7 +6,6 @@
 import { latin1ToBytes } from "../../../src/base/bytes.js";
 import type { StoreError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
-import { memoryShares } from "../../../src/base/memory-shares.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { encodeLeaseGrant, encodeLeaseId } from "../../../src/core/apply/lease-requests.js";
@@ -28,6 +27,7 @@ import { RaftNode } from "../../../src/core/raft/node.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { ApplyPause } from "../../../src/member/failpoints.js";
 import { foundingLog } from "../../../src/member/start/bootstrap.js";
+import { memoryShares } from "../../../src/memory/shares.js";
 import { laneOf } from "../../../src/net/peer/grpc-link.js";
 import { MemoryLog as Revisions } from "../mvcc/fakes.js";
 import { StoreAtOnce } from "../mvcc/store-at-once.js";

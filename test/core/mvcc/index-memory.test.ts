@@ -1,8 +1,8 @@
 /** If this fails, a member that is full of keys cannot delete them, start again, or install a snapshot. */
 import { afterEach, expect, test } from "vitest";
 import { isStoreError } from "../../../src/base/etcd/errors.js";
-import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
 import { KeyLeaf } from "../../../src/core/mvcc/key-leaf.js";
+import { fitShares, memoryShares } from "../../../src/memory/shares.js";
 import { del, freshStore, put, range, sliceOf } from "./fakes.js";
 
 afterEach(() => fitShares(Number.POSITIVE_INFINITY));

@@ -4,10 +4,10 @@
  */
 import { describe, expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
-import { reusedMemory } from "../../../src/base/reused-memory.js";
 import { encodeRangeResponse, pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
 import { SortOrder, SortTarget } from "../../../src/core/mvcc/requests.js";
 import type { MvccStore } from "../../../src/core/mvcc/store.js";
+import { reusedMemory } from "../../../src/memory/buffer-pool.js";
 import { freshStore, put, range } from "./fakes.js";
 
 const header = { clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 };

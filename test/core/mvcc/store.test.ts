@@ -585,7 +585,7 @@ describe("a long transaction", () => {
     expect(read.mock.calls.length).toBeLessThanOrEqual(limits.txnKeysAtOnceMax);
   });
 
-  // A later entry may use that memory (base/reused-memory.ts).
+  // A later entry may use that memory (memory/buffer-pool.ts).
   test("leaves a range to be read later that needs nothing of the request's memory", () => {
     const { store } = filled();
     store.put(put("a", "not in the range"));

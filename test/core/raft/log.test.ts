@@ -2,11 +2,11 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { limits } from "../../../src/base/limits.js";
-import { reusedMemory } from "../../../src/base/reused-memory.js";
 import { entrySizeBytes } from "../../../src/core/raft/codec.js";
 import { MemoryLog } from "../../../src/core/raft/log-store.js";
 import { RaftLog } from "../../../src/core/raft/raft-log.js";
 import type { Entry } from "../../../src/core/raft/types.js";
+import { reusedMemory } from "../../../src/memory/buffer-pool.js";
 import { confState, entry, logOf, snapshotAt } from "./network.js";
 
 const members = confState([1n]);

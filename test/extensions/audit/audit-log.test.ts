@@ -14,13 +14,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { Counter } from "../../../src/base/etcd/metrics.js";
 import { silentLogger } from "../../../src/base/logger.js";
-import { memoryShares } from "../../../src/base/memory-shares.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { AuditFile, type AuditOutput } from "../../../src/extensions/audit/audit-file.js";
 import { searchAuditLog } from "../../../src/extensions/audit/audit-reader.js";
 import { AuditWriter } from "../../../src/extensions/audit/audit-writer.js";
 import { auditLimits } from "../../../src/extensions/audit/limits.js";
 import { AuditSearchRequest } from "../../../src/gen/quorate.js";
+import { memoryShares } from "../../../src/memory/shares.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
 
 let directory: TempDir;

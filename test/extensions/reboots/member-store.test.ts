@@ -1,6 +1,5 @@
 /** If this fails, a member reads every waiting machine, or whatever clients store below the prefix, every two seconds. */
 import { afterEach, expect, test, vi } from "vitest";
-import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
 import { type Caller, ownServer } from "../../../src/core/auth/caller.js";
 import type { RangeRequest } from "../../../src/core/mvcc/requests.js";
 import { fetchPairs, readOwn, readPairs } from "../../../src/extensions/reboots/member-store.js";
@@ -8,6 +7,7 @@ import { keysOf, recordKey, settingsKey, waitingKey } from "../../../src/extensi
 import { machineKey } from "../../../src/extensions/reboots/rules/quorum.js";
 import { airlockKey, airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
 import type { Member } from "../../../src/member/contract.js";
+import { fitShares, memoryShares } from "../../../src/memory/shares.js";
 import { freshStore, MemoryLeases, put } from "../../core/mvcc/fakes.js";
 import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
 import { openOn } from "../../storage/leveldb/fixture.js";

@@ -1,7 +1,7 @@
 /** If these fail, many snapshots at once can end a member, or one that is not read stops all backups. */
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { limits } from "../../../src/base/limits.js";
-import { Pressure } from "../../../src/base/memory-gauge.js";
+import { Pressure } from "../../../src/memory/gauge.js";
 import type { Wanted } from "../../../src/net/api/long-work.js";
 import { SnapshotRoom } from "../../../src/net/api/snapshot-room.js";
 

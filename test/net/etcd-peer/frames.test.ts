@@ -3,11 +3,11 @@ import { describe, expect, test } from "vitest";
 import { concatBytes, emptyBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import { limits } from "../../../src/base/limits.js";
 import { ProtoError, ProtoWriter } from "../../../src/base/protowire.js";
-import { reusedMemory } from "../../../src/base/reused-memory.js";
 import { writeEntry } from "../../../src/core/raft/codec.js";
 import type { Message } from "../../../src/core/raft/message.js";
 import { encodeMessage } from "../../../src/core/raft/message-codec.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
+import { reusedMemory } from "../../../src/memory/buffer-pool.js";
 import { aliveFrames, encodeFrame, FrameReader } from "../../../src/net/etcd-peer/frames.js";
 
 const ends = { from: 2n, to: 1n };

@@ -3,7 +3,6 @@
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
 import { bytesToLatin1, emptyBytes } from "../../../src/base/bytes.js";
-import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
 import { newMessage } from "../../../src/base/new-message.js";
 import { alarmKey } from "../../../src/core/apply/alarms.js";
 import { usageLimitsKey } from "../../../src/core/apply/usage-limits.js";
@@ -19,6 +18,7 @@ import { encodeMember } from "../../../src/core/membership/member-record.js";
 import { encodeKeyValue, encodeTombstone } from "../../../src/core/mvcc/key-value.js";
 import { Permission } from "../../../src/gen/auth.js";
 import { UsageLimit, UsageLimits } from "../../../src/gen/quorate.js";
+import { fitShares, memoryShares } from "../../../src/memory/shares.js";
 import { sha256Bytes } from "../../../src/storage/etcd/etcd-file.js";
 import { restoreStore } from "../../../src/storage/etcd/restore-store.js";
 import { openSnapshot } from "../../../src/storage/etcd/snapshot.js";

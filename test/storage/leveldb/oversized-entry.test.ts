@@ -1,11 +1,11 @@
 /** One short entry can write more than the memory holds. If this fails, a full member dies of a delete, and again at each replay. */
 import { afterEach, expect, test, vi } from "vitest";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
-import { fitShares, memoryShares } from "../../../src/base/memory-shares.js";
-import { reusedMemory } from "../../../src/base/reused-memory.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
 import { storedValue } from "../../../src/core/mvcc/key-value.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
+import { reusedMemory } from "../../../src/memory/buffer-pool.js";
+import { fitShares, memoryShares } from "../../../src/memory/shares.js";
 import { del, freshStore, MemoryLeases, put } from "../../core/mvcc/fakes.js";
 import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
 import { openIn, withDirectory } from "./fixture.js";

@@ -3,7 +3,7 @@ import { AssertionError } from "../../../src/base/assert.js";
 import { DamageError, isStoreError } from "../../../src/base/etcd/errors.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
-import { memoryShares } from "../../../src/base/memory-shares.js";
+import { memoryShares } from "../../../src/memory/shares.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";

@@ -2,8 +2,8 @@
 
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
-import { memoryShares } from "../../../base/memory-shares.js";
 import type { Wait } from "../../../base/steps.js";
+import { memoryShares } from "../../../memory/shares.js";
 import type { Fetch } from "../contract.js";
 import { storedKey } from "../key-value.js";
 import { revisionBefore, type WatchSource } from "./history-slice.js";

@@ -10,8 +10,6 @@ import { emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { followed } from "../../../base/later.js";
 import { limits } from "../../../base/limits.js";
 import { LongMessage } from "../../../base/long-message.js";
-import { type MemoryAccount, MemoryUse, Tally } from "../../../base/memory-budget.js";
-import { Pressure } from "../../../base/memory-gauge.js";
 import { socketsRead } from "../../../base/next-turn.js";
 import { wasFrozen } from "../../../base/shared-interval.js";
 import type { MethodPath } from "../../../gen/descriptors.js";
@@ -24,6 +22,8 @@ import { respondError, targetOf } from "../../../http2/respond.js";
 import { type RequestTaker, type RpcMethod, RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
+import { type MemoryAccount, MemoryUse, Tally } from "../../../memory/budget.js";
+import { Pressure } from "../../../memory/gauge.js";
 import type { CallRow } from "../call-row.js";
 import { JsonCall, refuse } from "./json-call.js";
 

@@ -1,7 +1,6 @@
 /** A call that arrives as JSON over HTTP: the context for its handler, and the responses to its client. */
 import { partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/long-message.js";
-import type { MemoryAccount } from "../../../base/memory-budget.js";
 import type { CallMeter } from "../../../http2/call-meter.js";
 import { deadlineExceeded, isOverdue, parseTimeoutMs } from "../../../http2/grpc-status.js";
 import { formatRemoteAddress } from "../../../http2/remote-address.js";
@@ -16,6 +15,7 @@ import {
 } from "../../../http2/rpc.js";
 import { cancelledStatus, ServedCall } from "../../../http2/served-call.js";
 import type { HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
+import type { MemoryAccount } from "../../../memory/budget.js";
 import type { Frame } from "./answer-text.js";
 import { type LongText, TextSender } from "./text-sender.js";
 

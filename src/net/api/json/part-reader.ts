@@ -3,8 +3,8 @@ import { assert } from "../../../base/assert.js";
 import { allocatePooledBytes, emptyBytes, partsBytes } from "../../../base/bytes.js";
 import { LongMessage } from "../../../base/long-message.js";
 import { wireBytes, wireFixed64, wireVarint } from "../../../base/protowire.js";
-import { reusedMemory } from "../../../base/reused-memory.js";
 import type { Wait } from "../../../base/steps.js";
+import { reusedMemory } from "../../../memory/buffer-pool.js";
 
 /** A varint of this many bytes has 49 bits, which a number holds. */
 const numberBytesMax = 7;

@@ -7,11 +7,11 @@
  * for memory is sent in chunks there too.
  */
 import { limits } from "../../../base/limits.js";
-import { MemoryUse, Tally, unlimitedAccount } from "../../../base/memory-budget.js";
-import { Pressure } from "../../../base/memory-gauge.js";
 import { nextShare, waitOver } from "../../../base/next-turn.js";
 import type { Wait } from "../../../base/steps.js";
 import type { HttpResponse } from "../../../http2/server-contract.js";
+import { MemoryUse, Tally, unlimitedAccount } from "../../../memory/budget.js";
+import { Pressure } from "../../../memory/gauge.js";
 
 /** A text that is made while it is sent. Its chunks are latin1 strings with one character for each byte. */
 export interface LongText {

@@ -9,11 +9,11 @@
 
 import { equalBytes, utf8Bytes } from "../../../base/bytes.js";
 import { failures } from "../../../base/etcd/errors.js";
-import { type MemoryAccount, unlimitedAccount } from "../../../base/memory-budget.js";
 import { ProtoWriter } from "../../../base/protowire.js";
 import type { CallMetadata } from "../../../http2/client.js";
 import { clientMemory } from "../../../http2/client-memory.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
+import { type MemoryAccount, unlimitedAccount } from "../../../memory/budget.js";
 import { metadataOf } from "./relay.js";
 
 const prefix = "/forwarded";

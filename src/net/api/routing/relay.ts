@@ -1,5 +1,5 @@
 /** Passes a call on to another server as it came: messages, metadata, deadline, cancellation and errors. Members and the proxy use it. */
-import { MemoryUse, Tally } from "../../../base/memory-budget.js";
+
 import type { CallMetadata, GrpcChannel, GrpcClientStream } from "../../../http2/client.js";
 import { newMemory } from "../../../http2/grpc-framing.js";
 import { formatTimeout } from "../../../http2/grpc-status.js";
@@ -10,6 +10,7 @@ import {
   RpcStatus,
   StatusCode,
 } from "../../../http2/rpc.js";
+import { MemoryUse, Tally } from "../../../memory/budget.js";
 
 /** The metadata that etcd's members read, and the identity of a trace. */
 const relayedKeys = [

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { MemoryUse } from "../../../../src/base/memory-budget.js";
-import { Pressure } from "../../../../src/base/memory-gauge.js";
 import { startServer } from "../../../../src/embedded/testing.js";
 import { clientMemory } from "../../../../src/http2/client-memory.js";
+import { MemoryUse } from "../../../../src/memory/budget.js";
+import { Pressure } from "../../../../src/memory/gauge.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { readRequests } from "../../../../src/net/api/json/requests.js";
 

@@ -5,7 +5,7 @@
  * A job may wait for a lock, a quorum or a slow client while it has its turn. So a turn expires: by then the memory that the job
  * has taken is part of the measurement. No job can keep the others waiting for ever.
  */
-import { limits } from "./limits.js";
+import { limits } from "../base/limits.js";
 
 export interface TurnTaker {
   /** True if its client does not read. More work would only add to what waits for it. */

@@ -70,7 +70,7 @@ export function divideMemory(containerBytes: number) {
     snapshotRecordBytesMax: share(1 / 32, 128),
     /** The merged permissions of the users who have made requests. Above this, they are computed again. */
     grantsCacheBytesMax: share(1 / 64, 64),
-    /** Free buffers (reused-memory.ts): at most what a log compaction frees, so that the next entries take it. */
+    /** Free buffers (buffer-pool.ts): at most what a log compaction frees, so that the next entries take it. */
     reusedBytesMax: share(1 / 32, 64),
     /** Log lines that wait for a slow reader: at most 40,000 lines, more than are needed to explain a crash. */
     logBacklogBytesMax: share(1 / 128, 8),
@@ -78,6 +78,8 @@ export function divideMemory(containerBytes: number) {
     extensionBacklogBytesMax: share(1 / 64, 16),
   } as const;
 }
+
+export type MemoryShares = ReturnType<typeof divideMemory>;
 
 /**
  * The shares of this process; members that share it have one set each. They are the largest until `fitShares`, so the core and

@@ -1,7 +1,7 @@
 /** If this fails, the queues and caches of a member can outgrow its container, or a large machine gets slower. */
 import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
-import { divideMemory } from "../../src/base/memory-shares.js";
+import { divideMemory } from "../../src/memory/shares.js";
 
 const mib = 1024 * 1024;
 

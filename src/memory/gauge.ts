@@ -6,7 +6,7 @@
  *
  * Both figures contain garbage. That is reason enough to slow work down, but nothing is refused before a collection has confirmed it.
  */
-import { pressureParts, usableContainerPart } from "./limits.js";
+import { pressureParts, usableContainerPart } from "../base/limits.js";
 
 /** `Tight`: large work takes turns. `Full`: large connections are refused. `Critical`: they are closed. */
 export const Pressure = { None: 0, Tight: 1, Full: 2, Critical: 3 } as const;

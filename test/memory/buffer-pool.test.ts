@@ -1,13 +1,13 @@
 /** If two owners had the same buffer, the value of one client would change into that of another. */
 
 import { expect, test } from "vitest";
-import { memoryShares } from "../../src/base/memory-shares.js";
-import { ReusedMemory } from "../../src/base/reused-memory.js";
+import { BufferPool } from "../../src/memory/buffer-pool.js";
+import { memoryShares } from "../../src/memory/shares.js";
 
 const kib = 1024;
 
 test("memory that was given back serves the next request of about the same size, and only one", () => {
-  const memory = new ReusedMemory();
+  const memory = new BufferPool();
   const piece = memory.take(100_000);
   expect(piece.length).toBe(112 * kib);
   const other = memory.take(100_000);
@@ -19,14 +19,14 @@ test("memory that was given back serves the next request of about the same size,
 });
 
 test("a buffer that is given back twice stops the process", () => {
-  const memory = new ReusedMemory();
+  const memory = new BufferPool();
   const piece = memory.take(100_000);
   memory.giveBack(piece);
   expect(() => memory.giveBack(piece)).toThrow("each owner gives a piece back once");
 });
 
 test("after a burst, free memory is bounded, and goes back when nobody needs it", () => {
-  const memory = new ReusedMemory();
+  const memory = new BufferPool();
   const count = (2 * memoryShares.reusedBytesMax) / (256 * kib);
   const burst = Array.from({ length: count }, () => memory.take(256 * kib));
   for (const piece of burst) memory.giveBack(piece);

@@ -1,9 +1,9 @@
 /** If these fail, one greedy client can exhaust a member's memory or lock all others out, or a member refuses work that would fit. */
 import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
-import { type MemoryAccount, MemoryUse } from "../../src/base/memory-budget.js";
-import { Pressure } from "../../src/base/memory-gauge.js";
 import { oldGenerationBytes } from "../../src/base/process-memory.js";
+import { type MemoryAccount, MemoryUse } from "../../src/memory/budget.js";
+import { Pressure } from "../../src/memory/gauge.js";
 import { FakeMemory } from "../support/fake-memory.js";
 
 const mib = 2 ** 20;

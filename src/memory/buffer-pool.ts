@@ -11,10 +11,10 @@
  * bytes get a buffer of 112 KiB, and so does every size above 96 KiB up to 112 KiB.
  */
 
-import { assert } from "./assert.js";
-import { allocateBytes } from "./bytes.js";
-import { limits } from "./limits.js";
-import { memoryShares } from "./memory-shares.js";
+import { assert } from "../base/assert.js";
+import { allocateBytes } from "../base/bytes.js";
+import { limits } from "../base/limits.js";
+import { memoryShares } from "./shares.js";
 
 interface FreeBuffers {
   readonly buffers: Uint8Array[];
@@ -22,7 +22,7 @@ interface FreeBuffers {
   fewest: number;
 }
 
-export class ReusedMemory {
+export class BufferPool {
   /** By size. */
   private readonly free = new Map<number, FreeBuffers>();
   private freeBytes = 0;
@@ -115,4 +115,4 @@ function pieceBytes(bytesMin: number): number {
 /** A page of memory. Smaller differences are not worth other buffers. */
 const stepBytesMin = 4 * 1024;
 
-export const reusedMemory = new ReusedMemory();
+export const reusedMemory = new BufferPool();

@@ -1,8 +1,8 @@
 /**
- * Admits the work of clients by measured memory (memory-gauge.ts). Each connection has a rough account. It never decides whether memory
+ * Admits the work of clients by measured memory (gauge.ts). Each connection has a rough account. It never decides whether memory
  * is short, only whom to slow down first. The steps, from the mildest:
  *
- * 1. Congested: memory is tight, or many bytes are on their way. Large work takes turns (memory-turns.ts), and long answers are
+ * 1. Congested: memory is tight, or many bytes are on their way. Large work takes turns (turns.ts), and long answers are
  *    read from the store as their clients take them.
  * 2. Full: connections that hold much get no further calls and watches. The others are served.
  * 3. Critical: the connections that hold most are closed, and only the newest few of those that come now stay open.
@@ -10,12 +10,12 @@
  * Steps 2 and 3 need clients that hold something. Otherwise the memory is the member's own, that of an embedding program, or free
  * pages that malloc keeps, and a refusal would free nothing. Applying a committed entry never asks here.
  */
-import { assert } from "./assert.js";
-import { StoreError } from "./etcd/errors.js";
-import { limits } from "./limits.js";
-import { MemoryGauge, type MemorySource, Pressure } from "./memory-gauge.js";
-import { MemoryTurns } from "./memory-turns.js";
-import { setTimeout } from "./timers.js";
+import { assert } from "../base/assert.js";
+import { StoreError } from "../base/etcd/errors.js";
+import { limits } from "../base/limits.js";
+import { setTimeout } from "../base/timers.js";
+import { MemoryGauge, type MemorySource, Pressure } from "./gauge.js";
+import { MemoryTurns } from "./turns.js";
 
 /** `Requests` and `Answers`: their bytes in the transport. `Reads`: sorted lists, and long answers before they are sent. */
 export const MemoryUse = {

@@ -1,0 +1,24 @@
+/** What the parts of a member see of its memory (memory.ts). The simulator gives them one that does not depend on the host. */
+import type { BufferPool } from "./buffer-pool.js";
+import type { MemoryShares } from "./shares.js";
+
+export type { BufferPool, MemoryShares };
+
+export interface MemoryLimits {
+  /** Of V8's old generation. */
+  readonly heapLimitBytes: number;
+  readonly containerBytes: number;
+}
+
+export interface MemoryPort {
+  /** They change with the container's limit and the number of members. Keep this object, and read a share where it is used. */
+  readonly shares: MemoryShares;
+  readonly pool: BufferPool;
+  /** Of the whole process. They can change too. */
+  readonly limits: MemoryLimits;
+  /**
+   * For work that no connection counts: so many bytes were handled, which may have left many times as much garbage. That brings the next
+   * measurement nearer, which may collect garbage and empty the caches before this returns.
+   */
+  noteGarbage(bytes: number): void;
+}
