@@ -29,6 +29,11 @@ export class KeyIndex {
     return this.tree.live;
   }
 
+  /** All memory outside the heap that is held for the index and the keys of leases. Takes constant time. */
+  get pageBytes(): number {
+    return this.tree.externalBytes;
+  }
+
   /** Bytes of the keys that lie outside the heap. */
   get externalBytes(): number {
     return this.tree.externalBytes;

@@ -113,6 +113,11 @@ export class MvccStore {
     return this.index.isClosed ? 0 : this.index.count(allKeys, this.currentRevision);
   }
 
+  /** See `KeyIndex.pageBytes`. */
+  get pageBytes(): number {
+    return this.index.pageBytes;
+  }
+
   /** Errors: LeaseNotFound; with ignore_value or ignore_lease also KeyNotFound. */
   put(request: PutRequest): PutResult {
     checkPutTarget(this, request);
