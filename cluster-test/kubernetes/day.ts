@@ -42,10 +42,13 @@ export interface DayReport extends Cost {
   readonly leads: Readonly<Record<ControllerName, LeadFigures>>;
   /** How often a controller gave up its lead while the leader's disk stalled. Undefined if this machine cannot stall one. */
   readonly lossesInStall: number | undefined;
+  /** Completed rollouts. */
   readonly rolls: number;
   /** Acknowledged changes of ConfigMaps during the faults. */
   readonly changes: number;
+  /** How often the API server could not resume a watch. The check of that watch then starts from a new list. */
   readonly relists: number;
+  /** Failed requests of kwok. Unlike a kubelet it does not retry, so the scenario changes an annotation of the object to wake it. */
   readonly kwokReminders: number;
   readonly revision: number;
 }

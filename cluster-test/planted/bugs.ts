@@ -1,6 +1,9 @@
 /**
  * Bugs that a test build of the server has (build.ts), so that a run with faults shows whether its checkers find them. Most
  * of the simulator's bugs work on real members too. The others stand here.
+ *
+ * Some bugs show for milliseconds only, so their load and faults aim at that moment. Others corrupt one member, and the next snapshot
+ * hides the damage. These run with faults that let no member lag, while a client reads new keys at all members.
  */
 
 import { setTimeout as delay } from "node:timers/promises";

@@ -4,7 +4,8 @@
  *
  * - a certificate whose `keyUsage` has no signature, or that has the same subject as its CA;
  * - a certificate that names the old serial number or key id of a CA that was reissued with the same key and name;
- * - either of these below a version 1 root.
+ * - either of these below a version 1 root;
+ * - a certificate below CAs that have certified each other.
  *
  * **It never admits what Go refuses.** It implements a subset of Go's verifier and refuses the rest: name constraints, policy
  * constraints and RSA-PSS signatures. Host names and revocation are checked elsewhere.

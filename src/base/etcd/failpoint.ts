@@ -4,6 +4,15 @@
  *
  * Their names and places are etcd's. Those around raft wrap its ports (member/failpoints.ts). The others stand between two steps of one
  * call, where no wrapper sees them: after the write to the log and before its sync, or within a flush of the store.
+ *
+ * A `sleep` blocks only its own work in disk I/O, compaction and defragmentation, and at `raftBeforeSave`, `raftAfterSave`,
+ * `beforeApplyOneEntryNormal`, `beforeCheckpointInLeaseRenew` and `beforeSendWatchResponse`. These differ from etcd's:
+ *
+ * - `raftBeforeWALSaveSnaphot`: the store is durable, and the log has no snapshot record yet.
+ * - `beforeApplyOneEntryNormal`: once for all entries that were committed together.
+ * - `beforeServeHTTPLeaseRenew`: once for all keep-alives that arrived together from another member.
+ * - `raftBeforeAdvance`: right after `raftAfterSave`, before responses are sent to other members.
+ * - `afterIsMemberExist` is missing, because there is no such step.
  */
 export const failpointNames = [
   "raftBeforeSave",
