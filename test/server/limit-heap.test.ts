@@ -33,6 +33,10 @@ withMounts("the limit of the heap is a part of the memory of a control group", (
   expect(nodeOptions("", limitTo(String(2 ** 60)))).toBe(ofMachine);
   expect(nodeOptions("", limitTo(String(500 * mib)))).toBe("--max-old-space-size=300");
   expect(nodeOptions("", limitTo("max", String(500 * mib)))).toBe("--max-old-space-size=300");
+  const hiddenParent = `${limitTo("max")}
+    mkdir memory && echo hierarchical_memory_limit ${500 * mib} >memory/memory.stat && mount -t tmpfs none /proc && mkdir /proc/self &&
+    echo 4:memory:/task/container >/proc/self/cgroup && echo MemTotal: 16777216 kB >/proc/meminfo`;
+  expect(nodeOptions("", hiddenParent)).toBe("--max-old-space-size=300");
   // Node.js takes the last of two values.
   const own = "--max-old-space-size=128";
   expect(nodeOptions(own, limitTo(String(500 * mib)))).toBe(`--max-old-space-size=300 ${own}`);
