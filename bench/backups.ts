@@ -89,15 +89,17 @@ async function measureSnapshot(setup: Setup): Promise<void> {
   await putPods(cluster, pods);
   // The first restart still replays the log.
   for (let restarts = 0; restarts < 2; restarts++) await cluster.restart(generator);
+  // An idle member frees the garbage of its start, which would hide the upload.
+  await delay(minuteMs / 4);
   const beforeBytes = cluster.residentBytes;
   await cluster.restart(generator, setup.flagsOf("snapshot"));
-  const writtenBefore = cluster.writtenBytes;
+  const writtenBefore = cluster.diskBytesMax;
   let peakBytes = 0;
   const uploadSeconds = await secondsOf(async () => {
     for (; !(await hasBackup(cluster)); await delay(sampleMs))
       peakBytes = Math.max(peakBytes, cluster.residentBytes);
   });
-  const [more, written] = [peakBytes - beforeBytes, cluster.writtenBytes - writtenBefore].map(megabytes);
+  const [more, written] = [peakBytes - beforeBytes, cluster.diskBytesMax - writtenBefore].map(megabytes);
   say(
     `upload of ${megabytes(pods * valueBytes)}: ${uploadSeconds} s, ${more} more memory than without backups, ${written} written locally`,
   );

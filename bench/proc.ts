@@ -62,6 +62,11 @@ export function writtenBytes(pid: number): number {
   return parseWrittenBytes(readFileSync(`/proc/${pid}/io`, "latin1"));
 }
 
+/** An upper bound of what a process has written to files. */
+export function diskBytesMax(pid: number): number {
+  return Number(/^write_bytes: (\d+)$/m.exec(readFileSync(`/proc/${pid}/io`, "latin1"))?.[1]);
+}
+
 /** File systems on which a sync costs nothing. The numbers are from linux/magic.h. */
 const memoryFileSystems: Readonly<Record<number, string>> = { 16914836: "tmpfs", 2240043254: "ramfs" };
 const syncSamples = 300;

@@ -10,7 +10,7 @@ import type { LateLink } from "../test/support/late-link.js";
 import { freePorts } from "../test/support/ports.js";
 import { interpreterFlags, type ServerBinary } from "../test/support/server-binary.js";
 import { startProbe } from "./generator.js";
-import { cpuSeconds, residentBytes, threadsCpuSeconds, writtenBytes } from "./proc.js";
+import { cpuSeconds, diskBytesMax, residentBytes, threadsCpuSeconds, writtenBytes } from "./proc.js";
 import type { Side } from "./results.js";
 
 const leaderTimeoutMs = 20_000;
@@ -126,6 +126,10 @@ export class BenchCluster {
 
   get writtenBytes(): number {
     return this.members.reduce((sum, member) => sum + writtenBytes(member.process.pid), 0);
+  }
+
+  get diskBytesMax(): number {
+    return this.members.reduce((sum, member) => sum + diskBytesMax(member.process.pid), 0);
   }
 
   get residentBytes(): number {
