@@ -10,10 +10,10 @@ import { setImmediate as yieldTurn } from "node:timers/promises";
 import { silentLogger } from "../../src/base/logger.js";
 import { seededRandom } from "../../src/base/prng.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
-import { memoryShares } from "../../src/memory/shares.js";
 import { openRevisionStore } from "../../src/storage/leveldb/open-revision-store.js";
 import type { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
+import { testMemory } from "../../test/support/test-memory.js";
 import { type Figure, type Timing, time, timeAsync } from "../timing.js";
 
 const valueBytes = 300;
@@ -23,6 +23,7 @@ const deps = {
   restAfter: () => yieldTurn(),
   headroom: ampleRoom,
   clock: { monotonicMs: () => performance.now() },
+  memory: testMemory,
   observer: silentStoreObserver,
 };
 
@@ -41,7 +42,7 @@ export async function run(): Promise<(Figure | Timing)[]> {
   return figures;
 }
 
-function open(directory: string, blockCacheBytesMax: number = memoryShares.blockCacheBytesMax) {
+function open(directory: string, blockCacheBytesMax: number = testMemory.shares.blockCacheBytesMax) {
   return openRevisionStore(directory, { blockCacheBytesMax }, deps);
 }
 

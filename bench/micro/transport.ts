@@ -13,6 +13,7 @@ import { connectGrpc, type GrpcChannel } from "../../src/http2/client.js";
 import { GrpcService } from "../../src/http2/grpc-service.js";
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
 import { GrpcServer } from "../../src/http2/server.js";
+import { memoryOfProcess } from "../../src/server/process/process-memory.js";
 import { repositoryRoot } from "../../test/support/server-binary.js";
 import { type Figure, type Timing, timeAsync } from "../timing.js";
 
@@ -47,7 +48,7 @@ async function serveOurs(): Promise<number> {
       keepaliveIntervalMs: 7_200_000,
       keepaliveTimeoutMs: 20_000,
     },
-    { log: silentLogger },
+    { log: silentLogger, memory: memoryOfProcess() },
   );
   return (await server.listen({ host: "127.0.0.1", port: 0 })).port;
 }

@@ -10,6 +10,7 @@ import { WatchHub } from "../../src/core/mvcc/watch/watch-hub.js";
 import type { WatchOutlet, WatchStream } from "../../src/core/mvcc/watch/watch-stream.js";
 import { LogInMemory } from "../../test/core/mvcc/log-in-memory.js";
 import { StoreAtOnce } from "../../test/core/mvcc/store-at-once.js";
+import { testMemory } from "../../test/support/test-memory.js";
 import { type Figure, type Timing, time, usedBytes } from "../timing.js";
 
 class BenchLog extends LogInMemory implements RevisionLog, RevisionHistory {
@@ -69,6 +70,7 @@ class Bench {
         store: this.store,
         history: log,
         readable: true,
+        shares: testMemory.shares,
         eventBytesMax: Number.POSITIVE_INFINITY,
       }),
       wake: () => {

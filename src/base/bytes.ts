@@ -5,8 +5,9 @@
  * The functions use Node's Buffer, because its loops are native code. They declare only the parts that they need, so
  * that the pure layers compile without Node's type declarations.
  */
+
+import { noteAllocation } from "./allocations.js";
 import { limits } from "./limits.js";
-import { noteAllocation } from "./memory-notes.js";
 
 interface NativeBytes extends Uint8Array {
   latin1Slice(start: number, end: number): string;

@@ -6,6 +6,7 @@ import type { Socket } from "node:net";
 import { dial, type LookUp } from "../base/dial.js";
 import { onAbort } from "../base/on-abort.js";
 import type { TlsSocketError } from "../base/tls-error.js";
+import type { BufferPool } from "../memory/port.js";
 import { type CallEvents, ClientCall, LostStatus } from "./client-call.js";
 import { openSocket, settingsMissing } from "./client-connect.js";
 import type { ClientTls } from "./client-tls.js";
@@ -30,6 +31,8 @@ export interface GrpcChannelSettings {
   /** The name of the server in each request. Default: host and port. */
   readonly authority?: string | undefined;
   readonly receiveBytesMax: number;
+  /** Gets back the buffers that were lent with requests. */
+  readonly pool?: BufferPool;
   /** The addresses of a host name. Default: the system's answer. */
   readonly lookup?: LookUp;
   /** The source address of the connection. Default: the system chooses it. */
@@ -152,7 +155,7 @@ export class GrpcChannel implements ConnectionOwner {
           peerPingMinMs: undefined,
         },
       },
-      { socket, owner: this },
+      { socket, owner: this, pool: options.pool },
     );
     const sweepMs = Math.max(10, Math.min(1000, keepaliveIntervalMs / 4, keepaliveTimeoutMs / 4));
     this.stopSweeps = fairInterval(sweepMs, (nowMs) => {

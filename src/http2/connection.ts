@@ -5,6 +5,7 @@
 import type { Socket } from "node:net";
 import { assert } from "../base/assert.js";
 import type { MemoryAccount } from "../memory/budget.js";
+import type { BufferPool } from "../memory/port.js";
 import type { ConnectionOptions, ConnectionOwner, ReceivingEnd } from "./connection-contract.js";
 import { lingerThenDestroy } from "./fair-timer.js";
 import { FloodGuard } from "./flood-guard.js";
@@ -54,13 +55,17 @@ export class Connection implements ReceivingEnd {
 
   constructor(
     readonly options: ConnectionOptions,
-    { socket, owner }: { readonly socket: Socket; readonly owner: ConnectionOwner },
+    {
+      socket,
+      owner,
+      pool,
+    }: { readonly socket: Socket; readonly owner: ConnectionOwner; readonly pool: BufferPool | undefined },
   ) {
     this.socket = socket;
     this.owner = owner;
     this.account = accountOf(socket);
     this.receiving = new Receiver(this);
-    this.output = new Output(socket);
+    this.output = new Output(socket, pool);
     this.keepalive = new Keepalive(options.keepalive, performance.now());
     this.sender = new Sender({
       output: this.output,

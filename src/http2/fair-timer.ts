@@ -8,10 +8,10 @@
  */
 
 import type { Socket } from "node:net";
-import { noteGarbage } from "../base/memory-notes.js";
 import { sharedInterval } from "../base/shared-interval.js";
 import { setTimeout } from "../base/timers.js";
 import { http2Limits } from "./limits.js";
+import { accountOf } from "./open-connections.js";
 
 /** Calls `late` after `delayMs`. The returned function cancels the timer. */
 export function fairTimeout(delayMs: number, late: () => void, holdsProcess = true): () => void {
@@ -56,5 +56,5 @@ export function lingerThenDestroy(socket: Socket, lingerMs: number = http2Limits
     // The socket keeps the process alive as long as it should.
     fairTimeout(lingerMs, () => socket.destroy(), false),
   );
-  socket.on("data", (dropped: Buffer) => noteGarbage(dropped.length)).resume();
+  socket.on("data", (dropped: Buffer) => accountOf(socket).note(dropped.length)).resume();
 }

@@ -7,6 +7,7 @@ import { copyBytes, emptyBytes, partsBytes } from "../base/bytes.js";
 import { LongMessage } from "../base/long-message.js";
 import { nextShare, waitOver } from "../base/next-turn.js";
 import type { MemoryAccount } from "../memory/budget.js";
+import type { BufferPool } from "../memory/port.js";
 import type { CallMeter } from "./call-meter.js";
 import { compressMessage } from "./compression.js";
 import type { Connection } from "./connection.js";
@@ -34,6 +35,7 @@ import type { HeaderBlock, Stream, StreamHandler } from "./stream.js";
 export interface CallSession {
   readonly service: GrpcService;
   readonly connection: Connection;
+  readonly pool: BufferPool;
   /** "host:port" */
   readonly peer: string;
   readonly identity: ConnectionIdentity;

@@ -3,7 +3,6 @@ import { Later, type LaterListener } from "../base/later.js";
 import { limits } from "../base/limits.js";
 import { LongMessage } from "../base/long-message.js";
 import { MemoryUse } from "../memory/budget.js";
-import { reusedMemory } from "../memory/buffer-pool.js";
 import { decompressMessage } from "./compression.js";
 import { GrpcCall } from "./grpc-call.js";
 import {
@@ -65,7 +64,7 @@ export class SingleRequestCall<Request, Response>
 
   /** True while the request waits for its turn. It asks for one only once. */
   private waits(messageBytes: number): boolean {
-    if (!this.takesTurns && messageBytes >= limits.turnBytesMin && this.account.isCongested) {
+    if (this.turnAccount === undefined && messageBytes >= limits.turnBytesMin && this.account.isCongested) {
       // It is copied into the log, and from there into the store.
       this.awaitedTurn = this.turn(3 * messageBytes)?.then(() => {
         this.awaitedTurn = undefined;
@@ -99,7 +98,7 @@ export class SingleRequestCall<Request, Response>
       this.message = undefined;
       this.begun = true;
       this.begin(message);
-      if (this.reused !== undefined) reusedMemory.giveBack(this.reused);
+      if (this.reused !== undefined) this.session.pool.giveBack(this.reused);
       this.reused = undefined;
     }
   }
@@ -140,7 +139,7 @@ export class SingleRequestCall<Request, Response>
 
   private memory(sizeBytes: number): Uint8Array {
     if (!this.borrowsRequest || sizeBytes < http2Limits.reusedMessageBytesMin) return newMemory(sizeBytes);
-    this.reused = reusedMemory.take(sizeBytes).subarray(0, sizeBytes);
+    this.reused = this.session.pool.take(sizeBytes).subarray(0, sizeBytes);
     return this.reused;
   }
 

@@ -4,7 +4,6 @@ import { Readable, Writable } from "node:stream";
 import { assert } from "../base/assert.js";
 import { limits } from "../base/limits.js";
 import type { MemoryAccount } from "../memory/budget.js";
-import { clientMemory } from "./client-memory.js";
 import type { Connection } from "./connection.js";
 import { keepableSlice } from "./grpc-framing.js";
 import { encodeHeaders, type HeaderPair } from "./hpack-encoder.js";
@@ -43,7 +42,7 @@ export class HttpExchange implements StreamHandler {
   }
 
   private turn(): Promise<void> | undefined {
-    this.response.once("close", () => clientMemory.turns.end(this));
+    this.response.once("close", () => this.account.endTurn(this));
     return this.account.turn(this, http2Limits.httpAnswerBytes);
   }
 

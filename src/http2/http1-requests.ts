@@ -7,7 +7,6 @@ import type { Socket } from "node:net";
 import { parseInSteps } from "../base/runtime/http1-steps.js";
 import { sharedInterval, sharedIntervalMs } from "../base/shared-interval.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../memory/budget.js";
-import { clientMemory } from "./client-memory.js";
 import { fairTimeout } from "./fair-timer.js";
 import { http2Limits } from "./limits.js";
 import { accountOf } from "./open-connections.js";
@@ -130,7 +129,7 @@ class Pipeline {
   private endHead(): void {
     this.headBytes = 0;
     this.head.set(0);
-    if (this.headTurn !== "none") clientMemory.turns.end(this);
+    if (this.headTurn !== "none") this.account.endTurn(this);
     this.headTurn = "none";
   }
 }

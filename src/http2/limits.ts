@@ -42,8 +42,6 @@ export const http2Limits = {
   // for the rough account of a connection (memory/budget.ts)
   /** An idle connection: its socket, its tables of header fields, its parser. */
   connectionBytes: 12 * kib,
-  /** What the kernel takes from the container for the socket of an idle connection. */
-  socketKernelBytes: 3 * kib,
   /** A stream or an HTTP request, with its call. */
   streamBytes: 2 * kib,
   /** An HTTP request may be answered at once with so much, as that for the metrics is. */

@@ -10,8 +10,8 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
 import { acceptedSocket } from "../base/runtime/tls-server.js";
+import type { MemoryBudget } from "../memory/budget.js";
 import { type MemoryAccount, MemoryUse, unlimitedAccount } from "../memory/budget.js";
-import { clientMemory } from "./client-memory.js";
 import { http2Limits } from "./limits.js";
 
 const files = openFileLimit() ?? Number.POSITIVE_INFINITY;
@@ -63,9 +63,9 @@ export function accountOf(socket: object): MemoryAccount {
 }
 
 /** `evict` must close the socket. */
-export function openAccount(socket: Socket, evict: (reason: string) => void): void {
+export function openAccount(socket: Socket, budget: MemoryBudget, evict: (reason: string) => void): void {
   if (socket.destroyed) return;
-  const account = clientMemory.open(evict);
+  const account = budget.open(evict);
   accounts.set(socket, account);
   account.count(MemoryUse.Connections, http2Limits.connectionBytes);
   socket.once("close", () => {

@@ -4,7 +4,7 @@
  */
 
 import type { Socket } from "node:net";
-import { reusedMemory } from "../memory/buffer-pool.js";
+import type { BufferPool } from "../memory/port.js";
 import { http2Limits } from "./limits.js";
 import { defaultFramePayloadBytesMax, FrameType, frameHeaderBytes } from "./protocol.js";
 
@@ -39,7 +39,10 @@ export class Output {
   private lent: Uint8Array[] = [];
   flushRequested = false;
 
-  constructor(private readonly socket: Socket) {}
+  constructor(
+    private readonly socket: Socket,
+    private readonly pool: BufferPool | undefined,
+  ) {}
 
   get queuedBytes(): number {
     return this.bytes;
@@ -115,11 +118,10 @@ export class Output {
     this.bytes += length;
   }
 
-  /**
-   * Gives the lent memory `piece` back after the next flush is sent. All its parts must be in the output already.
-   */
-  giveBackWhenSent(piece: Uint8Array): void {
-    this.lent.push(piece);
+  /** The last byte of `part` is in the output. A buffer that was lent with it goes back to the pool after the next flush is sent. */
+  giveBackWhenSent(part: Uint8Array): void {
+    const piece = this.pool?.lentWith(part);
+    if (piece !== undefined) this.lent.push(piece);
   }
 
   flush(): void {
@@ -155,7 +157,7 @@ export class Output {
     if (lent.length === 0 && buffers.length === 0) return undefined;
     this.lent = [];
     return (error) => {
-      for (const piece of lent) reusedMemory.giveBack(piece);
+      for (const piece of lent) this.pool!.giveBack(piece);
       if (!error) reuse(buffers);
     };
   }

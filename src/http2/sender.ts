@@ -5,7 +5,6 @@
  */
 import { concatBytes, copyBytes, emptyBytes } from "../base/bytes.js";
 import { type MemoryAccount, MemoryUse } from "../memory/budget.js";
-import { reusedMemory } from "../memory/buffer-pool.js";
 import { Pressure } from "../memory/gauge.js";
 import type { FlowWindows } from "./flow-control.js";
 import { http2Limits } from "./limits.js";
@@ -266,7 +265,7 @@ export class Sender {
         outbox.offset = 0;
         // The list is shortened only now and then, and must not keep the part in memory.
         outbox.parts[outbox.next++] = emptyBytes;
-        this.giveBackWhenSent(part);
+        this.deps.output.giveBackWhenSent(part);
       }
     }
     if (outbox.next === outbox.parts.length) {
@@ -276,12 +275,6 @@ export class Sender {
       outbox.parts.splice(0, outbox.next);
       outbox.next = 0;
     }
-  }
-
-  /** The last byte of `part` is in the output. */
-  private giveBackWhenSent(part: Uint8Array): void {
-    const piece = reusedMemory.lentWith(part);
-    if (piece !== undefined) this.deps.output.giveBackWhenSent(piece);
   }
 
   /** True if no other output must be sent first and the socket has room. */
@@ -311,7 +304,7 @@ export class Sender {
     else {
       for (const part of parts) {
         output.part(part);
-        if (part.length >= http2Limits.outputReferenceBytesMin) this.giveBackWhenSent(part);
+        if (part.length >= http2Limits.outputReferenceBytesMin) this.deps.output.giveBackWhenSent(part);
       }
     }
     this.deps.windows.sendBytes -= bytes;

@@ -3,7 +3,6 @@
 import { setTimeout } from "../base/timers.js";
 import type { MemoryAccount } from "../memory/budget.js";
 import { type CallMeter, countEnd, startTimeMs } from "./call-meter.js";
-import { clientMemory } from "./client-memory.js";
 import { deadlineExceeded } from "./grpc-status.js";
 import { http2Limits } from "./limits.js";
 import { RpcStatus, StatusCode } from "./rpc.js";
@@ -15,8 +14,8 @@ export abstract class ServedCall {
   private cancelListeners: (() => void)[] | undefined;
   private timer: NodeJS.Timeout | undefined;
   private readonly startedMs: number;
-  /** It has asked for a turn. */
-  protected takesTurns = false;
+  /** Where it has asked for a turn. */
+  protected turnAccount: MemoryAccount | undefined;
 
   constructor(private readonly meter: CallMeter) {
     this.startedMs = startTimeMs(meter);
@@ -37,7 +36,7 @@ export abstract class ServedCall {
 
   turn(bytes: number, account = this.account): Promise<void> | undefined {
     if (this.over) return undefined;
-    this.takesTurns = true;
+    this.turnAccount = account;
     return account.turn(this, bytes);
   }
 
@@ -65,7 +64,7 @@ export abstract class ServedCall {
   }
 
   protected endTurn(): void {
-    if (this.takesTurns) clientMemory.turns.end(this);
+    this.turnAccount?.endTurn(this);
   }
 
   /** Also for a call whose client has gone. */

@@ -1,6 +1,7 @@
 /** The server's side of one HTTP/2 connection: each request becomes a gRPC call or an HTTP exchange. */
 import type { Socket } from "node:net";
 import { MemoryUse } from "../memory/budget.js";
+import type { BufferPool } from "../memory/port.js";
 import { acceptedEncodings } from "./compression.js";
 import { Connection } from "./connection.js";
 import type { ConnectionOptions, ConnectionOwner } from "./connection-contract.js";
@@ -21,6 +22,7 @@ import type { HttpHandler } from "./server-contract.js";
 import type { Stream, StreamHandler } from "./stream.js";
 
 export interface ServerSessionDeps {
+  readonly pool: BufferPool;
   readonly socket: Socket;
   readonly service: GrpcService;
   readonly http: HttpHandler;
@@ -38,11 +40,12 @@ export class ServerSession implements ConnectionOwner {
     options: ConnectionOptions,
     private readonly deps: ServerSessionDeps,
   ) {
-    const { socket, service, holdBack } = deps;
+    const { socket, service, holdBack, pool } = deps;
     const peer = formatRemoteAddress(socket);
     const identity = connectionIdentity(socket);
-    this.connection = new Connection(options, { socket, owner: this });
-    this.session = { service, connection: this.connection, peer, identity, holdBack };
+
+    this.connection = new Connection(options, { socket, owner: this, pool });
+    this.session = { service, connection: this.connection, peer, identity, holdBack, pool };
   }
 
   request(stream: Stream, head: RequestHead, endStream: boolean): StreamHandler | undefined {

@@ -9,6 +9,7 @@ import { respectHalfOpen } from "../base/runtime/http1-steps.js";
 import { startHeaderTimeouts } from "../base/runtime/http1-timeouts.js";
 import { withSharedReads } from "../base/runtime/shared-reads.js";
 import { setTimeout } from "../base/timers.js";
+import type { Memory } from "../memory/memory.js";
 import { fairInterval, fairTimeout } from "./fair-timer.js";
 import { HeldBack } from "./held-back.js";
 import { paceRequests, serveInOrder } from "./http1-requests.js";
@@ -54,7 +55,7 @@ export class GrpcServer {
 
   constructor(
     private readonly options: GrpcServerOptions,
-    private readonly deps: { readonly log: Logger },
+    private readonly deps: { readonly log: Logger; readonly memory: Pick<Memory, "budget" | "pool"> },
   ) {
     const headersTimeout = http2Limits.handshakeTimeoutMs;
     this.http1 = createHttpServer(
@@ -258,7 +259,7 @@ export class GrpcServer {
   /** Opens the memory account of a client. */
   private admit(socket: Socket, close: (reason: string) => void): void {
     if (this.options.endpoint === "peer") return;
-    openAccount(socket, (reason) => {
+    openAccount(socket, this.deps.memory.budget, (reason) => {
       const fields = { "remote-addr": formatRemoteAddress(socket), reason };
       this.deps.log.warn(caller, "closed a connection because memory is nearly exhausted", fields);
       close(reason);
@@ -285,6 +286,7 @@ export class GrpcServer {
       },
       {
         socket,
+        pool: this.deps.memory.pool,
         service: options.service,
         http: options.http,
         holdBack: (ms) => this.heldBack.add(remoteAddress, ms),

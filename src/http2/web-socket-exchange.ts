@@ -6,7 +6,6 @@ import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { Readable, Writable } from "node:stream";
 import { type WebSocket, WebSocketServer } from "ws";
-import { noteGarbage } from "../base/memory-notes.js";
 import { MemoryUse, Tally } from "../memory/budget.js";
 import { lingerThenDestroy } from "./fair-timer.js";
 import { http2Limits } from "./limits.js";
@@ -84,7 +83,7 @@ function countIncompleteMessages(
   // ws reads the chunk between these two listeners.
   socket.prependListener("data", (chunk: Buffer) => (bytes += chunk.length));
   socket.on("data", (chunk: Buffer) => {
-    if (webSocket.readyState !== webSocket.OPEN) return noteGarbage(chunk.length);
+    if (webSocket.readyState !== webSocket.OPEN) return accountOf(socket).note(chunk.length);
     tally.set(bytes);
     counted(bytes);
   });

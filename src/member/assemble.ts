@@ -65,7 +65,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   options: AssembleOptions,
   ports: MemberPorts<Peers>,
 ): Promise<RunningMember<Peers>> {
-  const { clock, observer, fail } = ports;
+  const { clock, observer, memory, fail } = ports;
   const sessions = new SessionTable({ ttlMs: options.sessionTtlMs, nowMs: clock.monotonicMs() });
   const rebuild = stateBuilder(options, ports, sessions);
   const loaded = await load(options, ports, rebuild);
@@ -143,7 +143,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   driver.on("behind", (effects) => observer.turned(effects));
   followMembers(ids, context);
   const stopTimers = startTimers(own, { ...context, ...parts, plans, programs, monitor });
-  return new RunningMember(ids, { parts, access, upkeep, publisher, stopTimers, log, fail });
+  return new RunningMember(ids, { parts, access, upkeep, publisher, stopTimers, log, memory, fail });
 }
 
 /** Returns the function that builds the state in memory over a store: at the start, and over each snapshot. */

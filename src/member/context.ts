@@ -15,6 +15,7 @@ import type { DurableLog } from "../core/ports/durable-log.js";
 import type { ClusterDirectory, PeerAsker } from "../core/ports/peer-rpcs.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { NextStores } from "../core/ports/snapshot-store.js";
+import type { MemoryPort } from "../memory/port.js";
 import type { Driver } from "./driver.js";
 
 /** In the order in which a member with little memory refuses them. Records are leases, users and roles; many are those of a connection that keeps adding them. */
@@ -32,6 +33,7 @@ export interface MemberPeers extends PeerTransport, PeerAsker {
 
 /** The ports that parts use as they are. */
 export interface Surroundings {
+  readonly memory: MemoryPort;
   readonly headroom: DiskHeadroom;
   readonly nextStores: NextStores;
   /** Saves writes that no cluster will have any more, in a file of the data directory with this name. Returns its path there. */

@@ -36,6 +36,7 @@ import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
 import type { MembershipReport } from "../gen/trouble.js";
+import type { MemoryPort } from "../memory/port.js";
 import type { DataKind } from "./context.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
@@ -297,6 +298,7 @@ export interface Member {
   readonly stores: Stores;
   readonly timelines: Timelines;
   readonly log: AppliedLog;
+  readonly memory: MemoryPort;
   /** The header of an answer that is given now; `revision` where the answer has its own. */
   header(revision?: Revision): HeaderFields;
 }

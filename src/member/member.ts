@@ -9,6 +9,7 @@ import type { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { MemberBackups } from "../core/ports/backups.js";
 import type { DurableLog } from "../core/ports/durable-log.js";
 import type { PeerAnswers } from "../core/ports/peer-rpcs.js";
+import type { MemoryPort } from "../memory/port.js";
 import type { ArrivedSnapshots } from "./arrived-snapshots.js";
 import type { ChangeDecisions } from "./cluster/change-decisions.js";
 import type { ClusterControl } from "./cluster/cluster-control.js";
@@ -89,6 +90,7 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
 }
 
 export interface RunningMemberDeps<Peers extends MemberPeers> {
+  readonly memory: MemoryPort;
   readonly parts: MemberParts<Peers>;
   readonly upkeep: Upkeep;
   readonly access: Access;
@@ -116,6 +118,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
   readonly stores: Stores;
   readonly timelines: Timelines;
   readonly log: AppliedLog;
+  readonly memory: MemoryPort;
   readonly parts: MemberParts<Peers>;
   /** Most answers of a turn have the same header. */
   private lastHeader: HeaderFields | undefined;
@@ -142,6 +145,7 @@ export class RunningMember<Peers extends MemberPeers = MemberPeers> implements M
     this.stores = parts.stores;
     this.timelines = parts.timelines;
     this.log = parts.core;
+    this.memory = deps.memory;
     this.parts = parts;
   }
 

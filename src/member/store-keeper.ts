@@ -15,8 +15,6 @@ import { allTombstoneBytes, leasedTombstoneBytes, tombstonesOf } from "../core/m
 import type { RevisionStore, StoreSnapshot, StoreView } from "../core/ports/revision-store.js";
 import type { ReceivedSnapshot } from "../core/ports/snapshot-store.js";
 import type { Message } from "../core/raft/message.js";
-import { reusedMemory } from "../memory/buffer-pool.js";
-import { memoryShares } from "../memory/shares.js";
 import type { PartContext } from "./context.js";
 import type { DeleteAdmission } from "./contract.js";
 import type { LogBacklog } from "./log-backlog.js";
@@ -37,7 +35,7 @@ const smallDeleteBytesMax = 16 * 1024;
 const dropUnreadTicks = 120;
 
 export interface StoreKeeperDeps
-  extends PartContext<"core" | "driver" | "peers" | "logger" | "headroom" | "fail"> {
+  extends PartContext<"core" | "driver" | "peers" | "logger" | "headroom" | "memory" | "fail"> {
   readonly backlog: Pick<LogBacklog, "whenDurable">;
   readonly joining: Pick<Joining, "obstacle">;
   /** Builds the state in memory over a store that was just installed. */
@@ -148,7 +146,7 @@ export class StoreKeeper {
     if (--this.ticksToDrop > 0) return;
     this.ticksToDrop = dropUnreadTicks;
     if (this.readable) this.current.dropUnread();
-    reusedMemory.dropUnused();
+    this.deps.memory.pool.dropUnused();
   }
 
   /** Flushes when much waits. If the core has stopped applying for lack of room, it gets a turn afterwards. */
@@ -156,7 +154,7 @@ export class StoreKeeper {
     this.flushForWaiters();
     if (this.current.pendingBytes < limits.flushBytes) return;
     this.flushBehind();
-    if (this.current.pendingBytes > memoryShares.pendingRevisionBytesMax)
+    if (this.current.pendingBytes > this.deps.memory.shares.pendingRevisionBytesMax)
       void this.flushing?.then(() => this.deps.driver.schedule(), reportedByFlush);
   }
 
@@ -341,6 +339,7 @@ function stopOnDamage(snapshot: StoreSnapshot, fail: (error: unknown) => void): 
   }
   return {
     applied: snapshot.applied,
+    memory: snapshot.memory,
     get sizeBytes() {
       return snapshot.sizeBytes;
     },

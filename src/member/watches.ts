@@ -1,15 +1,14 @@
 /** Runs the watch hub beside a member: after each turn of the core, and in steps while watches catch up. */
 import { limits } from "../base/limits.js";
-import { processMemory } from "../base/process-memory.js";
 import { WatchHub } from "../core/mvcc/watch/watch-hub.js";
 import type { PartContext } from "./context.js";
 import type { StoreKeeper } from "./store-keeper.js";
 
 export function openWatchHub(
-  deps: PartContext<"core" | "driver" | "flush"> & { readonly keeper: StoreKeeper },
+  deps: PartContext<"core" | "driver" | "flush" | "memory"> & { readonly keeper: StoreKeeper },
 ): WatchHub {
-  const { core, driver, keeper } = deps;
-  const eventBytesMax = processMemory.heapLimitBytes * limits.watchKeptHeapPart;
+  const { core, driver, keeper, memory } = deps;
+  const eventBytesMax = memory.limits.heapLimitBytes * limits.watchKeptHeapPart;
   let isScheduled = false;
   const hub: WatchHub = new WatchHub({
     source: () => ({
@@ -17,6 +16,7 @@ export function openWatchHub(
       history: keeper.store,
       readable: keeper.readable,
       eventBytesMax,
+      shares: memory.shares,
     }),
     wake: () => {
       if (isScheduled) return;

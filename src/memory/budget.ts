@@ -15,6 +15,7 @@ import { StoreError } from "../base/etcd/errors.js";
 import { limits } from "../base/limits.js";
 import { setTimeout } from "../base/timers.js";
 import { MemoryGauge, type MemorySource, Pressure } from "./gauge.js";
+import type { MemoryLimits } from "./port.js";
 import { MemoryTurns } from "./turns.js";
 
 /** `Requests` and `Answers`: their bytes in the transport. `Reads`: sorted lists, and long answers before they are sent. */
@@ -36,6 +37,15 @@ const evictedPart = 1 / 16;
 /** While memory is tight, work in progress may take this part of what is left until it is critical. */
 const tightSparePart = 1 / 16;
 
+function limitBytesOf({ heapLimitBytes, containerBytes }: MemoryLimits): number {
+  return Math.min(heapLimitBytes, containerBytes);
+}
+
+/** With more `passingBytes`, large work takes turns. */
+export function passingBytesMaxOf(memory: MemoryLimits): number {
+  return Math.min(limits.passingBytesMax, limitBytesOf(memory) * limits.passingPart);
+}
+
 export class MemoryBudget {
   refusals = 0;
   evictions = 0;
@@ -45,20 +55,21 @@ export class MemoryBudget {
   readonly bytesByUse = new Float64Array(Object.keys(MemoryUse).length);
   /** The part of the answers that waits in streams which their clients have paused. */
   stalledBytes = 0;
-  /** With more `passingBytes`, large work takes turns. */
-  readonly passingBytesMax: number;
-  private readonly limitBytes: number;
+  /** What the long keys of watches leave empty in the pages of the heap. */
+  watchGapBytes = 0;
   private readonly accounts = new Set<MemoryAccount>();
   /** Opened while the pressure was critical, the oldest first. */
   private readonly late = new Set<MemoryAccount>();
   private isLooking = false;
 
   constructor(source: MemorySource) {
-    this.limitBytes = Math.min(source.heapLimitBytes, source.containerBytes);
-    this.passingBytesMax = Math.min(limits.passingBytesMax, this.limitBytes * limits.passingPart);
     this.gauge = new MemoryGauge(source, this);
     const roomBytes = (): number => this.roomBytes;
     this.turns = new MemoryTurns({ roomBytes, nowMs: source.nowMs, began: (bytes) => this.note(bytes) });
+  }
+
+  get passingBytesMax(): number {
+    return passingBytesMaxOf(this.gauge.source);
   }
 
   get usedBytes(): number {
@@ -66,7 +77,7 @@ export class MemoryBudget {
   }
 
   get areClientsTheCause(): boolean {
-    return this.usedBytes > this.limitBytes * causePart;
+    return this.usedBytes > limitBytesOf(this.gauge.source) * causePart;
   }
 
   /** Of the requests and answers that are on their way. */
@@ -164,7 +175,7 @@ export class MemoryBudget {
   private evictLargest(): void {
     if (this.pressure !== Pressure.Critical) return;
     const large = [...this.accounts].filter(({ heldBytes }) => heldBytes > limits.largeAccountBytes);
-    let leftBytes = this.limitBytes * evictedPart;
+    let leftBytes = limitBytesOf(this.gauge.source) * evictedPart;
     for (const account of large.sort((a, b) => b.heldBytes - a.heldBytes)) {
       if (leftBytes <= 0) return;
       leftBytes -= account.heldBytes;
@@ -244,6 +255,11 @@ export class MemoryAccount {
     if (bytes > 0) budget.note(bytes);
   }
 
+  /** Adds to `MemoryBudget.watchGapBytes`. */
+  countGaps(bytes: number): void {
+    if (this.budget !== undefined) this.budget.watchGapBytes += bytes;
+  }
+
   /** Only `bytes` of the unsent answers wait for the connection. The others are in paused streams. */
   noteSendable(bytes: number): void {
     if (this.budget === undefined) return;
@@ -263,6 +279,11 @@ export class MemoryAccount {
     const turn = this.budget?.turns.take(this, job, bytes);
     if (turn !== undefined) this.budget!.lookSoon();
     return turn;
+  }
+
+  /** As `MemoryTurns.end`. */
+  endTurn(job: object): void {
+    this.budget?.turns.end(job);
   }
 
   /** Counts a refusal. etcd's clients try again after its status. */

@@ -14,7 +14,7 @@
 import { assert } from "../base/assert.js";
 import { allocateBytes } from "../base/bytes.js";
 import { limits } from "../base/limits.js";
-import { memoryShares } from "./shares.js";
+import type { MemoryShares } from "./shares.js";
 
 interface FreeBuffers {
   readonly buffers: Uint8Array[];
@@ -31,6 +31,8 @@ export class BufferPool {
   private readonly lent = new WeakMap<Uint8Array, Uint8Array>();
   /** For tests: what is used too late is then wrong at once. */
   overwritesFree = false;
+
+  constructor(private readonly shares: Pick<MemoryShares, "reusedBytesMax">) {}
 
   /** Returns a buffer of at least so many bytes. Their content is undefined. */
   take(bytesMin: number): Uint8Array {
@@ -86,7 +88,7 @@ export class BufferPool {
   private keep(buffer: Uint8Array): void {
     const sizeBytes = buffer.length;
     if (this.overwritesFree) buffer.fill(0xdb);
-    if (this.freeBytes + sizeBytes > memoryShares.reusedBytesMax) return;
+    if (this.freeBytes + sizeBytes > this.shares.reusedBytesMax) return;
     let free = this.free.get(sizeBytes);
     if (free === undefined) {
       free = { buffers: [], fewest: 0 };
@@ -114,5 +116,3 @@ function pieceBytes(bytesMin: number): number {
 
 /** A page of memory. Smaller differences are not worth other buffers. */
 const stepBytesMin = 4 * 1024;
-
-export const reusedMemory = new BufferPool();

@@ -1,7 +1,7 @@
 /**
  * Divides the memory of a container among the queues and caches of a member. Each gets a fixed part of what the process
  * itself leaves, up to the size beyond which it gains nothing. A queue admits one item of any size while it is empty, so the
- * largest request works with the smallest share.
+ * largest request works with the smallest share. The members of one process get equal parts.
  *
  * Example: of 256 MiB, the shares divide 160 MiB. The log in memory gets an eighth, 20 MiB. From 2.1 GiB on it gets its most, 256 MiB.
  */
@@ -12,13 +12,13 @@ const undividedBytes = 96 * mib;
 /** With less to divide, the shares would be smaller than one batch. */
 const dividedBytesMin = 64 * mib;
 
-/** What the process itself leaves. */
-export function dividedBytesOf(containerBytes: number): number {
-  return Math.max(containerBytes - undividedBytes, dividedBytesMin);
+/** What the process itself leaves for each of its members. */
+export function dividedBytesOf(containerBytes: number, members = 1): number {
+  return Math.max((containerBytes - undividedBytes) / members, dividedBytesMin);
 }
 
-export function divideMemory(containerBytes: number) {
-  const dividedBytes = dividedBytesOf(containerBytes);
+export function divideMemory(containerBytes: number, members = 1) {
+  const dividedBytes = dividedBytesOf(containerBytes, members);
   const share = (part: number, mibMax: number): number =>
     Math.floor(Math.min(part * dividedBytes, mibMax * mib));
   return {
@@ -70,8 +70,8 @@ export function divideMemory(containerBytes: number) {
     snapshotRecordBytesMax: share(1 / 32, 128),
     /** The merged permissions of the users who have made requests. Above this, they are computed again. */
     grantsCacheBytesMax: share(1 / 64, 64),
-    /** Free buffers (buffer-pool.ts): at most what a log compaction frees, so that the next entries take it. */
-    reusedBytesMax: share(1 / 32, 64),
+    /** Free buffers (buffer-pool.ts): at most what a log compaction frees, so that the next entries take it. All members use one pool. */
+    reusedBytesMax: share(members / 32, 64),
     /** Log lines that wait for a slow reader: at most 40,000 lines, more than are needed to explain a crash. */
     logBacklogBytesMax: share(1 / 128, 8),
     /** What an extension may queue, or read at once: at most two seconds of audit lines, at the fastest writing. */
@@ -81,13 +81,8 @@ export function divideMemory(containerBytes: number) {
 
 export type MemoryShares = ReturnType<typeof divideMemory>;
 
-/**
- * The shares of this process; members that share it have one set each. They are the largest until `fitShares`, so the core and
- * its simulation do not depend on the machine. Read a share where it is used, not when a module loads.
- */
-export const memoryShares = divideMemory(Number.POSITIVE_INFINITY);
-
-/** To be called before a store is opened. */
+/** Only core/mvcc/restore.ts still uses these. */
+export const memoryShares = divideMemory(0);
 export function fitShares(containerBytes: number): void {
   Object.assign(memoryShares, divideMemory(containerBytes));
 }

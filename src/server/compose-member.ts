@@ -44,10 +44,11 @@ interface OpenedMember extends OpenedPart {
 
 export async function openMember(config: ServerConfig, deps: Common): Promise<OpenedMember> {
   const { host, clock, logger, registry } = deps;
+  const { memory } = host;
   const headroom = openHeadroom(config, logger);
   const restAfter = compactionRest(config.compactionPace, clock);
   const observed = storeObserver(registry, clock);
-  const storeDeps = { logger, clock, observer: observed, yieldTurn: nextTurn, restAfter, headroom };
+  const storeDeps = { logger, clock, observer: observed, yieldTurn: nextTurn, restAfter, headroom, memory };
   const dialers = peerDialers(config, host, deps);
   const bootstrap = new Bootstrap(config, { ...dialers, stopSignal: host.stopSignal, logger }, deps.comesAs);
   const wal = { clock, logger, observer: walObserver(registry, deps.measured.syncs) };

@@ -8,6 +8,7 @@ import { noMember } from "../core/raft/message.js";
 import type { CallContext } from "../http2/rpc.js";
 import type { Member } from "../member/contract.js";
 import type { RunningMember } from "../member/member.js";
+import type { Memory } from "../memory/memory.js";
 import { tokenOf, useToken } from "../net/api/auth/identification.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
 import { reportDegradation } from "../net/api/degradation.js";
@@ -98,10 +99,13 @@ export function openRouting(
 export function admitFromPeer(
   config: ServerConfig,
   member: Pick<Member, "access" | "cluster">,
-  deps: AdmissionDeps & Pick<PeerDialers, "connect" | "certificateAt">,
+  deps: AdmissionDeps &
+    Pick<PeerDialers, "connect" | "certificateAt"> & { readonly memory: Pick<Memory, "budget"> },
 ): AdmitForwarded {
   const proof = new MemberProof({ ...deps, timers: config.member, urlsOf: (id) => peerUrlsOf(member, id) });
   const needsProof = requiresCertificates(config.clientTls);
+  // For all calls that other members forward. Their connections have no account, and must stay open.
+  const account = deps.memory.budget.openPermanent();
   return async (call, row) => {
     const caller = readCaller(call);
     await admit(caller, "member", deps);
@@ -112,7 +116,7 @@ export function admitFromPeer(
       );
     if (!config.clientTls.clientCertAuth && dependsOnName(call, row, member))
       throw unvouched("member", "the called member has --client-cert-auth");
-    return new ForwardedCall(call, needsProof || !namesClient(call));
+    return new ForwardedCall(call, needsProof || !namesClient(call), account);
   };
 }
 

@@ -13,6 +13,7 @@ import { GrpcService, noCalls } from "../http2/grpc-service.js";
 import { respondNotFound } from "../http2/respond.js";
 import type { Member } from "../member/contract.js";
 import type { RunningMember } from "../member/member.js";
+import type { Memory } from "../memory/memory.js";
 import { Identification, identityOf } from "../net/api/auth/identification.js";
 import { Passwords } from "../net/api/auth/passwords.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
@@ -74,7 +75,7 @@ export function clientPorts(config: ServerConfig, member: Member, deps: ClientDe
     log: logger,
     gateway: config.http.gateway
       ? refuseCertificateNames(
-          createGateway(jsonPaths, service),
+          createGateway(jsonPaths, service, member.memory.pool),
           () => config.clientTls.clientCertAuth && member.access.auth.enabled,
         )
       : undefined,
@@ -167,6 +168,7 @@ function clientRequestBytesMax(config: ServerConfig): number {
 const noHttp: ListenOptions["http"] = (_request, response) => respondNotFound(response);
 
 interface PeerServicesDeps extends SnapshotReceiverDeps {
+  readonly memory: Pick<Memory, "budget">;
   readonly logger: Logger;
   readonly tokens: Tokens;
   readonly router: Router;
@@ -225,7 +227,7 @@ export function peerServices(
       return (await member.changes.change({ kind: "promote", id }, caller)).members;
     },
   });
-  const admit = admitFromPeer(config, member, { ...common, ...deps.dialers });
+  const admit = admitFromPeer(config, member, { ...common, ...deps.dialers, memory: deps.memory });
   return {
     ...connectionOptions(config),
     endpoint: "peer",
@@ -237,7 +239,10 @@ export function peerServices(
     // Without a registry: members do not count as clients in the metrics.
     service: new GrpcService(
       {
-        methods: [...peerMethods({ ...common, links: peers }), callerKeyMethod(deps.dialers.ownCertificate)],
+        methods: [
+          ...peerMethods({ ...common, pool: member.memory.pool, links: peers }),
+          callerKeyMethod(deps.dialers.ownCertificate),
+        ],
         otherMethod: (path) => deps.router.forwarded(path, admit, clientRequestBytesMax(config)),
         mapError: withRefusals(deps.mapError),
         receiveBytesMax: limits.peerFrameBytesMax,

@@ -1,7 +1,6 @@
 /** Starts a server: the member on its data, then what works beside it, then its ports. A stop closes them in reverse order. */
 
 import { randomBytes } from "node:crypto";
-import { containerBytes } from "../base/container-memory.js";
 import { MetricRegistry } from "../base/etcd/metrics.js";
 import { Later } from "../base/later.js";
 import { limits } from "../base/limits.js";
@@ -15,7 +14,6 @@ import { formatId } from "../member/ids.js";
 import type { RunningMember } from "../member/member.js";
 import { stretched } from "../member/settings.js";
 import { replayLog } from "../member/start/replay.js";
-import { fitShares } from "../memory/shares.js";
 import type { EtcdLink } from "../net/etcd-peer/etcd-link.js";
 import type { PeerLinks } from "../net/peer/peer-links.js";
 import { spaceOf } from "../storage/disk-space.js";
@@ -90,8 +88,7 @@ export async function startServer(
   logger: Logger,
   comesAs?: NewIdentity,
 ): Promise<RunningServer> {
-  fitShares(containerBytes());
-  prepareResources(logger);
+  prepareResources(logger, host.memory.readings);
   const opened = new OpenedParts();
   try {
     return await openAll(config, opened, { host, logger, comesAs });
@@ -108,7 +105,8 @@ async function openAll(
   opened: OpenedParts,
   { host, logger, comesAs }: Pick<Common, "host" | "logger" | "comesAs">,
 ): Promise<RunningServer> {
-  const { clock } = host;
+  const { clock, memory } = host;
+  const tenant = opened.add(memory.join());
   const failure = new Later<unknown>();
   const removal = new Later<void>();
   const forcing = new Later<void>();
@@ -122,6 +120,7 @@ async function openAll(
   const instances: ExtensionInstance[] = [];
   const context = {
     clock,
+    memory,
     // The seed comes from the system's random source. A start time could repeat after the clock was set back.
     random: seededRandom(randomBytes(8).readBigUInt64LE()),
     logger,
@@ -141,10 +140,11 @@ async function openAll(
   const common = { ...context, host, comesAs, requestTimes, removed, restartForced, instances, addresses };
   const calls = { registry, withDurations: config.metrics === "extensive" };
   // Their ports open last. They close after the member, because its last answers are errors for the requests that it gave up.
-  const { holdsProcess } = host;
-  const listeners = new Listeners(config.tlsPolicy, { log: logger, holdsProcess, resolver: addresses });
+
+  const listeners = new Listeners(config.tlsPolicy, { ...host, log: logger, resolver: addresses });
   opened.add({ close: () => listeners.close({ graceMs: closeGraceMs }) });
   const { member, bootstrap, storeDeps, dialers } = opened.add(await openMember(config, common));
+  tenant.onShortage(() => member.parts.keeper.store.emptyCache());
   await checkData(config, member, logger);
 
   const tokens = instances.reduce(

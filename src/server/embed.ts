@@ -16,6 +16,7 @@ import { loadConfig } from "./flags/load-config.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { Host } from "./host.js";
 import { DataAdmission } from "./process/data-admission.js";
+import { memoryOfProcess } from "./process/process-memory.js";
 import { endOf, type MemberEnd, type Restart, startMember, stopFor } from "./restarts.js";
 import { withAutoTls } from "./tls/auto-tls.js";
 
@@ -47,8 +48,9 @@ export async function embedMember(
   const config = await configOf(flags, logger);
   prepareDataDir(config.dataDir, logger);
   const listenPeerUrls = deps.alone ? [] : config.listenPeerUrls;
-  const heap = deps.guardsHeap ? new DataAdmission("program", logger) : undefined;
-  const host = { ...deps, heap, stopSignal: deps.stopSignal ?? new AbortController().signal };
+  const memory = memoryOfProcess();
+  const heap = deps.guardsHeap ? new DataAdmission("program", logger, memory) : undefined;
+  const host = { ...deps, memory, heap, stopSignal: deps.stopSignal ?? new AbortController().signal };
   const started = withAutoTls({ ...config, listenPeerUrls }, logger);
   const start = async (after: Restart | undefined): Promise<EmbeddedServer> => {
     const server = await startMember(started, host, logger, after);

@@ -19,6 +19,8 @@ import type { ErrorMapper } from "../http2/rpc.js";
 import type { Member, Requests } from "../member/contract.js";
 import type { MemberPorts } from "../member/ports.js";
 import type { Timers } from "../member/settings.js";
+import type { Memory } from "../memory/memory.js";
+import type { MemoryPort } from "../memory/port.js";
 import type { Tokens } from "../net/api/auth/tokens.js";
 import type { Endpoint } from "../net/api/http/health.js";
 import type { RoutingPolicy } from "../net/api/routing/policy.js";
@@ -57,6 +59,7 @@ export function opener({ configure, metrics = {} }: Extension, values: FlagValue
 /** What the server gives to an extension. */
 export interface ExtensionContext {
   readonly clock: Clock;
+  readonly memory: MemoryPort & Pick<Memory, "copiedBytes">;
   /** Waits for other members derive from them (`stretched`). */
   readonly timers: Timers;
   /** Gives other numbers at each start. Not for secrets. */

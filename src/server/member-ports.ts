@@ -41,10 +41,11 @@ export function memberPorts(
   deps: MemberPortsDeps,
 ): MemberPorts<PeerLinks<EtcdLink>> {
   const { host, random, logger, registry, instances, bootstrap, dialers, removed, fail } = deps;
-  const { clock, heap } = host;
+  const { clock, heap, memory } = host;
   return {
     ...storage,
     backups: instances.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
+    memory,
     memoryShortage: (kind) => heap?.shortage(kind),
     describeAt: (url) => bootstrap.describeAt(url),
     founders: (own) => bootstrap.founders(own),
@@ -58,6 +59,7 @@ export function memberPorts(
         },
         {
           connect: dialers.connect,
+          pool: memory.pool,
           openOther: (link) =>
             new EtcdLink({
               ...link,
@@ -127,8 +129,8 @@ function memberObserver({
         nameBytes: () => parts.core.state.auth.nameCharacters,
         storedBytes: () => parts.keeper.store.sizeInUseBytes + parts.keeper.store.pendingBytes,
       });
-      showMemory(registry, parts.core);
-      noteApplied = appliedNotes(parts.core);
+      showMemory(registry, parts.core, host.memory.budget);
+      noteApplied = appliedNotes(parts.core, host.memory);
     },
     turned: (effects) => {
       host.turned();

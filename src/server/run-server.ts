@@ -1,15 +1,14 @@
 /** Runs a server process: reads the flags, opens the log and the data directory, and runs the member until it stops. */
 
 import { exactEnvironment } from "../base/argument-bytes.js";
-import { measureAgainstContainer } from "../base/container-memory.js";
 import { quorateCommit } from "../base/etcd/release.js";
 import { etcdVersion, quorateVersion } from "../base/etcd/version.js";
 import { shadowedMessage } from "../base/go/flags.js";
-import { processMemory } from "../base/process-memory.js";
 import { setOptimization } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { letHeapDouble, letThreadsSizeYoungGeneration } from "../base/runtime/heap-growth.js";
 import { shownArguments } from "../base/shown-arguments.js";
+import type { Memory } from "../memory/memory.js";
 import { CpuWait } from "../storage/wal/cpu-wait.js";
 import type { RunningServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
@@ -31,6 +30,7 @@ import { startIdleCollector } from "./process/idle-collector.js";
 import { nodeClock } from "./process/node-clock.js";
 import { raisePriority } from "./process/priority.js";
 import { describeStartFailure, ExitStatus, guardProcess, ProcessLife } from "./process/process-life.js";
+import { memoryOfProcess } from "./process/process-memory.js";
 import { notifySystemd } from "./process/systemd.js";
 import { architectureName, versionText } from "./process/version-text.js";
 import { endOf, isReadyBefore, type Restart, startMember, stopFor } from "./restarts.js";
@@ -41,6 +41,7 @@ Buffer.poolSize = 64 * 1024;
 
 /** Runs a member until a signal stops it. `args` are flags, without the names of interpreter and program. */
 export async function runServer(args: readonly string[]): Promise<void> {
+  const memory = memoryOfProcess("member");
   const defaultHost = findDefaultHost();
   const loaded = await loadConfig({
     args,
@@ -60,13 +61,13 @@ export async function runServer(args: readonly string[]): Promise<void> {
       process.exitCode = ExitStatus.usage;
       return;
     case "shadowedVariable": {
-      const log = openLogWriter(defaultLogConfig);
+      const log = openLogWriter(defaultLogConfig, memory.shares);
       log.fatal("server/flags", shadowedMessage, { "environment-variable": loaded.variable });
       process.exitCode = ExitStatus.failure;
       return;
     }
     case "invalid": {
-      const log = openLogWriter(defaultLogConfig);
+      const log = openLogWriter(defaultLogConfig, memory.shares);
       logCommand(log, args);
       logNotices(log, loaded.notices);
       log.warn("server/main", "failed to verify flags", { error: loaded.message });
@@ -75,7 +76,7 @@ export async function runServer(args: readonly string[]): Promise<void> {
       return;
     }
     case "run":
-      return runMember(args, loaded.config, loaded.notices);
+      return runMember(args, loaded.config, loaded.notices, memory);
   }
 }
 
@@ -83,8 +84,9 @@ async function runMember(
   args: readonly string[],
   config: ServerConfig,
   notices: readonly Notice[],
+  memory: Memory,
 ): Promise<void> {
-  const log = openConfiguredLog(config);
+  const log = openConfiguredLog(config, memory);
   raisePriority();
   guardProcess(log);
   const life = new ProcessLife(log);
@@ -92,10 +94,9 @@ async function runMember(
     logCommand(log, args);
     logNotices(log, notices);
     for (const { prepareProcess } of extensions) await prepareProcess?.(process.env, log);
-    const host = processHost(life, log);
+    const host = processHost(life, log, memory);
     let server: RunningServer | undefined;
     startIdleCollector(garbageCollector(), () => server?.member.parts.keeper.store.cachedBytes ?? 0);
-    processMemory.emptyCache = () => server?.member.parts.keeper.store.emptyCache();
     startEarlyOptimization(setOptimization, new CpuWait());
     letHeapDouble();
     letThreadsSizeYoungGeneration();
@@ -144,11 +145,11 @@ async function announce(config: ServerConfig, life: ProcessLife, log: LogWriter)
 }
 
 /** The host of a member that has a process to itself. */
-function processHost(life: ProcessLife, log: LogWriter): Host {
-  measureAgainstContainer();
+function processHost(life: ProcessLife, log: LogWriter, memory: Memory): Host {
   return {
     clock: nodeClock,
-    heap: new DataAdmission("member", log),
+    heap: new DataAdmission("member", log, memory),
+    memory,
     holdsProcess: true,
     stopSignal: life.ending,
     turned: () => {},
@@ -156,11 +157,11 @@ function processHost(life: ProcessLife, log: LogWriter): Host {
   };
 }
 
-function openConfiguredLog(config: ServerConfig): LogWriter {
+function openConfiguredLog(config: ServerConfig, memory: Memory): LogWriter {
   try {
-    return openLogWriter(config.log);
+    return openLogWriter(config.log, memory.shares);
   } catch (error) {
-    const log = openLogWriter(defaultLogConfig);
+    const log = openLogWriter(defaultLogConfig, memory.shares);
     log.fatal("server/main", "failed to open the log outputs", { error });
     process.exit(ExitStatus.failure);
   }

@@ -1,7 +1,7 @@
 /** Long streams of bytes in chunks. */
 import { createHash } from "node:crypto";
 import { concatBytes, emptyBytes } from "../base/bytes.js";
-import { reusedMemory } from "../memory/buffer-pool.js";
+import type { BufferPool } from "../memory/port.js";
 
 /** Cuts bytes into chunks of one size. The receiver may keep a chunk, so each has its own memory, which it may give back to the pool. */
 export class Chunks {
@@ -9,7 +9,10 @@ export class Chunks {
   private chunk: Uint8Array;
   private used = 0;
 
-  constructor(private readonly chunkBytes: number) {
+  constructor(
+    private readonly chunkBytes: number,
+    private readonly pool: BufferPool,
+  ) {
     this.chunk = this.newChunk();
   }
 
@@ -35,7 +38,7 @@ export class Chunks {
   }
 
   private newChunk(): Uint8Array {
-    return reusedMemory.take(this.chunkBytes).subarray(0, this.chunkBytes);
+    return this.pool.take(this.chunkBytes).subarray(0, this.chunkBytes);
   }
 }
 

@@ -18,6 +18,7 @@ import { type RunningServer, startServer } from "../../src/server/compose.js";
 import { prepareDataDir } from "../../src/server/data-dir/data-dir.js";
 import { loadConfig } from "../../src/server/flags/load-config.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
+import { memoryOfProcess } from "../../src/server/process/process-memory.js";
 import { startProxy } from "../extensions/proxy/start-proxy.js";
 import { takeOverHealth } from "../net/api/routing/degrade.js";
 import { replaceValue } from "../sim/replace-method.js";
@@ -123,7 +124,7 @@ async function startMember(flags: ServerFlags, probe: Probe, turned: () => void)
   const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extensions });
   if (loaded.kind !== "run") throw new Error(JSON.stringify(loaded));
   prepareDataDir(loaded.config.dataDir, silentLogger);
-  const host = { clock: nodeClock, heap: undefined, holdsProcess: true, turned };
+  const host = { memory: memoryOfProcess(), clock: nodeClock, heap: undefined, holdsProcess: true, turned };
   const stopSignal = new AbortController().signal;
   return startServer(loaded.config, { ...host, stopSignal, reach: (dial) => dial }, silentLogger);
 }

@@ -7,11 +7,11 @@ import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
 import { Socket } from "node:net";
 import { expect, test, vi } from "vitest";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
-import { clientMemory } from "../../src/http2/client-memory.js";
 import { http2Limits } from "../../src/http2/limits.js";
 import { openAccount } from "../../src/http2/open-connections.js";
 import type { GrpcServerOptions } from "../../src/http2/server-contract.js";
 import { makeCertificates } from "../support/certificates.js";
+import { FakeMemory } from "../support/fake-memory.js";
 import { RawPeer, startServer, staticTls } from "./support.js";
 
 vi.mock("../../src/http2/limits.js", async (original) => {
@@ -49,10 +49,11 @@ async function served(session: ClientHttp2Session): Promise<number | "refused"> 
 
 test("the memory of a connection is counted until it closes", async () => {
   const socket = new Socket();
-  openAccount(socket, () => {});
-  expect(clientMemory.usedBytes).toBe(http2Limits.connectionBytes);
+  const { budget } = new FakeMemory(2 ** 30);
+  openAccount(socket, budget, () => {});
+  expect(budget.usedBytes).toBe(http2Limits.connectionBytes);
   await once(socket.destroy(), "close");
-  expect(clientMemory.usedBytes).toBe(0);
+  expect(budget.usedBytes).toBe(0);
 });
 
 test.each([

@@ -2,6 +2,7 @@
 import type { Socket } from "node:net";
 import { expect, test } from "vitest";
 import { Output } from "../../src/http2/output.js";
+import { testMemory } from "../support/test-memory.js";
 
 /** Keeps what is written by reference, and reports it as sent only when a test says so, as TLS does. */
 class SecureSocket {
@@ -17,7 +18,7 @@ class SecureSocket {
 
 function sender(): (byte: number) => SecureSocket["writes"][number] {
   const socket = new SecureSocket();
-  const output = new Output(socket as unknown as Socket);
+  const output = new Output(socket as unknown as Socket, testMemory.pool);
   return (byte) => {
     output.part(Uint8Array.of(byte));
     output.flush();

@@ -13,9 +13,9 @@ import { Output } from "../../src/http2/output.js";
 import { Sender } from "../../src/http2/sender.js";
 import { Stream, type StreamHandler } from "../../src/http2/stream.js";
 import { unlimitedAccount } from "../../src/memory/budget.js";
-import { reusedMemory } from "../../src/memory/buffer-pool.js";
 import { FakeMemory } from "../support/fake-memory.js";
 import { runs } from "../support/runs.js";
+import { testMemory } from "../support/test-memory.js";
 
 interface Sent {
   readonly type: number;
@@ -58,7 +58,7 @@ class FakeSocket {
 
 class Fixture {
   readonly socket = new FakeSocket();
-  readonly output = new Output(this.socket as unknown as Socket);
+  readonly output = new Output(this.socket as unknown as Socket, testMemory.pool);
   readonly ended: number[] = [];
   readonly windows = new FlowWindows(65_535, 0);
   readonly sender: Sender;
@@ -155,10 +155,10 @@ test("a small response does not wait for an earlier large one", () => {
 test("borrowed memory is returned when the socket has sent all of it", () => {
   const { sender, windows, socket, sent } = bound(new Fixture());
   windows.sendBytes = 0x7fff_ffff;
-  const takeBuffer = () => reusedMemory.take(60_000).buffer;
-  const piece = reusedMemory.take(60_000).fill(7);
+  const takeBuffer = () => testMemory.pool.take(60_000).buffer;
+  const piece = testMemory.pool.take(60_000).fill(7);
   const part = piece.subarray(0, 40_000);
-  reusedMemory.lend(piece, part);
+  testMemory.pool.lend(piece, part);
   const stream = new Stream(1, 30_000, 0);
   sender.answer(stream, head, nothing, [part], part.length, trailers);
   expect(dataOf(sent(), 1)).toHaveLength(30_000);

@@ -13,6 +13,7 @@ import { cancelledStatus } from "../../src/http2/served-call.js";
 import { Stream } from "../../src/http2/stream.js";
 import { MemoryUse, unlimitedAccount } from "../../src/memory/budget.js";
 import { FakeMemory } from "../support/fake-memory.js";
+import { testMemory } from "../support/test-memory.js";
 
 /** A call whose client has room or not. Its handler runs until the test ends. */
 function call(account = unlimitedAccount) {
@@ -48,6 +49,7 @@ function call(account = unlimitedAccount) {
     connection,
     peer: "",
     identity: { certificate: undefined, commonName: undefined },
+    pool: testMemory.pool,
     holdBack: () => {},
   };
   const head: RequestHead = {

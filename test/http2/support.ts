@@ -15,6 +15,7 @@ import {
 } from "../../src/http2/rpc.js";
 import { GrpcServer } from "../../src/http2/server.js";
 import type { GrpcServerOptions, HttpHandler } from "../../src/http2/server-contract.js";
+import { memoryOfProcess } from "../../src/server/process/process-memory.js";
 
 const raw = { decode: (bytes: Uint8Array) => bytes, encode: (bytes: Uint8Array) => bytes };
 type Bytes = Uint8Array;
@@ -101,7 +102,10 @@ export async function startServer(
   calls?: CallRegistry,
 ): Promise<TestServer> {
   const service = new GrpcService({ ...serviceOptions, ...options }, calls);
-  const server = new GrpcServer({ ...defaultOptions, service, ...options }, { log });
+  const server = new GrpcServer(
+    { ...defaultOptions, service, ...options },
+    { log, memory: memoryOfProcess() },
+  );
   const { port } = await server.listen({ host: "127.0.0.1", port: 0 });
   return { server, port, close: () => server.close({ graceMs: 0 }) };
 }

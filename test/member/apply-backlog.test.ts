@@ -4,10 +4,11 @@ import { latin1ToBytes } from "../../src/base/bytes.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { RequestField } from "../../src/core/apply/raft-request.js";
 import { PutRequest } from "../../src/gen/etcdserver.js";
-import { fitShares, memoryShares } from "../../src/memory/shares.js";
 import { CoreCluster, type TestMember, tickMs } from "../core/lease/core-cluster.js";
+import { changeLimits, restoreLimits } from "../support/changed-limits.js";
+import { testMemory } from "../support/test-memory.js";
 
-afterEach(() => fitShares(Number.POSITIVE_INFINITY));
+afterEach(restoreLimits);
 
 function elected(): CoreCluster {
   const cluster = new CoreCluster(3);
@@ -16,12 +17,12 @@ function elected(): CoreCluster {
 }
 
 function fillStoreWhile({ core }: TestMember, isFull: () => boolean): void {
-  const get = (): number => (isFull() ? memoryShares.pendingRevisionBytesMax + 1 : 0);
+  const get = (): number => (isFull() ? testMemory.shares.pendingRevisionBytesMax + 1 : 0);
   Object.defineProperty(core.state.records, "pendingBytes", { get });
 }
 
 test("a follower that cannot apply takes a bounded number of entries, and catches up later", () => {
-  Object.assign(memoryShares, { uncommittedBytesMax: 5_000 });
+  changeLimits({ uncommittedBytesMax: 5_000 });
   const cluster = elected();
   const follower = cluster.followers[0]!;
   let isFull = true;

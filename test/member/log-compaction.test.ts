@@ -9,16 +9,16 @@ import { LogCompaction, retainedFrom } from "../../src/core/member/log-compactio
 import { MemoryLog } from "../../src/core/raft/log-store.js";
 import type { Progress } from "../../src/core/raft/tracker/progress.js";
 import { EntryType, emptyConfState } from "../../src/core/raft/types.js";
-import { memoryShares } from "../../src/memory/shares.js";
 import { CoreCluster, electionTimeoutMs, tickMs } from "../core/lease/core-cluster.js";
+import { testMemory } from "../support/test-memory.js";
 
 const cutAt = 100;
-const options = { snapshotCount: 1_000, catchUpEntries: 10 };
+const options = { shares: testMemory.shares, snapshotCount: 1_000, catchUpEntries: 10 };
 /** Without an archive. */
 const archivedIndex = Number.POSITIVE_INFINITY;
 
 function logOf(entryBytes: number): MemoryLog {
-  const log = new MemoryLog();
+  const log = new MemoryLog(testMemory.pool);
   const data = entryBytes === 0 ? emptyBytes : new Uint8Array(entryBytes);
   log.append(
     Array.from({ length: cutAt }, (_, at) => ({ term: 1, index: at + 1, type: EntryType.Normal, data })),
@@ -40,10 +40,10 @@ const ours = { etcdSince: 0 };
 const upToDate = follower("replicate", { match: cutAt, next: cutAt + 1 });
 
 describe("the log is cut", () => {
-  const entryBytes = memoryShares.logCompactionBytes / 32;
+  const entryBytes = testMemory.shares.logCompactionBytes / 32;
 
   it("after --snapshot-count entries", () => {
-    const cuts = new LogCompaction({ ...options, snapshotCount: 20 }, logOf(0), 0);
+    const cuts = new LogCompaction({ ...options, snapshotCount: 20, shares: testMemory.shares }, logOf(0), 0);
     expect([19, 20].map((applied) => cuts.isDue(applied, ours))).toEqual([false, true]);
   });
 
@@ -127,7 +127,7 @@ describe("a cut keeps in memory", () => {
   });
 
   it("fewer entries if they are large", () => {
-    const log = logOf(memoryShares.catchUpBytesMax / 4);
+    const log = logOf(testMemory.shares.catchUpBytesMax / 4);
     expect(retainedFrom(cutAt, options, { log, followers: [upToDate], archivedIndex })).toBe(96);
   });
 
@@ -174,7 +174,7 @@ describe("a cut keeps in memory", () => {
   });
 
   it("at most lateFollowerBytesMax for a follower that needs more", () => {
-    const log = logOf(memoryShares.lateFollowerBytesMax / 20);
+    const log = logOf(testMemory.shares.lateFollowerBytesMax / 20);
     expect(
       retainedFrom(cutAt, options, { log, followers: [follower("snapshot", { next: 11 })], archivedIndex }),
     ).toBe(80);

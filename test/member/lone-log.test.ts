@@ -9,12 +9,13 @@ import { encodeConfChangeV2, entryConfChange } from "../../src/core/raft/codec.j
 import { MemoryLog } from "../../src/core/raft/log-store.js";
 import { type Entry, EntryType, emptyConfState } from "../../src/core/raft/types.js";
 import { loneLog } from "../../src/member/start/lone-log.js";
+import { testMemory } from "../support/test-memory.js";
 
 const empty = new Uint8Array(0);
 const normal = (index: number): Entry => ({ term: 2, index, type: EntryType.Normal, data: empty });
 
 test("all members are removed that the log names, and no entry of its log is dropped", () => {
-  const log = new MemoryLog();
+  const log = new MemoryLog(testMemory.pool);
   const joint = encodeConfChangeV2({
     version: 2,
     transition: ConfChangeTransition.JointExplicit,

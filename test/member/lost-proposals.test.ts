@@ -14,6 +14,7 @@ import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster, electionTimeoutMs, type TestMember } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
+import { testMemory } from "../support/test-memory.js";
 import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 const putBody = PutRequest.encode(newMessage(PutRequest, { key: latin1ToBytes("k") })).finish();
@@ -30,6 +31,7 @@ function requestsOf(
     clock: { monotonicMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
     random: seededRandom(1),
+    memory: testMemory,
   } as unknown as Parts;
   const options = { ...defaultTimers, memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
   const requests = new MemberRequests(options, deps);

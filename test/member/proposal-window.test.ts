@@ -1,5 +1,5 @@
 /** If this fails, writes without a quorum fill the memory of a member, or a burst of writes is refused in a small container. */
-import { expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
 import { Histogram } from "../../src/base/etcd/metrics.js";
 import { newMessage } from "../../src/base/new-message.js";
@@ -11,13 +11,12 @@ import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster, type TestMember } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
+import { changeLimits, restoreLimits } from "../support/changed-limits.js";
+import { testMemory } from "../support/test-memory.js";
 import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
-vi.mock("../../src/memory/shares.js", async (original) => {
-  const real = await original<typeof import("../../src/memory/shares.js")>();
-  const memoryShares = { ...real.memoryShares, proposedBytesMax: 2_500, uncommittedBytesMax: 4_500 };
-  return { ...real, memoryShares };
-});
+beforeAll(() => changeLimits({ proposedBytesMax: 2_500, uncommittedBytesMax: 4_500 }));
+afterAll(restoreLimits);
 
 function put(valueBytes = 1_000): Uint8Array {
   const request = { key: latin1ToBytes("k"), value: new Uint8Array(valueBytes) };
@@ -29,6 +28,7 @@ function writerAt(member: TestMember) {
   member.observe = driver.report;
   const deps = {
     core: member.core,
+    memory: testMemory,
     driver,
     leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
     clock: { monotonicMs: () => 0 },

@@ -10,6 +10,7 @@ import { type CoreEvent, noEffects } from "../../src/core/member/events.js";
 import { RequestIds } from "../../src/member/requests/request-ids.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { patientClient } from "../support/callers.js";
+import { testMemory } from "../support/test-memory.js";
 import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 describe("ids of requests", () => {
@@ -67,7 +68,7 @@ function startMember(wallMs: number, random: Random): Started {
   const options = { ...defaultTimers, memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 1_000 };
   const core = { state: { auth: {}, membership: {} } };
   // A proposal goes only to the driver, so the other dependencies are never used.
-  const deps = { core, clock, driver, random, requestTimes } as unknown as Parts;
+  const deps = { core, clock, driver, random, requestTimes, memory: testMemory } as unknown as Parts;
   return { requests: new MemberRequests(options, deps), events };
 }
 

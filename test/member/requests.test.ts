@@ -19,6 +19,7 @@ import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { MemberRequests } from "../../src/member/requests/requests.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
+import { testMemory } from "../support/test-memory.js";
 import { defaultTimers, fakeDriver, type Parts } from "./fakes.js";
 
 function setUp() {
@@ -40,6 +41,7 @@ function setUp() {
     clock: { monotonicMs: () => clock.nowMs },
     requestTimes: new RequestTimes(() => new Histogram([])),
     random: seededRandom(1),
+    memory: testMemory,
   } as unknown as Parts;
   const options = { ...defaultTimers, memberId: member.id, requestBytesMax: 10_000, requestTimeoutMs: 5_000 };
   return { cluster, member, clock, events, featureVersions, requests: new MemberRequests(options, deps) };

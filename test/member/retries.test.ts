@@ -9,6 +9,7 @@ import type { MemberPeers } from "../../src/member/context.js";
 import { RunningMember, type RunningMemberDeps } from "../../src/member/member.js";
 import { Publisher } from "../../src/member/start/publisher.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
+import { testMemory } from "../support/test-memory.js";
 import type { Parts } from "./fakes.js";
 
 /** Refuses reads until some other event was handled. */
@@ -39,6 +40,7 @@ test("a member publishes its name when there is room for the request", async () 
     core: { state: { membership: { member: () => published, clusterVersion: "3.7.0" } } },
     clock: nodeClock,
     logger: silentLogger,
+    memory: testMemory,
   } as unknown as Parts;
   const publisher = new Publisher({ memberId: 2n, name: "m2", clusterVersion: "3.7.0" }, deps);
   await expect(publisher.run(published.clientUrls)).resolves.toBeUndefined();

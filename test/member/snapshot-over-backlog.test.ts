@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { emptyBytes } from "../../src/base/bytes.js";
 import { encodeChangeContext } from "../../src/core/membership/member-record.js";
 import { type ConfChange, ConfChangeType } from "../../src/core/raft/changes/conf-change.js";
-import { memoryShares } from "../../src/memory/shares.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { confState, entry, snapshotAt } from "../core/raft/network.js";
+import { testMemory } from "../support/test-memory.js";
 
 const described = { peerUrls: ["http://m4"], isLearner: false, name: "", isPromote: false, plan: undefined };
 const common = { version: 1, id: 0n } as const;
@@ -24,7 +24,7 @@ test.each<[string, ConfChange]>([
   // Its store is full, so committed entries wait.
   const setPendingBytes = (value: number): unknown =>
     Object.defineProperty(core.state.records, "pendingBytes", { value, configurable: true });
-  setPendingBytes(memoryShares.pendingRevisionBytesMax + 1);
+  setPendingBytes(testMemory.shares.pendingRevisionBytesMax + 1);
   leader.core.step({ type: "proposeConfChange", id: 0n, change });
   cluster.put("key", 0n);
   expect([core.applied, core.raft.state.log.committed]).toEqual([applied, applied + 2]);

@@ -1,7 +1,6 @@
 /** If these fail, one greedy client can exhaust a member's memory or lock all others out, or a member refuses work that would fit. */
 import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
-import { oldGenerationBytes } from "../../src/base/process-memory.js";
 import { type MemoryAccount, MemoryUse } from "../../src/memory/budget.js";
 import { Pressure } from "../../src/memory/gauge.js";
 import { FakeMemory } from "../support/fake-memory.js";
@@ -233,13 +232,4 @@ test("a client that does not read is slowed first, but does not wait for ever", 
   budget.look();
   await Promise.resolve();
   expect([begun.at(-1), budget.turns.hasWaiting]).toEqual(["s2", false]);
-});
-
-test.each([
-  ["bin/etcd", 177, "--max-old-space-size=999 --max-old-space-size=153 --max-semi-space-size=8", 153],
-  ["Node.js 24 with a small heap", 256, "--max_old_space_size=64", 64],
-  ["Node.js 24 without flags", 4_288, "", 4_096],
-  ["a large young generation", 1_384, "--max-semi-space-size=128", 1_000],
-])("the limit of the old generation: %s", (_name, heapMib, flags, oldMib) => {
-  expect(oldGenerationBytes(heapMib * mib, flags)).toBe(oldMib * mib);
 });

@@ -2,12 +2,12 @@
 
 import { expect, test } from "vitest";
 import { BufferPool } from "../../src/memory/buffer-pool.js";
-import { memoryShares } from "../../src/memory/shares.js";
+import { testMemory } from "../support/test-memory.js";
 
 const kib = 1024;
 
 test("memory that was given back serves the next request of about the same size, and only one", () => {
-  const memory = new BufferPool();
+  const memory = new BufferPool(testMemory.shares);
   const piece = memory.take(100_000);
   expect(piece.length).toBe(112 * kib);
   const other = memory.take(100_000);
@@ -19,15 +19,15 @@ test("memory that was given back serves the next request of about the same size,
 });
 
 test("a buffer that is given back twice stops the process", () => {
-  const memory = new BufferPool();
+  const memory = new BufferPool(testMemory.shares);
   const piece = memory.take(100_000);
   memory.giveBack(piece);
   expect(() => memory.giveBack(piece)).toThrow("each owner gives a piece back once");
 });
 
 test("after a burst, free memory is bounded, and goes back when nobody needs it", () => {
-  const memory = new BufferPool();
-  const count = (2 * memoryShares.reusedBytesMax) / (256 * kib);
+  const memory = new BufferPool(testMemory.shares);
+  const count = (2 * testMemory.shares.reusedBytesMax) / (256 * kib);
   const burst = Array.from({ length: count }, () => memory.take(256 * kib));
   for (const piece of burst) memory.giveBack(piece);
   const buffers = new Set(burst.map(({ buffer }) => buffer));

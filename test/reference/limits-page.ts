@@ -7,7 +7,7 @@ import { dnsLimits } from "../../src/extensions/dns/limits.js";
 import { keyListLimits } from "../../src/extensions/keys/limits.js";
 import { rebootLimits } from "../../src/extensions/reboots/limits.js";
 import { http2Limits } from "../../src/http2/limits.js";
-import { divideMemory, type memoryShares } from "../../src/memory/shares.js";
+import { divideMemory, type MemoryShares } from "../../src/memory/shares.js";
 import { standbyLimits } from "../../src/replication/standby/limits.js";
 import { configOf } from "../server/flags/loaded.js";
 import { page, table } from "./markdown.js";
@@ -38,9 +38,8 @@ function size(bytes: number): string {
   return `${count(Math.round((100 * bytes) / 1024 ** power) / 100)} ${["bytes", "KiB", "MiB", "GiB"][power]}`;
 }
 
-const smallest = (share: keyof typeof memoryShares): string => size(divideMemory(256 * 2 ** 20)[share]);
-const largest = (share: keyof typeof memoryShares): string =>
-  size(divideMemory(Number.POSITIVE_INFINITY)[share]);
+const smallest = (share: keyof MemoryShares): string => size(divideMemory(256 * 2 ** 20)[share]);
+const largest = (share: keyof MemoryShares): string => size(divideMemory(Number.POSITIVE_INFINITY)[share]);
 
 type Row = readonly [limit: string, value: string, beyond: string];
 
@@ -264,7 +263,7 @@ Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`
 
 - What arrives between two measurements, and TLS handshakes until they end.
 - What Node.js has read ahead on an HTTP/1.1 connection that waits: up to 192 KiB each.
-- The socket buffers of the kernel, which cgroup v2 counts for the container. Only the socket itself counts here, as ${size(http2.socketKernelBytes)}.
+- The socket buffers of the kernel, which cgroup v2 counts for the container. Only the socket itself counts here, as ${size(http2.connectionBytes / 4)}.
 - The CPU time of a transaction, as in etcd. Nested ones can compare thousands of ranges, and later writes wait for them.
 - Data that another member with more memory has accepted. Give all members the same.
 - Leases with their keys, users and roles while a member loads a snapshot, and DNS records while it reads them all again. The old ones

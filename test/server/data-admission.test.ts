@@ -12,7 +12,9 @@ function warningsWith(kept: number): string {
   const script = `
     import { setImmediate as nextTurn } from "node:timers/promises";
     import { DataAdmission } from ${admissionModule};
-    const admission = new DataAdmission("member", { info() {}, warn: (_, text) => console.log(text) });
+    import { memoryOfProcess } from ${built("server/process/process-memory.js")};
+    const memory = memoryOfProcess();
+    const admission = new DataAdmission("member", { info() {}, warn: (_, text) => console.log(text) }, memory);
     let turn = 0;
     const none = () => 0;
     const addedKeyBytes = () => turn * 1_000_000;
@@ -50,12 +52,12 @@ test.each([
   (containerMib, reason) => {
     const script = `
     import { DataAdmission } from ${admissionModule};
-    import { processMemory } from ${built("base/process-memory.js")};
-    import { clientMemory } from ${built("http2/client-memory.js")};
-    processMemory.containerBytes = ${containerMib} * 2 ** 20;
-    const { gauge } = clientMemory;
-    const admission = new DataAdmission("member", console);
-    gauge.source.residentBytes = () => processMemory.containerBytes;
+    import { memoryOfProcess } from ${built("server/process/process-memory.js")};
+    const memory = memoryOfProcess();
+    memory.readings.availableBytes = memory.readings.containerBytes = ${containerMib} * 2 ** 20;
+    const { gauge } = memory.budget;
+    const admission = new DataAdmission("member", console, memory);
+    gauge.source.residentBytes = () => memory.containerBytes;
     gauge.measure();
     console.log("full:", admission.shortage("keys"));
     gauge.source.residentBytes = () => 0;
@@ -69,16 +71,16 @@ test.each([
 test("an embedded member in a container that its program has filled refuses only data that may not fit", () => {
   const script = `
     import { DataAdmission } from ${admissionModule};
-    import { processMemory } from ${built("base/process-memory.js")};
-    import { clientMemory } from ${built("http2/client-memory.js")};
+    import { memoryOfProcess } from ${built("server/process/process-memory.js")};
+    const memory = memoryOfProcess();
     import { MemoryUse } from ${built("memory/budget.js")};
-    processMemory.containerBytes = 2 ** 30;
+    memory.readings.availableBytes = memory.readings.containerBytes = 2 ** 30;
     function accepts(owner, part, sizes) {
-      const admission = new DataAdmission(owner, console);
+      const admission = new DataAdmission(owner, console, memory);
       admission.watch(new Proxy({}, { get: (_, name) => () => sizes[name] ?? 0 }));
-      clientMemory.gauge.source.residentBytes = () => part * processMemory.containerBytes;
-      clientMemory.bytesByUse[MemoryUse.Requests] = sizes.requestBytes ?? 0;
-      clientMemory.gauge.measure();
+      memory.budget.gauge.source.residentBytes = () => part * memory.containerBytes;
+      memory.budget.bytesByUse[MemoryUse.Requests] = sizes.requestBytes ?? 0;
+      memory.budget.gauge.measure();
       return admission.shortage("keys") === undefined;
     }
     console.log(JSON.stringify({

@@ -1,10 +1,10 @@
 /** If this fails, a member refuses all writes after one burst of small buffers, until it is restarted. */
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
-import { processMemory } from "../../src/base/process-memory.js";
-import { clientMemory } from "../../src/http2/client-memory.js";
 import { Pressure } from "../../src/memory/gauge.js";
-import { hasGlibc, loadTrim } from "../../src/server/process/free-pages.js";
+import { Memory } from "../../src/memory/memory.js";
+import { ProcessReadings } from "../../src/memory/readings.js";
+import { hasGlibc, loadTrim, returnFreePages } from "../../src/server/process/free-pages.js";
 import { planCluster, startMember } from "../support/cluster.js";
 import { isLeftOut } from "../support/leave-out.js";
 import { requireOurBinary } from "../support/server-binary.js";
@@ -19,11 +19,13 @@ function burst(bytes: number): readonly Buffer[] {
 }
 
 withGlibc("a container that a burst has filled is not full afterwards", () => {
-  processMemory.returnFreePages = loadTrim();
+  loadTrim();
   const survivors = burst(320_000_000);
-  processMemory.containerBytes = processMemory.residentBytes();
-  clientMemory.gauge.measure();
-  expect(clientMemory.gauge.pressure).toBe(Pressure.None);
+  const readings = new ProcessReadings("program");
+  readings.availableBytes = readings.residentBytes();
+  const { gauge } = new Memory(readings, returnFreePages).budget;
+  gauge.measure();
+  expect(gauge.pressure).toBe(Pressure.None);
   expect(survivors).toHaveLength(200);
 });
 

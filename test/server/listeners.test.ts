@@ -14,6 +14,7 @@ import type { ServerConfig } from "../../src/server/flags/server-config.js";
 import { KnownAddresses } from "../../src/server/network/known-addresses.js";
 import { Listeners } from "../../src/server/network/listeners.js";
 import { peerDialers } from "../../src/server/network/peer-connector.js";
+import { memoryOfProcess } from "../../src/server/process/process-memory.js";
 import { withAutoTls } from "../../src/server/tls/auto-tls.js";
 import { systemResolver } from "../../src/server/tls/tls-admission.js";
 import { defaultOptions } from "../http2/support.js";
@@ -37,14 +38,19 @@ async function open(url: string, ...tlsFlags: readonly string[]): Promise<Server
   const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extensions: [] });
   if (loaded.kind !== "run") throw new Error(JSON.stringify(loaded));
   const config = withAutoTls(loaded.config, log);
-  listeners = new Listeners(config.tlsPolicy, { log, holdsProcess: true, resolver: systemResolver });
+  listeners = new Listeners(config.tlsPolicy, {
+    log,
+    holdsProcess: true,
+    resolver: systemResolver,
+    memory: memoryOfProcess(),
+  });
   await listeners.open(config.listenPeerUrls, config.peerTls, { ...defaultOptions, endpoint: "peer" });
   return config;
 }
 
 async function expectEcho(config: ServerConfig, url = config.listenPeerUrls[0]!.text): Promise<void> {
   const addresses = new KnownAddresses(config, { log });
-  const host = { holdsProcess: true, reach: (connect: ConnectPeer) => connect };
+  const host = { memory: memoryOfProcess(), holdsProcess: true, reach: (connect: ConnectPeer) => connect };
   const { openRequest } = peerDialers(config, host, { logger: log, addresses });
   const request = { method: "POST", path: "/echo", headers: {}, body: Buffer.from("hello") } as const;
   const { body } = await exchange(openRequest, url, { ...request, timeoutMs: 5_000 });

@@ -15,11 +15,11 @@ import { basename, join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { AssertionError } from "../../src/base/assert.js";
-import { memoryShares } from "../../src/memory/shares.js";
 import { formatConsoleLine, formatJsonLine, LogTimestamps } from "../../src/server/log/log-format.js";
 import { openLogOutput, StreamOutput } from "../../src/server/log/log-output.js";
 import { LogWriter, openLogWriter } from "../../src/server/log/log-writer.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
+import { testMemory } from "../support/test-memory.js";
 
 let directory: TempDir;
 beforeAll(async () => {
@@ -102,7 +102,7 @@ describe("timestamps", () => {
 describe("the writer", () => {
   test("writes the lines of one turn together, and drops those below its level", async () => {
     const output = new MemoryOutput();
-    const log = new LogWriter({ level: "warn", format: "json" }, [output]);
+    const log = new LogWriter({ level: "warn", format: "json" }, [output], testMemory.shares);
     log.debug("a", "1");
     log.info("a", "2");
     log.warn("a", "3");
@@ -121,7 +121,7 @@ describe("the writer", () => {
 
   test("writes a fatal line and all earlier lines before it returns", () => {
     const output = new MemoryOutput();
-    const log = new LogWriter({ level: "info", format: "json" }, [output]);
+    const log = new LogWriter({ level: "info", format: "json" }, [output], testMemory.shares);
     log.info("a", "before");
     log.fatal("a", "last", { error: new Error("why") });
     expect(
@@ -135,9 +135,9 @@ describe("the writer", () => {
 
   test("drops lines above its size limit, and logs how many", async () => {
     const output = new MemoryOutput();
-    const log = new LogWriter({ level: "info", format: "json" }, [output]);
+    const log = new LogWriter({ level: "info", format: "json" }, [output], testMemory.shares);
     const large = "x".repeat(1024 * 1024);
-    const count = Math.ceil(memoryShares.logBacklogBytesMax / large.length) + 3;
+    const count = Math.ceil(testMemory.shares.logBacklogBytesMax / large.length) + 3;
     for (let at = 0; at < count; at++) log.info("a", large);
     await nextTurn();
     await nextTurn();
@@ -148,7 +148,7 @@ describe("the writer", () => {
 
   test("counts the lines that an output drops, and logs that when it accepts lines again", async () => {
     const output = new MemoryOutput();
-    const log = new LogWriter({ level: "info", format: "json" }, [output]);
+    const log = new LogWriter({ level: "info", format: "json" }, [output], testMemory.shares);
     for (const isFull of [true, true, false]) {
       output.isFull = isFull;
       log.info("a", "line");
@@ -160,7 +160,10 @@ describe("the writer", () => {
 
   test("writes a fatal line after the lines that the thread pool has, and each line once", async () => {
     const path = join(directory.path, "last.log");
-    const log = openLogWriter({ level: "info", format: "json", outputs: [path], rotation: undefined });
+    const log = openLogWriter(
+      { level: "info", format: "json", outputs: [path], rotation: undefined },
+      testMemory.shares,
+    );
     const logged: string[] = [];
     // The fatal line comes at each step of a write.
     for (let round = 0; round < 60; round++) {
@@ -174,15 +177,18 @@ describe("the writer", () => {
   });
 
   test("keeps a bounded backlog for a file whose disk does not answer", () => {
-    const output = openLogOutput(join(directory.path, "slow.log"), undefined);
-    const half = Buffer.alloc(memoryShares.logBacklogBytesMax / 2);
+    const output = openLogOutput(join(directory.path, "slow.log"), undefined, testMemory.shares);
+    const half = Buffer.alloc(testMemory.shares.logBacklogBytesMax / 2);
     expect([half, half, half].map((batch) => output.write(batch))).toEqual([true, true, false]);
   });
 
   test("appends to existing files", () => {
     const path = join(directory.path, "out.log");
     writeFileSync(path, "old\n");
-    const log = openLogWriter({ level: "info", format: "console", outputs: [path], rotation: undefined });
+    const log = openLogWriter(
+      { level: "info", format: "console", outputs: [path], rotation: undefined },
+      testMemory.shares,
+    );
     log.info("a", "new");
     log.flush();
     expect(readFileSync(path, "utf8")).toMatch(/^old\n.*\tnew\n$/);
@@ -195,7 +201,7 @@ describe("if the reader is slow or has gone", () => {
     execFileSync("mkfifo", [path]);
     const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
     const writer = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);
-    const output = new StreamOutput(writer);
+    const output = new StreamOutput(writer, testMemory.shares);
     const line = `${"x".repeat(99)}\n`;
     // Ten times what a pipe holds.
     for (let at = 0; at < 640; at++) output.write(Buffer.from(`${at} ${line}`.repeat(10)));
@@ -221,7 +227,7 @@ describe("if the reader is slow or has gone", () => {
 
   test("an output that fails does not stop the store", () => {
     const descriptor = openSync("/dev/null", "r");
-    const output = new StreamOutput(descriptor);
+    const output = new StreamOutput(descriptor, testMemory.shares);
     output.write(Buffer.from("x\n"));
     output.drain(performance.now() + 1_000);
     closeSync(descriptor);
@@ -237,7 +243,7 @@ describe("rotation", () => {
 
   test("renames a large file and keeps the configured number of backups", async () => {
     const path = join(directory.path, "rotated.log");
-    const file = openLogOutput(path, { ...rotation, sizeBytesMax: 10, backupsMax: 2 });
+    const file = openLogOutput(path, { ...rotation, sizeBytesMax: 10, backupsMax: 2 }, testMemory.shares);
     for (const text of ["11111111\n", "22222222\n", "33333333\n", "44444444\n"])
       file.write(Buffer.from(text));
     await expect.poll(() => readFileSync(path, "utf8")).toBe("44444444\n");
@@ -253,7 +259,11 @@ describe("rotation", () => {
   test("keeps the newest backup after a correction of the clock", async () => {
     const [ahead, next] = ["late-2999-01-01T00-00-00.000.log", "late-2999-01-01T00-00-00.001.log"];
     writeFileSync(join(directory.path, ahead), "old\n");
-    const file = openLogOutput(join(directory.path, "late.log"), { ...rotation, backupsMax: 1 });
+    const file = openLogOutput(
+      join(directory.path, "late.log"),
+      { ...rotation, backupsMax: 1 },
+      testMemory.shares,
+    );
     file.write(Buffer.from("1\n"));
     file.write(Buffer.from("2\n"));
     await expect.poll(() => namesWith("late-")).toEqual([next]);
@@ -264,7 +274,7 @@ describe("rotation", () => {
     const path = join(directory.path, "aged.log");
     writeFileSync(join(directory.path, "aged-2001-01-01T00-00-00.000.log"), "old");
     writeFileSync(join(directory.path, "aged-notes.log"), "a person's");
-    const file = openLogOutput(path, { ...rotation, ageDaysMax: 7 });
+    const file = openLogOutput(path, { ...rotation, ageDaysMax: 7 }, testMemory.shares);
     file.write(Buffer.from("1\n"));
     file.write(Buffer.from("2\n"));
     await expect
@@ -278,7 +288,7 @@ describe("rotation", () => {
     const names = () => namesWith("small-");
     writeFileSync(left, "left\n");
     writeFileSync(`${left}.gz`, "half");
-    const file = openLogOutput(path, { ...rotation, backupsMax: 2, compress: true });
+    const file = openLogOutput(path, { ...rotation, backupsMax: 2, compress: true }, testMemory.shares);
     await expect.poll(names).toEqual([`${basename(left)}.gz`]);
     expect(gunzipSync(readFileSync(`${left}.gz`)).toString()).toBe("left\n");
     file.write(Buffer.from("1\n"));
@@ -295,7 +305,11 @@ describe("rotation", () => {
     vi.useFakeTimers({ now: Date.UTC(2026, 0, 2, 23, 4, 5), toFake: ["Date"] });
     vi.spyOn(Date.prototype, "getTimezoneOffset").mockReturnValue(-120);
     try {
-      const file = openLogOutput(join(directory.path, "zone.log"), { ...rotation, localTime });
+      const file = openLogOutput(
+        join(directory.path, "zone.log"),
+        { ...rotation, localTime },
+        testMemory.shares,
+      );
       file.write(Buffer.from("1\n"));
       file.write(Buffer.from("2\n"));
       await expect.poll(() => namesWith("zone-")).toContain(name);
@@ -308,7 +322,7 @@ describe("rotation", () => {
   test("continues in the same file if the old one cannot be renamed", async () => {
     const folder = join(directory.path, "gone");
     mkdirSync(folder);
-    const file = openLogOutput(join(folder, "a.log"), rotation);
+    const file = openLogOutput(join(folder, "a.log"), rotation, testMemory.shares);
     file.write(Buffer.from("1\n"));
     await expect.poll(() => readFileSync(join(folder, "a.log"), "utf8")).toBe("1\n");
     const reader = openSync(join(folder, "a.log"), "r");

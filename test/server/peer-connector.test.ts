@@ -7,6 +7,7 @@ import { exchange } from "../../src/net/etcd-peer/exchange.js";
 import type { ServerConfig } from "../../src/server/flags/server-config.js";
 import type { KnownAddresses } from "../../src/server/network/known-addresses.js";
 import { peerDialers } from "../../src/server/network/peer-connector.js";
+import { memoryOfProcess } from "../../src/server/process/process-memory.js";
 import { startServer, type TestServer } from "../http2/support.js";
 import { freePorts } from "../support/ports.js";
 import { configOf } from "./flags/loaded.js";
@@ -39,7 +40,7 @@ afterEach(async () => {
 
 test("a member whose program needs longer than an election timeout to answer is reached", async () => {
   const config = await configOf(args);
-  const host = { holdsProcess: true, reach: <Connect>(by: Connect) => by };
+  const host = { memory: memoryOfProcess(), holdsProcess: true, reach: <Connect>(by: Connect) => by };
   const { connect: reach } = peerDialers(config, host, { logger: silentLogger, addresses });
   answerMs = 1_500;
   const channel = await reach(url);
@@ -57,7 +58,7 @@ test.runIf(process.platform === "linux")(
   "with SetMemberLocalAddr, both protocols connect from that address (Linux has 127.0.0.2)",
   async () => {
     const config = await configOf(["--feature-gates=SetMemberLocalAddr=true"]);
-    const host = { holdsProcess: true, reach: <Connect>(by: Connect) => by };
+    const host = { memory: memoryOfProcess(), holdsProcess: true, reach: <Connect>(by: Connect) => by };
     const dialers = peerDialers(config, host, { logger: silentLogger, addresses });
     const sources: unknown[] = [];
     relay.on("connection", ({ remoteAddress }) => sources.push(remoteAddress));

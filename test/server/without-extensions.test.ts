@@ -9,6 +9,7 @@ import { startServer } from "../../src/server/compose.js";
 import { prepareDataDir } from "../../src/server/data-dir/data-dir.js";
 import { type LoadedConfig, loadConfig } from "../../src/server/flags/load-config.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
+import { memoryOfProcess } from "../../src/server/process/process-memory.js";
 import { httpGet } from "../support/http-get.js";
 import { postJson } from "../support/http-post.js";
 import { makeTempDir } from "../support/temp-dir.js";
@@ -29,6 +30,7 @@ test("serves puts, gets, watches and leases, and knows no flag or call of an ext
   );
   if (loaded.kind !== "run") throw new Error(JSON.stringify(loaded));
   const host = {
+    memory: memoryOfProcess(),
     clock: nodeClock,
     heap: undefined,
     holdsProcess: false,

@@ -8,6 +8,7 @@ import type { ReceivedSnapshot } from "../../src/core/ports/snapshot-store.js";
 import { DurableContent } from "../../src/storage/leveldb/durable-content.js";
 import { refusedSnapshot, SnapshotReader } from "../../src/storage/snapshot/snapshot-reader.js";
 import { writeSnapshot } from "../../src/storage/snapshot/write-snapshot.js";
+import { testMemory } from "../support/test-memory.js";
 import type { Coverage } from "./coverage.js";
 import type { Process } from "./process.js";
 import { SimulatedStore } from "./simulated-store.js";
@@ -22,8 +23,8 @@ export async function receiveSnapshot(
   const incoming = new SimulatedStore(disk.conditions);
   const ordered = incoming.openFor(process.sleep);
   const reader = new SnapshotReader(inOrder(chunks));
-  const mark = await writeSnapshot(ordered, reader);
-  const content = await DurableContent.open({ blockCacheBytesMax: 0 }, { ordered });
+  const mark = await writeSnapshot(ordered, reader, testMemory.shares);
+  const content = await DurableContent.open({ blockCacheBytesMax: 0 }, { ordered, memory: testMemory });
   if (!content.mark.content.equals(mark.content))
     throw refusedSnapshot("its content on disk differs from the received content");
   return installable(process, incoming, mark.applied, deps);

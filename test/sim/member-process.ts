@@ -26,9 +26,9 @@ import {
 } from "../../src/member/ports.js";
 import type { AssembleOptions } from "../../src/member/settings.js";
 import { decodeIdentity, encodeIdentity } from "../../src/member/start/log-identity.js";
-import { memoryShares } from "../../src/memory/shares.js";
 import { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
+import { testMemory } from "../support/test-memory.js";
 import type { Branch, Coverage } from "./coverage.js";
 import { Dice } from "./dice.js";
 import { LocalClock } from "./local-clock.js";
@@ -127,13 +127,14 @@ export class MemberProcess implements Process {
   }
 
   openStore(store: SimulatedStore): Promise<LevelRevisionStore> {
-    const options = { blockCacheBytesMax: memoryShares.blockCacheBytesMax };
+    const options = { blockCacheBytesMax: testMemory.shares.blockCacheBytesMax };
     const yieldTurn = (): Promise<void> => this.sleep(100);
     return LevelRevisionStore.open(options, {
       logger: silentLogger,
       yieldTurn,
       restAfter: yieldTurn,
       clock: this.clock,
+      memory: testMemory,
       observer: silentStoreObserver,
       ordered: store.openFor(this.sleep),
       headroom: this.hasFullDisk() ? tightRoom : ampleRoom,
@@ -217,6 +218,7 @@ export class MemberProcess implements Process {
       nextStores: new SimulatedNextStores(this, deps),
       saveWrites: (name, lines) => saveLines(this, `given-up/${name}.jsonl`, lines),
       backups: (member) => deps.backups?.(this, member) ?? noBackups,
+      memory: testMemory,
       memoryShortage: () => undefined,
       // All machines have the data of one cluster.
       describeAt: () => Promise.reject(new Error("not simulated")),

@@ -13,6 +13,7 @@ import type { Message, SnapshotMessage } from "../../src/core/raft/message.js";
 import { typeNumbers } from "../../src/core/raft/message.js";
 import { decodeMessage } from "../../src/core/raft/message-codec.js";
 import { messageMemory, takeMessage } from "../../src/net/peer/received-message.js";
+import { testMemory } from "../support/test-memory.js";
 import type { Coverage } from "./coverage.js";
 import type { Dice } from "./dice.js";
 import { receiveSnapshot } from "./image-receiver.js";
@@ -297,9 +298,9 @@ export class Network {
     const { trace, coverage } = this.deps;
     for (const bytes of batch) {
       // As long messages do, which arrive in several chunks.
-      const received = messageMemory(bytes.length);
+      const received = messageMemory(bytes.length, testMemory.pool);
       received.set(bytes);
-      takeMessage(received, (message) => {
+      takeMessage(received, testMemory.pool, (message) => {
         coverage.message(message.type);
         running.peers.route(from.machine.id).received(message);
         if (trace.verbose) trace.detail(`${process.name} <- ${from.name} ${describe(message)}`);

@@ -29,7 +29,7 @@ export const availabilitySabotages: Readonly<
 > = {
   /** A member applies only what its own log has durably, as etcd does. */
   "apply-waits-for-own-disk": {
-    core: ({ raft }) => void Object.assign(raft.state.log, { unsyncedBytesMax: 0 }),
+    core: ({ raft }) => void Object.assign(raft.state.log, { shares: { unsyncedBytesMax: 0 } }),
   },
 
   /** A write that has waited for a leader is proposed although its client has gone. */

@@ -1,7 +1,7 @@
 /** Small limits for the simulator. A simulated cluster would never reach the real ones. */
 import { limits } from "../../src/base/limits.js";
-import { memoryShares } from "../../src/memory/shares.js";
 import { changeLimits, type SomeLimits } from "../support/changed-limits.js";
+import { testMemory } from "../support/test-memory.js";
 import type { Dice } from "./dice.js";
 
 const small = {
@@ -38,7 +38,7 @@ const stepKeysMax = 4;
  * result to restore the real limits.
  */
 export function makeLimitsSmall(dice: Dice): () => void {
-  const usual = { ...limits, ...memoryShares };
+  const usual = { ...limits, ...testMemory.shares };
   changeLimits(small);
   const steps = { configurable: true, enumerable: true };
   Object.defineProperty(limits, "applyStepKeys", { ...steps, get: () => 1 + dice.below(stepKeysMax) });

@@ -1,11 +1,12 @@
 /** Runs a simulation with small limits, and catches what goes wrong in a promise that nobody waits for. */
-import { reusedMemory } from "../../src/memory/buffer-pool.js";
+
+import { testMemory } from "../support/test-memory.js";
 import { Dice } from "./dice.js";
 import { makeLimitsSmall } from "./small-limits.js";
 import { SimulatedCrash } from "./violation.js";
 
 // What uses memory that it has given back then finds wrong bytes at once.
-reusedMemory.overwritesFree = true;
+testMemory.pool.overwritesFree = true;
 
 /** `violated` gets each error. */
 export function supervised(seed: number, violated: (error: unknown) => void, act: () => void): void {

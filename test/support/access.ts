@@ -14,6 +14,7 @@ import { Identification } from "../../src/net/api/auth/identification.js";
 import { simpleTokens } from "../../src/net/api/auth/tokens.js";
 import { freshStore } from "../core/mvcc/fakes.js";
 import { MemoryState } from "./memory-state.js";
+import { testMemory } from "./test-memory.js";
 
 export interface TestAccess extends Access {
   readonly leases: LeaseTable;
@@ -23,7 +24,7 @@ export interface TestAccess extends Access {
 export function freshAccess(): TestAccess {
   const records = new MemoryState();
   const sessions = new SessionTable({ ttlMs: 300_000, nowMs: 0 });
-  const auth = new AuthStore({ records, sessions });
+  const auth = new AuthStore({ records, sessions, shares: testMemory.shares });
   const leases = new LeaseTable({ records, metrics: leaseMetrics(new MetricRegistry()) });
   const { store } = freshStore();
   const usage = new UsageLimits({ records, auth, store });

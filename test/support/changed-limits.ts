@@ -1,14 +1,15 @@
 /** Changes limits and shares of memory for a test, whichever of the two has the name. */
 import { limits } from "../../src/base/limits.js";
-import { memoryShares } from "../../src/memory/shares.js";
+import type { MemoryShares } from "../../src/memory/port.js";
+import { testMemory } from "./test-memory.js";
 
-export type SomeLimits = Partial<Record<keyof typeof limits | keyof typeof memoryShares, number>>;
+export type SomeLimits = Partial<Record<keyof typeof limits | keyof MemoryShares, number>>;
 
-const usual = { ...limits, ...memoryShares };
+const usual = { ...limits, ...testMemory.shares };
 
 export function changeLimits(some: SomeLimits): void {
   for (const [name, value] of Object.entries(some))
-    Object.assign(name in memoryShares ? memoryShares : limits, { [name]: value });
+    Object.assign(name in testMemory.shares ? testMemory.shares : limits, { [name]: value });
 }
 
 export function restoreLimits(): void {

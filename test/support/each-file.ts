@@ -12,7 +12,7 @@ import { afterAll, afterEach, beforeEach, chai, expect, vi } from "vitest";
  * A file gets modules of its own if it replaces one, a timer or a variable, or looks at the memory of the process. Modules that are already
  * loaded would go on with the original, or count what another file has left. And the next file must not get these.
  */
-const needsOwnModules = /\bvi\.(?:mock|useFakeTimers|stubEnv)\(|\b(?:clientMemory|processMemory)\b/;
+const needsOwnModules = /\bvi\.(?:mock|useFakeTimers|stubEnv)\(|\bmemoryOfProcess\b/;
 if (needsOwnModules.test(readFileSync(expect.getState().testPath!, "utf8"))) {
   vi.resetModules();
   afterAll(() => void vi.resetModules());
@@ -20,8 +20,8 @@ if (needsOwnModules.test(readFileSync(expect.getState().testPath!, "utf8"))) {
 
 // After the reset, so that these are the modules which the file gets.
 const { limits } = await import("../../src/base/limits.js");
-const { fitShares } = await import("../../src/memory/shares.js");
-const { reusedMemory } = await import("../../src/memory/buffer-pool.js");
+const { memoryOfProcess } = await import("../../src/server/process/process-memory.js");
+const { testMemory } = await import("./test-memory.js");
 const { isOverwrittenSoon } = await import("../../src/base/runtime/shared-reads.js");
 const { clientLimits } = await import("../../src/client/limits.js");
 const { standbyLimits } = await import("../../src/replication/standby/limits.js");
@@ -29,9 +29,15 @@ const { killLeftProcesses } = await import("./child-process.js");
 
 afterAll(killLeftProcesses);
 
-// What uses memory that it has given back then finds wrong bytes at once.
-reusedMemory.overwritesFree = true;
-// The same for bytes in the buffer that all sockets read into.
+for (const { pool } of [testMemory, memoryOfProcess()]) {
+  // What uses memory that it has given back then finds wrong bytes at once.
+  pool.overwritesFree = true;
+  // An earlier file has left free buffers. The first call only marks them as unused.
+  pool.dropUnused();
+  pool.dropUnused();
+}
+
+// So does what keeps bytes in the buffer that all sockets read into.
 Socket.prototype.emit = function (event: string, ...args: unknown[]) {
   const isHeard = EventEmitter.prototype.emit.call(this, event, ...args);
   const [chunk] = args;
@@ -39,16 +45,17 @@ Socket.prototype.emit = function (event: string, ...args: unknown[]) {
   return isHeard;
 };
 
-// A member of an earlier file has fitted the shares to the host, and left free buffers. The first call only marks them as unused.
-fitShares(Number.POSITIVE_INFINITY);
-reusedMemory.dropUnused();
-reusedMemory.dropUnused();
-
 // The defaults of a client are for users. A busy machine can take longer.
 Object.assign(clientLimits, { clientCallMs: 60_000, clientDialMs: 60_000 });
 
 // Otherwise another file would fail, and only in some orders.
-const shared = () => ({ ...limits, ...clientLimits, ...standbyLimits, directory: process.cwd() });
+const shared = () => ({
+  ...limits,
+  ...clientLimits,
+  ...standbyLimits,
+  ...testMemory.shares,
+  directory: process.cwd(),
+});
 const found = shared();
 afterAll(() => expect(shared(), "a file must restore what it changes").toEqual(found));
 

@@ -7,6 +7,7 @@ import type { ExtensionContext } from "../../src/server/extension.js";
 import { extensions } from "../../src/server/extensions.js";
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { LoggedRequestTimes } from "../../src/server/show-metrics.js";
+import { testMemory } from "./test-memory.js";
 
 export function testContext(): ExtensionContext {
   const registry = new MetricRegistry();
@@ -14,6 +15,7 @@ export function testContext(): ExtensionContext {
     throw error;
   };
   return {
+    memory: { ...testMemory, copiedBytes: 0 },
     clock: nodeClock,
     random: seededRandom(1),
     logger: silentLogger,

@@ -3,6 +3,7 @@
 import type { CallContext } from "../../src/http2/rpc.js";
 import { MemoryBudget } from "../../src/memory/budget.js";
 import type { MemorySource } from "../../src/memory/gauge.js";
+import type { MemoryReadings } from "../../src/memory/readings.js";
 import { patientCall } from "./callers.js";
 
 export class FakeMemory implements MemorySource {
@@ -42,4 +43,25 @@ export class FakeMemory implements MemorySource {
     const call: CallContext = { ...patientCall, account, turn: (bytes) => account.turn(call, bytes) };
     return call;
   }
+}
+
+/** A container that a test resizes and fills. The heap is large and empty. */
+export class FakeReadings implements MemoryReadings {
+  readonly heapLimitBytes = 2 ** 32;
+  systemBytes = 0;
+  containerBytes = 0;
+  availableBytes = 0;
+  plannedBytes = 0;
+  usedBytes = 0;
+
+  constructor(public limitBytes: number) {
+    this.refresh();
+  }
+
+  refresh(): void {
+    this.systemBytes = this.containerBytes = this.availableBytes = this.plannedBytes = this.limitBytes;
+  }
+
+  heapBytes = (): number => 0;
+  residentBytes = (): number => this.usedBytes;
 }

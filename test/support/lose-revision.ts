@@ -6,6 +6,7 @@ import { nodeClock } from "../../src/server/process/node-clock.js";
 import { openRevisionStore } from "../../src/storage/leveldb/open-revision-store.js";
 import { silentStoreObserver } from "../../src/storage/leveldb/store-observer.js";
 import type { MemberPlan } from "./cluster.js";
+import { testMemory } from "./test-memory.js";
 
 /** Removes the revision `main` from the store of a stopped member. All its checksums fit afterwards. */
 export async function loseRevision({ dataDir }: Pick<MemberPlan, "dataDir">, main: number): Promise<void> {
@@ -15,6 +16,7 @@ export async function loseRevision({ dataDir }: Pick<MemberPlan, "dataDir">, mai
     {
       logger: silentLogger,
       clock: nodeClock,
+      memory: testMemory,
       observer: silentStoreObserver,
       yieldTurn: nextTurn,
       restAfter: nextTurn,

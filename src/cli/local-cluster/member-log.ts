@@ -1,6 +1,7 @@
 /** The log of a member of the local cluster: a file, and its end for messages. */
 import type { LogOutput } from "../../server/log/log-file.js";
 import { openLogOutput } from "../../server/log/log-output.js";
+import { memoryOfProcess } from "../../server/process/process-memory.js";
 
 /** The file before it stays as well, so a member needs twice this space at most. */
 const sizeBytesMax = 16 * 1024 * 1024;
@@ -14,7 +15,7 @@ export class MemberLog {
 
   constructor(path: string) {
     const rotation = { sizeBytesMax, backupsMax: 1, ageDaysMax: 0, localTime: false, compress: false };
-    this.file = openLogOutput(path, rotation);
+    this.file = openLogOutput(path, rotation, memoryOfProcess().shares);
   }
 
   get lastLines(): readonly string[] {

@@ -14,7 +14,7 @@ import {
   wireBytes,
 } from "../../base/protowire.js";
 import { ClusterMemberAttrSetRequest, ClusterVersionSetRequest } from "../../gen/membership.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import { rootName } from "../auth/auth-store.js";
 import { anonymous, type Identity, type LoggedIdentity } from "../auth/caller.js";
 import { decodeV2Request } from "./v2-request.js";
@@ -105,14 +105,15 @@ export interface RaftRequest extends Omit<ProposedRequest, "identity"> {
   readonly isFromEtcd: boolean;
 }
 
-/** The caller becomes an owner of the memory of a large entry (memory/buffer-pool.ts). */
-export function encodeRaftRequest(request: ProposedRequest): Uint8Array {
+/** With `pool`, a large entry lies in one of its buffers, of which the caller becomes an owner. */
+export function encodeRaftRequest(request: ProposedRequest, pool?: BufferPool): Uint8Array {
   const { id, field, body } = request;
   const identity = encodeIdentity(request.identity);
   const headerBytes = (id === 0n ? 0 : 1 + varintBigSize(id)) + identity.length;
   const before = varintSize(field * 8) + varintSize(body.length);
   const after = varintSize(headerField * 8) + varintSize(headerBytes) + headerBytes;
-  return new ProtoWriter(reusedMemory.forWriter(before + body.length + after))
+  const sizeBytes = before + body.length + after;
+  return new ProtoWriter(pool?.forWriter(sizeBytes) ?? sizeBytes)
     .varint(field * 8 + wireBytes)
     .varint(body.length)
     .raw(body)

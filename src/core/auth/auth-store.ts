@@ -13,7 +13,7 @@ import { isPermissionRange, type KeySpan } from "../../base/key-interval.js";
 import { ProtoReader, ProtoWriter } from "../../base/protowire.js";
 import type { StateRecords } from "../../base/state-records.js";
 import { type Permission, Permission_Type } from "../../gen/auth.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import { everything, type Grants, grantsBytes, grantsOfRoles } from "./grants.js";
 import { isSameRange, mergeAsEtcd } from "./merge-permission.js";
 import {
@@ -49,6 +49,7 @@ const roleCodec = {
 };
 
 export interface AuthStoreDeps {
+  readonly shares: Pick<MemoryShares, "grantsCacheBytesMax">;
   readonly records: StateRecords;
   /** The logged-in users of this member. They end with the state that they were made in. */
   readonly sessions: Sessions;
@@ -133,7 +134,7 @@ export class AuthStore {
     const known = this.grantsByRoles.get(key);
     if (known !== undefined) return known;
     const roles = names.flatMap((name) => this.roles.get(name) ?? []);
-    if (this.grantsBytes > memoryShares.grantsCacheBytesMax) this.forgetGrants();
+    if (this.grantsBytes > this.deps.shares.grantsCacheBytesMax) this.forgetGrants();
     this.grantsBytes += key.length + grantsBytes(roles);
     const grants = grantsOfRoles(roles);
     this.grantsByRoles.set(key, grants);

@@ -4,7 +4,7 @@
  */
 import type { Index } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import { dataBytes } from "../raft/entry-page.js";
 import type { Message } from "../raft/message.js";
 import type { RaftLog } from "../raft/raft-log.js";
@@ -15,12 +15,15 @@ const looksPerBound = 16;
 export class ApplyBacklog {
   private bytesToLook = 0;
 
-  constructor(private readonly log: RaftLog) {}
+  constructor(
+    private readonly log: RaftLog,
+    private readonly shares: MemoryShares,
+  ) {}
 
   /** Only committed entries count: they can be applied without any further message. */
   admits(message: Message, applied: Index): boolean {
     if (message.type !== "MsgApp" || message.entries.length === 0) return true;
-    const { uncommittedBytesMax } = memoryShares;
+    const { uncommittedBytesMax } = this.shares;
     this.bytesToLook -=
       dataBytes(message.entries) + message.entries.length * limits.unsyncedEntryOverheadBytes;
     if (this.bytesToLook > 0) return true;

@@ -15,7 +15,7 @@ import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { Wait } from "../../base/steps.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import { type AppliedRequest, type ApplyObserver, type Awaited, LongEntry } from "../apply/applier.js";
 import type { AppliedPosition } from "../ports/revision-store.js";
 import type { StorageApplyMessage } from "../raft/message.js";
@@ -27,6 +27,7 @@ import { FetchAhead } from "./fetch-ahead.js";
 import type { ReplicatedState } from "./replicated-state.js";
 
 export interface ApplyQueueDeps {
+  readonly shares: MemoryShares;
   readonly raft: RaftNode;
   readonly observer: ApplyObserver;
   /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */
@@ -179,7 +180,7 @@ export class ApplyQueue {
   }
 
   private get isStoreFull(): boolean {
-    return this.deps.state().records.pendingBytes > memoryShares.pendingRevisionBytesMax;
+    return this.deps.state().records.pendingBytes > this.deps.shares.pendingRevisionBytesMax;
   }
 
   /** The store can write only what is sealed, so work that is not needs no room. */

@@ -96,6 +96,7 @@ export class MemberCore {
     const { durableApplied } = deps.state.records;
     this.committed = new ApplyQueue(durableApplied, {
       raft: deps.raft,
+      shares: options.shares,
       observer: deps.applyObserver,
       mayApply: deps.mayApply,
       awaited: deps.awaited,
@@ -106,8 +107,8 @@ export class MemberCore {
         this.leases.applied(term);
       },
     });
-    this.backlog = new ApplyBacklog(deps.raft.state.log);
-    this.forwarded = new ForwardedProposals(deps.raft, () => this.state.membership.hasEtcd);
+    this.backlog = new ApplyBacklog(deps.raft.state.log, options.shares);
+    this.forwarded = new ForwardedProposals(deps.raft, () => this.state.membership.hasEtcd, options.shares);
     this.logCompaction = new LogCompaction(options, deps.log, durableApplied.index);
   }
 

@@ -1,5 +1,6 @@
 /** Proposals that other members have forwarded to this one. Some must wait until raft takes them, and some must not reach the log. */
-import { memoryShares } from "../../memory/shares.js";
+
+import type { MemoryShares } from "../../memory/port.js";
 import { canonicalEntry } from "../apply/canonical-request.js";
 import { dataBytes } from "../raft/entry-page.js";
 import type { Message, Proposal, ProposeMessage } from "../raft/message.js";
@@ -20,6 +21,7 @@ export class ForwardedProposals {
   constructor(
     private readonly raft: RaftNode,
     private readonly hasEtcd: () => boolean,
+    private readonly shares: MemoryShares,
   ) {}
 
   /** True while an etcd member is there or comes in. */
@@ -75,7 +77,7 @@ export class ForwardedProposals {
   /** Keeps a proposal. One that does not fit is lost: its caller gets an error after its time limit. */
   private hold(message: ProposeMessage): void {
     const bytes = dataBytes(message.entries);
-    if (this.holds && this.heldBytes + bytes > memoryShares.uncommittedBytesMax) return;
+    if (this.holds && this.heldBytes + bytes > this.shares.uncommittedBytesMax) return;
     this.held.push(message);
     this.heldBytes += bytes;
   }

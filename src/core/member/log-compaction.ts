@@ -5,11 +5,12 @@
 
 import type { Index } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import type { MemoryLog } from "../raft/log-store.js";
 import type { Progress } from "../raft/tracker/progress.js";
 
 export interface LogCompactionOptions {
+  readonly shares: MemoryShares;
   /** Entries applied after which the log is compacted (--snapshot-count). */
   readonly snapshotCount: number;
   /** Entries kept in memory after a compaction, for followers that lag (--snapshot-catchup-entries). */
@@ -57,7 +58,8 @@ export class LogCompaction {
     if (this.etcdSince === 0 && etcdSince > 0 && !this.open) this.closedTo = etcdSince;
     this.etcdSince = etcdSince;
     const isFull =
-      applied - this.last >= this.options.snapshotCount || this.bytes >= memoryShares.logCompactionBytes;
+      applied - this.last >= this.options.snapshotCount ||
+      this.bytes >= this.options.shares.logCompactionBytes;
     return isFull || this.last < this.closedTo;
   }
 
@@ -98,7 +100,11 @@ export class LogCompaction {
    */
   trim(applied: Index, readers: LogReaders): void {
     this.bytesToTrim = 0;
-    const retained = retainedFrom(applied, { catchUpEntries: applied }, { log: this.log, ...readers });
+    const retained = retainedFrom(
+      applied,
+      { ...this.options, catchUpEntries: applied },
+      { log: this.log, ...readers },
+    );
     this.compact(Math.min(retained, this.last));
   }
 
@@ -127,7 +133,7 @@ export class LogCompaction {
  */
 export function retainedFrom(
   compactAt: Index,
-  { catchUpEntries }: Pick<LogCompactionOptions, "catchUpEntries">,
+  { catchUpEntries, shares }: Pick<LogCompactionOptions, "catchUpEntries" | "shares">,
   { log, followers, archivedIndex }: LogReaders & { readonly log: MemoryLog },
 ): Index {
   let needed = Math.min(compactAt, archivedIndex);
@@ -136,8 +142,8 @@ export function retainedFrom(
     if (isActive) needed = Math.min(needed, state === "replicate" ? match : next - 1);
   }
   return Math.min(
-    Math.max(compactAt - catchUpEntries, lowestWithin(memoryShares.catchUpBytesMax, compactAt, log)),
-    Math.max(needed, lowestWithin(memoryShares.lateFollowerBytesMax, compactAt, log)),
+    Math.max(compactAt - catchUpEntries, lowestWithin(shares.catchUpBytesMax, compactAt, log)),
+    Math.max(needed, lowestWithin(shares.lateFollowerBytesMax, compactAt, log)),
   );
 }
 

@@ -11,7 +11,7 @@ import { limits } from "../../base/limits.js";
 import { LongMessage } from "../../base/long-message.js";
 import { bytesFieldSize } from "../../base/protowire.js";
 import type { Wait } from "../../base/steps.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import type { PairSink } from "./range-cursor.js";
 import { RangeEncoder } from "./range-encoder.js";
 import { type AnswerPart, UnreadPairs } from "./unread-pairs.js";
@@ -40,6 +40,7 @@ export class LongAnswer extends LongMessage {
   constructor(
     private readonly parts: AnswerPart[],
     private readonly closed: () => void,
+    private readonly pool: BufferPool,
   ) {
     super();
     this.bytes = 0;
@@ -74,12 +75,12 @@ export class LongAnswer extends LongMessage {
 
   private read({ cursor, bytes, field }: UnreadPairs, bytesMax: number): readonly Uint8Array[] {
     if (this.unreadBytes === 0) this.unreadBytes = bytes;
-    const encoder = new RangeEncoder(undefined, field);
+    const encoder = new RangeEncoder(undefined, field, this.pool);
     const isDone = cursor.nextInto(encoder, limits.sliceKeysMax, bytesMax);
     // A slow client would keep a whole block in memory with one of its values.
     const encoded = encoder
       .takeParts()
-      .map((part) => (reusedMemory.owns(part) || reusedMemory.lentWith(part) ? part : withoutBlock(part)));
+      .map((part) => (this.pool.owns(part) || this.pool.lentWith(part) ? part : withoutBlock(part)));
     for (const part of encoded) this.unreadBytes -= part.length;
     if (isDone) {
       cursor.dropList();

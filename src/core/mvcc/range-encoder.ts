@@ -6,7 +6,7 @@
 import { allocatePooledBytes, emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { wireBytes } from "../../base/protowire.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import { encodeRangeEnd, headerBytes, headerBytesMax, type ResponseHeader } from "./encode.js";
 import type { PairSink } from "./range-cursor.js";
 import type { RangeResult } from "./range-result.js";
@@ -32,6 +32,7 @@ export class RangeEncoder implements PairSink {
   constructor(
     private header: ResponseHeader | undefined,
     private readonly field: number,
+    private readonly pool: BufferPool,
   ) {}
 
   take(pair: Uint8Array): void {
@@ -87,7 +88,7 @@ export class RangeEncoder implements PairSink {
     this.isLent = !this.isFirst;
     this.isFirst = false;
     this.buffer = this.isLent
-      ? reusedMemory.take(limits.answerBufferBytes)
+      ? this.pool.take(limits.answerBufferBytes)
       : allocatePooledBytes(Math.max(firstBufferBytes, needed + headerBytesMax));
     if (this.header === undefined) return;
     const header = headerBytes(this.header);
@@ -114,7 +115,7 @@ export class RangeEncoder implements PairSink {
   private endBuffer(): void {
     this.endPart();
     const last = this.parts.at(-1);
-    if (this.isLent && last !== undefined) reusedMemory.lend(this.buffer, last);
+    if (this.isLent && last !== undefined) this.pool.lend(this.buffer, last);
     this.isLent = false;
     this.buffer = emptyBytes;
     this.partStart = 0;

@@ -3,6 +3,7 @@
  * index), and writes both in the same atomic batches. The index over them is in memory (mvcc).
  */
 import type { Index, Revision, Term } from "../../base/brand.js";
+import type { MemoryPort } from "../../memory/port.js";
 import type { LiveRun } from "../mvcc/compaction-hash.js";
 import type { RevisionHistory, RevisionLog, RevisionRecord, RevisionSlice } from "../mvcc/contract.js";
 
@@ -17,6 +18,8 @@ export type RevisionAlive = (record: RevisionRecord) => boolean;
 
 /** Everything that was durable at one moment, for any number of passes. Later changes do not show. */
 export interface StoreView {
+  /** That of its store. */
+  readonly memory: MemoryPort;
   readonly applied: AppliedPosition;
   /**
    * All revisions in order, in slices of about one block. `borrows`: a slice is needed only until the next one is asked for, so its
@@ -52,9 +55,11 @@ export interface BlockTaker {
 }
 
 export interface RevisionStore extends RevisionLog, RevisionHistory {
+  /** What it was opened with. Whatever fills the store, or is built over it, works within the same. */
+  readonly memory: MemoryPort;
   /** The applied position in the newest durable batch; index 0 for a new store. */
   readonly durableApplied: AppliedPosition;
-  /** Bytes appended or set that are not durable yet. Above memoryShares.pendingRevisionBytesMax the driver stops applying. */
+  /** Bytes appended or set that are not durable yet. Above shares.pendingRevisionBytesMax the driver stops applying. */
   readonly pendingBytes: number;
   /** The disk space that a flush needs now. A tombstone counts once, as in tombstone-bytes.ts. */
   readonly flushBytes: number;

@@ -35,17 +35,9 @@ export interface RaftConfig {
   readonly appendMessageBytesMax: number;
   /** Bytes of committed entries that are handed out but not yet applied. */
   readonly committedBytesMax: number;
-  /**
-   * While the entries that this member's disk lacks take at most this much memory, it applies what is committed without waiting for
-   * its disk, and asks the leader for more. 0: it always waits, as etcd-raft does.
-   */
-  readonly unsyncedBytesMax: number;
-  /** Payload bytes of a leader's uncommitted entries. Proposals beyond this limit are dropped. */
-  readonly uncommittedBytesMax: number;
+  readonly shares: RaftShares;
   /** Append messages in flight to one member. */
   readonly inflightMessagesMax: number;
-  /** Payload bytes in flight to one member; at least `appendMessageBytesMax`. */
-  readonly inflightBytesMax: number;
   /**
    * Only the leader of the follower's term appends a forwarded proposal. So its entry, if there is one, has this term, and
    * stands before every committed entry of a later term. In etcd-raft, any later leader may append it.
@@ -70,6 +62,19 @@ export interface RaftConfig {
   readonly trace?: ((text: string) => void) | undefined;
 }
 
+/** Bounds on memory. They may change between two events. */
+export interface RaftShares {
+  /**
+   * While the entries that this member's disk lacks take at most this much memory, it applies what is committed without waiting for
+   * its disk, and asks the leader for more. 0: it always waits, as etcd-raft does.
+   */
+  readonly unsyncedBytesMax: number;
+  /** Payload bytes of a leader's uncommitted entries. Proposals beyond this limit are dropped. */
+  readonly uncommittedBytesMax: number;
+  /** Payload bytes in flight to one member; at least `appendMessageBytesMax`. */
+  readonly inflightBytesMax: number;
+}
+
 /** Asserts that the options fit together. The owner has already checked the user's flags. */
 export function checkConfig(config: RaftConfig): void {
   assert(config.id !== 0n && !isLocalTarget(config.id), "the id is a valid member id");
@@ -77,7 +82,7 @@ export function checkConfig(config: RaftConfig): void {
   assert(config.inflightMessagesMax > 0, "at least one message may be in flight");
   assert(config.committedBytesMax > 0, "the limit on committed bytes is positive");
   assert(
-    config.inflightBytesMax >= config.appendMessageBytesMax,
+    config.shares.inflightBytesMax >= config.appendMessageBytesMax,
     "the window has room for at least one message",
   );
   assert(

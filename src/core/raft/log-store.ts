@@ -11,7 +11,7 @@ import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import { entrySizeBytes } from "./codec.js";
 import { pageEnd, staysInPlace } from "./entry-page.js";
 import { PackedEntries } from "./packed-entries.js";
@@ -33,7 +33,7 @@ export class MemoryLog {
   installing: Snapshot | undefined;
   private isInstallHandedOut = false;
   /** Entry `index` has position `index - compactedIndex - 1`. Positions count through `packed`, then through `list`. */
-  private readonly packed = new PackedEntries();
+  private readonly packed: PackedEntries;
   private list: Entry[] = [];
   /** Index and term of the last entry that was removed from the start of the log. */
   private compactedIndex: Index = 0;
@@ -43,6 +43,10 @@ export class MemoryLog {
   private handedOutIndex: Index = 0;
   /** Memory of the entries above `durableIndex`. Only this class writes it. */
   unsyncedBytes = 0;
+
+  constructor(private readonly pool: BufferPool) {
+    this.packed = new PackedEntries(pool);
+  }
 
   /** The state from which a member continues after a start. */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState } {
@@ -126,7 +130,7 @@ export class MemoryLog {
       this.list.push(entry);
       this.unsyncedBytes += entry.data.length + limits.unsyncedEntryOverheadBytes;
       // `compact` gives the memory back.
-      if (staysInPlace(entry)) reusedMemory.share(entry.data);
+      if (staysInPlace(entry)) this.pool.share(entry.data);
     }
   }
 
@@ -231,7 +235,7 @@ export class MemoryLog {
     const packed = Math.min(count, this.packed.length);
     this.packed.dropFirst(packed);
     for (const entry of this.list.splice(0, count - packed))
-      if (staysInPlace(entry)) reusedMemory.giveBack(entry.data);
+      if (staysInPlace(entry)) this.pool.giveBack(entry.data);
     this.compactedIndex = index;
     return true;
   }

@@ -17,7 +17,7 @@ import { assert } from "../../base/assert.js";
 import type { Index, Term } from "../../base/brand.js";
 import { copyBytes, emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import { staysInPlace } from "./entry-page.js";
 import type { Entry, EntryType } from "./types.js";
 
@@ -52,6 +52,8 @@ export class PackedEntries {
   private start = 0;
   private end = 0;
 
+  constructor(private readonly pool: BufferPool) {}
+
   get length(): number {
     return this.end - this.start;
   }
@@ -80,12 +82,12 @@ export class PackedEntries {
 
   push(entry: Entry): void {
     const { term, type, data } = entry;
-    const isLarge = staysInPlace(entry) && fillsMemory(data);
+    const isLarge = staysInPlace(entry) && fillsMemory(data, this.pool);
     const copied = isLarge ? 0 : data.length;
     let page = this.pages.at(-1);
     if (page === undefined || freeBytes(page) < copied + entryNumbersBytes) {
       const firstBytes = page === undefined ? 0 : this.bytesBefore(this.end);
-      const bytes = reusedMemory.take(Math.max(copied + entryNumbersBytes, limits.logPageBytes));
+      const bytes = this.pool.take(Math.max(copied + entryNumbersBytes, limits.logPageBytes));
       const numbers = new Float64Array(bytes.buffer);
       page = { first: this.end, firstBytes, count: 0, bytes, numbers, large: new Map() };
       this.pages.push(page);
@@ -110,9 +112,9 @@ export class PackedEntries {
     this.start += count;
     let gone = 0;
     for (const page of this.pages) {
-      dropLarge(page, this.start - page.first);
+      dropLarge(page, this.start - page.first, this.pool);
       if (page.first + page.count > this.start) break;
-      reusedMemory.giveBack(page.bytes);
+      this.pool.giveBack(page.bytes);
       gone++;
     }
     this.pages.splice(0, gone);
@@ -129,16 +131,16 @@ export class PackedEntries {
 }
 
 /** Memory that is not reused is kept only for an entry that fills most of it. */
-function fillsMemory(data: Uint8Array): boolean {
-  return reusedMemory.owns(data) || 2 * data.length >= data.buffer.byteLength;
+function fillsMemory(data: Uint8Array, pool: BufferPool): boolean {
+  return pool.owns(data) || 2 * data.length >= data.buffer.byteLength;
 }
 
 /** Gives back the memory of the large entries before position `end`. */
-function dropLarge({ large }: Page, end: number): void {
+function dropLarge({ large }: Page, end: number, pool: BufferPool): void {
   for (const [slot, data] of large) {
     if (slot >= end) return;
     large.delete(slot);
-    reusedMemory.giveBack(data);
+    pool.giveBack(data);
   }
 }
 

@@ -36,7 +36,7 @@ export class RaftLog {
   constructor(
     readonly memory: MemoryLog,
     private readonly applyingBytesMax: number,
-    private readonly unsyncedBytesMax: number,
+    private readonly shares: { readonly unsyncedBytesMax: number },
   ) {
     this.committed = memory.firstIndex() - 1;
     this.applying = this.committed;
@@ -224,7 +224,7 @@ export class RaftLog {
   }
 
   private get mayOutrunDisk(): boolean {
-    return this.memory.unsyncedBytes <= this.unsyncedBytesMax;
+    return this.memory.unsyncedBytes <= this.shares.unsyncedBytesMax;
   }
 
   /** At a follower in `term`: the value of `HeartbeatResponse.received`. */

@@ -125,7 +125,8 @@ export function appendProposals(state: RaftState, proposals: readonly Proposal[]
   const { leadership, term } = state;
   const bytes = dataBytes(proposals);
   const total = leadership.uncommittedBytes + bytes;
-  if (leadership.uncommittedBytes > 0 && bytes > 0 && total > state.config.uncommittedBytesMax) return false;
+  if (leadership.uncommittedBytes > 0 && bytes > 0 && total > state.config.shares.uncommittedBytesMax)
+    return false;
   leadership.uncommittedBytes = total;
   let index = state.log.lastIndex();
   const entries: Entry[] = [];

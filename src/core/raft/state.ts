@@ -121,10 +121,10 @@ export class RaftState {
   };
 
   constructor(readonly config: RaftConfig) {
-    this.log = new RaftLog(config.log, config.committedBytesMax, config.unsyncedBytesMax);
+    this.log = new RaftLog(config.log, config.committedBytesMax, config.shares);
     this.tracker = new ProgressTracker({
       messagesMax: config.inflightMessagesMax,
-      bytesMax: config.inflightBytesMax,
+      shares: config.shares,
     });
   }
 
@@ -154,7 +154,7 @@ export class RaftState {
     switch (message.type) {
       case "MsgAppResp":
         // A rejection confirms nothing. If it waited for a stalled disk, one lost message would stop this member.
-        if (message.reject && this.config.unsyncedBytesMax > 0) this.outbox.messages.push(message);
+        if (message.reject && this.config.shares.unsyncedBytesMax > 0) this.outbox.messages.push(message);
         else this.outbox.afterAppend.push(message);
         return;
       case "MsgVoteResp":

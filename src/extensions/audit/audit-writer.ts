@@ -8,7 +8,7 @@ import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import type { ExtensionContext } from "../../server/extension.js";
 import { LogTimestamps } from "../../server/log/log-format.js";
 import { Audit, type AuditOptions } from "./audit.js";
@@ -17,6 +17,7 @@ import { auditLimits } from "./limits.js";
 import type { GapLine } from "./line.js";
 
 interface AuditWriterDeps {
+  readonly shares: MemoryShares;
   readonly output: AuditOutput;
   readonly clock: Pick<Clock, "after">;
   readonly timestamp: () => string;
@@ -53,7 +54,7 @@ export class AuditWriter {
   /** `line` ends with a newline. */
   write(line: string): void {
     const bytesMax = characterBytesMax * line.length;
-    if (this.waitingBytes + bytesMax > memoryShares.extensionBacklogBytesMax) {
+    if (this.waitingBytes + bytesMax > this.deps.shares.extensionBacklogBytesMax) {
       this.lose(1, new Error("the disk is too slow"));
       return;
     }
@@ -139,13 +140,13 @@ export const auditMetrics = {
 /** Errors: ConfigError if the file cannot be opened. */
 export async function openAudit(
   options: AuditOptions & AuditFileOptions,
-  { clock, logger, registry }: Pick<ExtensionContext, "clock" | "logger" | "registry">,
+  { clock, logger, registry, memory }: Pick<ExtensionContext, "memory" | "clock" | "logger" | "registry">,
 ): Promise<{ readonly log: Audit; readonly close: () => Promise<void> }> {
   const timestamps = new LogTimestamps();
   const timestamp = (): string => timestamps.now();
   const missing = registry.with(auditMetrics).counter("quorate_audit_lines_missing_total");
   const output = new AuditFile(options);
   await output.check();
-  const writer = new AuditWriter({ clock, logger, output, timestamp, missing });
+  const writer = new AuditWriter({ clock, logger, output, timestamp, missing, shares: memory.shares });
   return { log: new Audit(options, { sink: writer, timestamp }), close: () => writer.close() };
 }

@@ -8,8 +8,6 @@ import { Worker } from "node:worker_threads";
 import type { LeaseId } from "../../base/brand.js";
 import { counter } from "../../base/etcd/metric-catalogue.js";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import { noteGarbage } from "../../base/memory-notes.js";
-import { processMemory } from "../../base/process-memory.js";
 import { ownServer } from "../../core/auth/caller.js";
 import type { MemberExtensionContext } from "../../server/extension.js";
 import type { DnsWorkerData, FromDnsWorker, ToDnsWorker } from "./dns-worker.js";
@@ -49,7 +47,10 @@ export class DnsThread {
   /** Resolves when the ports are open. Rejects with the socket's error if one cannot be opened. */
   async start(): Promise<void> {
     const worker = new Worker(join(dirname(import.meta.filename), "dns-worker.js"), {
-      workerData: { ...this.config, containerBytes: processMemory.containerBytes } satisfies DnsWorkerData,
+      workerData: {
+        ...this.config,
+        containerBytes: this.deps.memory.limits.containerBytes,
+      } satisfies DnsWorkerData,
       resourceLimits: {
         maxOldGenerationSizeMb: dnsLimits.heapMibMax,
         maxYoungGenerationSizeMb: dnsLimits.youngMibMax,
@@ -79,7 +80,7 @@ export class DnsThread {
     this.feed?.stop();
     this.hasRoom();
     await this.worker?.terminate();
-    processMemory.copiedBytes -= this.recordBytes;
+    this.deps.memory.copiedBytes -= this.recordBytes;
     this.recordBytes = 0;
   }
 
@@ -96,7 +97,7 @@ export class DnsThread {
   private receive(message: FromDnsWorker): void {
     switch (message.kind) {
       case "applied":
-        processMemory.copiedBytes += message.recordBytes - this.recordBytes;
+        this.deps.memory.copiedBytes += message.recordBytes - this.recordBytes;
         this.recordBytes = message.recordBytes;
         this.waitingBytes -= message.bytes;
         if (this.waitingBytes <= dnsLimits.waitingBytesMax) this.hasRoom();
@@ -121,7 +122,7 @@ export class DnsThread {
     const bytes = message.kind === "changes" ? changeBytes(message.changes) : 0;
     this.waitingBytes += bytes;
     // Reading the records leaves dead buffers, and at a start no client causes a measurement.
-    noteGarbage(bytes);
+    this.deps.memory.noteGarbage(bytes);
     if (this.waitingBytes <= dnsLimits.waitingBytesMax || this.stopped) return Promise.resolve();
     return new Promise((resolve) => {
       this.hasRoom = resolve;

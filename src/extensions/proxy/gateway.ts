@@ -14,6 +14,7 @@ import { defaultLogConfig } from "../../server/flags/log-config.js";
 import { openLogWriter } from "../../server/log/log-writer.js";
 import { resolveSrv } from "../../server/network/resolve-srv.js";
 import { ExitStatus } from "../../server/process/process-life.js";
+import { memoryOfProcess } from "../../server/process/process-memory.js";
 import { notifySystemd } from "../../server/process/systemd.js";
 import { endpointsOf, findEndpoints } from "./endpoints.js";
 import { gateway, runStart, warnOfWords } from "./flags.js";
@@ -33,7 +34,7 @@ interface Endpoint extends Address {
 /** Runs until a signal ends the process. `args` follow the word "gateway". */
 export function runGateway(args: readonly string[]): Promise<void> {
   return runStart(gateway, args, async ({ flags, ...words }) => {
-    const log = openLogWriter(defaultLogConfig);
+    const log = openLogWriter(defaultLogConfig, memoryOfProcess().shares);
     warnOfWords(words, log);
     const endpoints = await findAddresses(flags, log);
     const options = { endpoints, retryDelayMs: flags.durationMs("retry-delay") };

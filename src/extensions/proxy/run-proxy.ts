@@ -20,6 +20,7 @@ import { Listeners, type ListenOptions } from "../../server/network/listeners.js
 import { resolveSrv } from "../../server/network/resolve-srv.js";
 import { nodeClock } from "../../server/process/node-clock.js";
 import { describeStartFailure, guardProcess, ProcessLife } from "../../server/process/process-life.js";
+import { memoryOfProcess } from "../../server/process/process-memory.js";
 import { notifySystemd } from "../../server/process/systemd.js";
 import { selfSignedFiles } from "../../server/tls/auto-tls.js";
 import { systemResolver } from "../../server/tls/tls-admission.js";
@@ -42,7 +43,10 @@ const stopGraceMs = 1_000;
 export function runProxy(args: readonly string[]): Promise<void> {
   return runStart(grpcProxy, args, async ({ flags, ...words }) => {
     const config = buildProxyConfig(flags);
-    const log = openLogWriter({ ...defaultLogConfig, level: config.debug ? "debug" : "info" });
+    const log = openLogWriter(
+      { ...defaultLogConfig, level: config.debug ? "debug" : "info" },
+      memoryOfProcess().shares,
+    );
     guardProcess(log);
     warnOfWords(words, log);
     const life = new ProcessLife(log);
@@ -91,12 +95,19 @@ async function startProxy(config: ProxyConfig, log: Logger): Promise<{ stop(): P
     service,
     http,
   };
-  const listeners = new Listeners(config.policy, { log, holdsProcess: true, resolver: systemResolver });
+  const memory = memoryOfProcess();
+  const listeners = new Listeners(config.policy, {
+    log,
+    memory,
+    holdsProcess: true,
+    resolver: systemResolver,
+  });
   const tls = withOwnCertificate(config, log);
   await listeners.open([config.listenUrl], tls, options);
   if (config.metricsUrl !== undefined) {
     await listeners.open([config.metricsUrl], tls, { ...options, service: noCalls });
   }
+  const tenant = memory.join();
   void register?.start();
   const { syncIntervalMs } = config.cluster;
   const sync =
@@ -106,6 +117,7 @@ async function startProxy(config: ProxyConfig, log: Logger): Promise<{ stop(): P
       clearInterval(sync);
       await Promise.all([register?.stop(), listeners.close({ graceMs: stopGraceMs })]);
       link.close();
+      tenant.close();
     },
   };
 }

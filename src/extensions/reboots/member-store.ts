@@ -16,7 +16,6 @@ import {
   TxnRequest,
 } from "../../gen/etcdserver.js";
 import type { Member } from "../../member/contract.js";
-import { memoryShares } from "../../memory/shares.js";
 import { deleteOp, putOp } from "../../net/api/lease-keys.js";
 import { lackOfSpace, refuseForSpace } from "../../net/api/quota.js";
 import type { RebootStore } from "./reboot-store.js";
@@ -88,7 +87,7 @@ export function fetchPairs(
 function wantedKeys(member: Member, prefix: string, caller: Caller, wanted: RegExp): readonly string[] {
   const { index, revision } = member.keys.names(caller);
   const keys: string[] = [];
-  let bytesLeft = memoryShares.rebootGroupBytesMax;
+  let bytesLeft = member.memory.shares.rebootGroupBytesMax;
   for (const folder of prefix === airlockPrefix ? [groupsPrefix, quorumPrefix] : [prefix]) {
     const interval = intervalOf(prefixSpan(utf8Bytes(folder)));
     index.visitUse(interval, revision, Number.POSITIVE_INFINITY, (key, { exists, bytes }) => {

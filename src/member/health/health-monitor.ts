@@ -9,7 +9,6 @@ import { HealthDetector, healthFigures, isSilent, type Symptoms } from "../../co
 import type { Vitals } from "../../core/health/vitals.js";
 import { noMember } from "../../core/raft/message.js";
 import { jointVoterIds } from "../../core/raft/quorum.js";
-import { memoryShares } from "../../memory/shares.js";
 import type { ClusterControl } from "../cluster/cluster-control.js";
 import type { PartContext } from "../context.js";
 import type { LogBacklog } from "../log-backlog.js";
@@ -30,7 +29,7 @@ const busySteps = 10;
 const transferPauseMs = 10_000;
 
 export interface HealthMonitorDeps
-  extends PartContext<"core" | "driver" | "peers" | "clock" | "cpuTimeMs" | "logger" | "fail"> {
+  extends PartContext<"core" | "driver" | "peers" | "clock" | "cpuTimeMs" | "memory" | "logger" | "fail"> {
   readonly health: MemberHealth;
   readonly backlog: LogBacklog;
   readonly output: RaftOutput;
@@ -163,8 +162,8 @@ export class HealthMonitor {
       syncMs: this.syncsMs.min(nowMs) ?? 0,
       writeAgeMs: this.writeAgeMs(nowMs),
       isNearBound:
-        2 * log.memory.unsyncedBytes > memoryShares.unsyncedBytesMax ||
-        2 * core.state.records.pendingBytes > memoryShares.pendingRevisionBytesMax,
+        2 * log.memory.unsyncedBytes > this.deps.memory.shares.unsyncedBytesMax ||
+        2 * core.state.records.pendingBytes > this.deps.memory.shares.pendingRevisionBytesMax,
       cpuWaitMs: this.cpu.waitsMs.median(nowMs) ?? 0,
       waitSteps: Math.max(applySteps, requests.longestWaitMs(nowMs) / this.stepMs),
       applied,

@@ -1,10 +1,10 @@
 /**
- * Flow control for the writes of one member: at most memoryShares.proposedBytesMax are on their way through the log. The others
+ * Flow control for the writes of one member: at most shares.proposedBytesMax are on their way through the log. The others
  * wait here, in order. An entry in the log keeps its memory until a quorum decides. A write that waits here can be dropped when its
  * client has gone.
  */
 import type { RequestId } from "../../base/brand.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 
 export class ProposalWindow {
   private proposedBytes = 0;
@@ -15,7 +15,10 @@ export class ProposalWindow {
   private waitingBytes = 0;
   private bytesSinceSweep = 0;
 
-  constructor(private readonly propose: (id: RequestId, data: Uint8Array) => void) {}
+  constructor(
+    private readonly shares: MemoryShares,
+    private readonly propose: (id: RequestId, data: Uint8Array) => void,
+  ) {}
 
   /** Of all writes, proposed or not. */
   get bytes(): number {
@@ -56,7 +59,7 @@ export class ProposalWindow {
 
   /** True once for each window of bytes that had to wait: time to look for writes whose clients have gone. */
   get isSweepDue(): boolean {
-    return this.bytesSinceSweep >= memoryShares.proposedBytesMax;
+    return this.bytesSinceSweep >= this.shares.proposedBytesMax;
   }
 
   noteSweep(): void {
@@ -65,6 +68,6 @@ export class ProposalWindow {
 
   private admits(data: Uint8Array): boolean {
     const bytes = this.proposedBytes - this.overdueBytes;
-    return bytes <= 0 || bytes + data.length <= memoryShares.proposedBytesMax;
+    return bytes <= 0 || bytes + data.length <= this.shares.proposedBytesMax;
   }
 }

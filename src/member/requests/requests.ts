@@ -23,7 +23,6 @@ import { requireFeatureVersion, requireOwnProgram } from "../../core/membership/
 import { decodeTxnRequest } from "../../core/mvcc/codec.js";
 import { withoutGapOperands } from "../../core/mvcc/gap-compares.js";
 import type { ConfChange, ConfChangeV2 } from "../../core/raft/changes/conf-change.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
 import type { PartContext } from "../context.js";
 import type { Requests } from "../contract.js";
@@ -84,12 +83,16 @@ export class MemberRequests implements Requests {
 
   constructor(
     private readonly options: Settings<"memberId" | "requestBytesMax" | "requestTimeoutMs"> & Timers,
-    private readonly deps: PartContext<"core" | "driver" | "peers" | "clock" | "random" | "requestTimes"> & {
+    private readonly deps: PartContext<
+      "core" | "driver" | "peers" | "clock" | "random" | "memory" | "requestTimes"
+    > & {
       readonly leaders: LeaderWatch;
     },
   ) {
     this.ids = new RequestIds(options.memberId, deps.random);
-    this.window = new ProposalWindow((id, data) => deps.driver.push({ type: "propose", id, data }));
+    this.window = new ProposalWindow(deps.memory.shares, (id, data) =>
+      deps.driver.push({ type: "propose", id, data }),
+    );
     deps.driver.on("answers", (effects) => this.observe(effects));
     deps.driver.onTick((nowMs) => this.expire(nowMs));
   }
@@ -168,7 +171,7 @@ export class MemberRequests implements Requests {
     const id = this.ids.of(this.proposals.nextTicket);
     const { auth, membership } = this.deps.core.state;
     const identity = loggedIdentity({ auth, hasEtcd: membership.hasEtcd }, caller.identity);
-    const data = encodeRaftRequest({ id, identity, field, body });
+    const data = encodeRaftRequest({ id, identity, field, body }, this.deps.memory.pool);
     // The primary of a standby has accepted its entries already.
     if (data.length > this.options.requestBytesMax && field !== RequestField.Standby)
       throw storeError("RequestTooLarge");
@@ -351,7 +354,7 @@ export class MemberRequests implements Requests {
       if (proposal === undefined) continue;
       this.release(proposal);
       if (field !== 0) requestTimes.observe(requestName(field), true, nowMs - proposal.startedMs, proposal);
-      if (proposal.data !== undefined && proposal.ownsData) reusedMemory.giveBack(proposal.data);
+      if (proposal.data !== undefined && proposal.ownsData) this.deps.memory.pool.giveBack(proposal.data);
     }
     for (const { id, reason } of refused) {
       const ticket = this.ids.numberOf(id);

@@ -40,7 +40,11 @@ export async function load(
     const state = building.value;
     const recovered = await foundIfEmpty(opened, ports);
     const { confState } = state;
-    const { memoryLog, append } = reconcile(recovered, { applied: store.durableApplied, confState });
+    const { memoryLog, append } = reconcile(
+      recovered,
+      { applied: store.durableApplied, confState },
+      ports.memory.pool,
+    );
     if (append !== undefined) await opened.log.append([append], { mustSync: true });
     else if (ports.headroom.logIsLarge) await compactLog(opened.log, { ...store.durableApplied, confState });
     if (forceNewCluster && memoryLog.lastIndex() > 0) {

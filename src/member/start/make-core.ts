@@ -4,14 +4,13 @@ import { limits } from "../../base/limits.js";
 import { draw48Bits } from "../../base/prng.js";
 import { type CoreDeps, MemberCore } from "../../core/member/core.js";
 import { RaftNode } from "../../core/raft/node.js";
-import { memoryShares } from "../../memory/shares.js";
 import type { MemberPorts } from "../ports.js";
 import type { AssembleOptions, MemberIdentity } from "../settings.js";
 import type { Loaded } from "./load.js";
 
 export function makeCore(
   options: AssembleOptions & MemberIdentity,
-  { store, random, logger, observer }: MemberPorts,
+  { store, random, logger, observer, memory: { shares } }: MemberPorts,
   { memoryLog, state }: Loaded,
   asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries" | "givenUp">,
 ): MemberCore {
@@ -29,10 +28,8 @@ export function makeCore(
     readOnlyOption: "safe",
     appendMessageBytesMax: limits.appendMessageBytesMax,
     committedBytesMax: limits.applyBatchBytesMax,
-    unsyncedBytesMax: memoryShares.unsyncedBytesMax,
-    uncommittedBytesMax: memoryShares.uncommittedBytesMax,
+    shares,
     inflightMessagesMax: limits.inflightMessagesMax,
-    inflightBytesMax: memoryShares.inflightBytesMax,
     bindForwardedProposals: true,
     quietNotices: true,
     earlyCommit: true,
@@ -48,6 +45,7 @@ export function makeCore(
       leaseCheckpoints: options.leaseCheckpoints,
       snapshotCount: options.snapshotCount,
       catchUpEntries: options.catchUpEntries,
+      shares,
     },
     {
       raft,

@@ -13,6 +13,7 @@ import type { LogAppend, RecoveredLog } from "../../core/ports/durable-log.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import { MemoryLog } from "../../core/raft/log-store.js";
 import type { ConfState, HardState } from "../../core/raft/types.js";
+import type { BufferPool } from "../../memory/port.js";
 
 /** The store's content is the result of the log up to `applied`. */
 export interface StoredPosition {
@@ -28,14 +29,18 @@ export interface Reconciled {
 }
 
 /** Errors: DamageError where the log was compacted at an index that the store does not hold. */
-export function reconcile(recovered: RecoveredLog, { applied, confState }: StoredPosition): Reconciled {
+export function reconcile(
+  recovered: RecoveredLog,
+  { applied, confState }: StoredPosition,
+  pool: BufferPool,
+): Reconciled {
   if (recovered.snapshotRecord.index > applied.index) {
     throw new DamageError(
       `the store holds the log up to index ${applied.index} only, but the log was compacted at ${recovered.snapshotRecord.index}: ` +
         "the store has lost what was durable",
     );
   }
-  const memoryLog = new MemoryLog();
+  const memoryLog = new MemoryLog(pool);
   const hardState = atLeast(recovered.hardState, applied.index, applied.term);
   memoryLog.setHardState(hardState);
   const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshotRecord.index;

@@ -60,6 +60,6 @@ export async function restoreState(
     "applied-index": store.durableApplied.index,
     took: `${(clock.monotonicMs() - startedMs).toFixed(3)}ms`,
   });
-  const auth = new AuthStore({ records: store, sessions: deps.sessions });
+  const auth = new AuthStore({ records: store, sessions: deps.sessions, shares: store.memory.shares });
   return new ReplicatedState(flags, { records: store, mvcc, leases, auth });
 }

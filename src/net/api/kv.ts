@@ -50,6 +50,7 @@ import { isLongResult, TxnReading } from "../../core/mvcc/txn-reading.js";
 import type { Answered, CallContext } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
 import type { Member } from "../../member/contract.js";
+import type { MemoryLimits } from "../../memory/port.js";
 import { changing, reading } from "./call-row.js";
 import { deleteIfFits, deletesIn } from "./kv-delete.js";
 import { keysIn } from "./kv-txn-keys.js";
@@ -227,7 +228,7 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
           const header = member.header(deleteRange.revision);
           return deleteRange.late === undefined
             ? encodeDeleteRangeResponse(header, deleteRange)
-            : lateDeleteAnswer(deleteRange, header, call);
+            : lateDeleteAnswer(deleteRange, header, call, member.memory.pool);
         }),
       ),
   };
@@ -237,12 +238,16 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
  * Returns the error for a transaction that is nested too deeply or has too many operations, by the flag or for memory. If it were thrown here, the client
  * would get the status for malformed bytes and not etcd's.
  */
-function decodeTxn(bytes: Uint8Array, { txnOpsMax }: KvOptions): TxnRequest | StoreError {
+function decodeTxn(
+  bytes: Uint8Array,
+  { txnOpsMax }: KvOptions,
+  memory: MemoryLimits,
+): TxnRequest | StoreError {
   try {
     return decodeTxnRequest(
       bytes,
       txnOpsMax,
-      bytes.length > limits.answerShortBytesMax ? opsCounter() : undefined,
+      bytes.length > limits.answerShortBytesMax ? opsCounter(memory) : undefined,
     );
   } catch (error) {
     if (error instanceof StoreError) return error;
@@ -260,7 +265,8 @@ function txnMethod(
   options: KvOptions,
   times: ReadTimes,
 ): UnaryService<Received<TxnRequest | StoreError>, Encoded> {
-  const decode = (bytes: Uint8Array): TxnRequest | StoreError => decodeTxn(bytes, options);
+  const decode = (bytes: Uint8Array): TxnRequest | StoreError =>
+    decodeTxn(bytes, options, member.memory.limits);
   const keep = copier(decode);
   const run: UnaryService<Received<TxnRequest | StoreError>, Encoded>["handle"] = (
     received,
@@ -283,7 +289,7 @@ function txnMethod(
         .propose(RequestField.Txn, body, caller)
         .map(({ txn }) =>
           isLongResult(txn)
-            ? lateAnswer(new TxnReading(txn), member.header(txn.revision), call)
+            ? lateAnswer(new TxnReading(txn), member.header(txn.revision), call, member.memory.pool)
             : encodeTxn(member, txn),
         ),
     );
@@ -309,7 +315,7 @@ function txnMethod(
     encode: passThrough,
     handle: (received, caller, call, renew) => {
       const bytes = txnBytes(member, decodedTxn(received.message));
-      checkTxnBytes(bytes);
+      checkTxnBytes(bytes, member.memory.limits);
       call.account.note(bytes);
       const isLarge =
         bytes > (call.account.isCongested ? limits.answerShortBytesMax : limits.listingBytes / 4);

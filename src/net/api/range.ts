@@ -33,6 +33,7 @@ import { type AnswerPart, UnreadPairs } from "../../core/mvcc/unread-pairs.js";
 import { type Answered, type ResponseSink, RpcStatus, StatusCode } from "../../http2/rpc.js";
 import type { Member } from "../../member/contract.js";
 import { MemoryUse, Tally } from "../../memory/budget.js";
+import type { BufferPool } from "../../memory/port.js";
 import { type CallRow, reading } from "./call-row.js";
 import { nextTurnOf, resultFor, turnOf, type Wanted } from "./long-work.js";
 import type { ReadTimes } from "./read-times.js";
@@ -63,17 +64,28 @@ export function rangeInSlices(
   // The first step of a listing cannot be short, and one round of the quorum may confirm thousands of reads.
   if (isSaturated && cursor.isListed && cursor.count > 1) {
     cursor.hold();
-    return longRange(cursor, undefined, { header, call, sliceBytes: limits.listingBytes });
+    return longRange(cursor, undefined, {
+      header,
+      call,
+      sliceBytes: limits.listingBytes,
+      pool: member.memory.pool,
+    });
   }
-  const encoder = new RangeEncoder(header, pairFields.range);
+  const encoder = new RangeEncoder(header, pairFields.range, member.memory.pool);
   const isDone = cursor.nextInto(encoder, undefined, isSaturated ? limits.answerShortBytesMax : undefined);
   call.account.note(encoder.bytes);
   if (isDone && (!isSaturated || encoder.bytes <= limits.answerShortBytesMax)) return encoder.finish(cursor);
   cursor.hold();
-  return longRange(cursor, isSaturated ? undefined : encoder, { header, call, sliceBytes: encoder.bytes });
+  return longRange(cursor, isSaturated ? undefined : encoder, {
+    header,
+    call,
+    sliceBytes: encoder.bytes,
+    pool: member.memory.pool,
+  });
 }
 
 interface BegunRange extends Pick<RangeBy, "call"> {
+  readonly pool: BufferPool;
   readonly header: ResponseHeader;
   /** Of the first slice. A single value may be larger than the steps in which an answer is sent. */
   readonly sliceBytes: number;
@@ -101,7 +113,7 @@ async function longRange(
       return kept;
     }
     const parts = kept ?? (await unreadParts(cursor.again(), { ...begun, list }));
-    return new LongAnswer([...parts], closed);
+    return new LongAnswer([...parts], closed, begun.pool);
   } catch (error) {
     closed();
     throw error;
@@ -147,14 +159,14 @@ async function unreadParts(
 
 /** Answers a transaction that only reads and takes more than one step. `first` is the result of the first. */
 export async function longTxn(
-  member: Pick<Member, "header">,
+  member: Pick<Member, "header" | "memory">,
   { first, steps }: BegunTxn,
   call: RangeBy["call"],
 ): Promise<Answered<Encoded>> {
   const reading = await resultFor(call, steps, first);
   const header = member.header(reading.revision);
   return reading instanceof TxnReading
-    ? lateAnswer(reading, header, call)
+    ? lateAnswer(reading, header, call, member.memory.pool)
     : encodeTxnResponse(header, reading);
 }
 
@@ -163,8 +175,9 @@ export function lateAnswer(
   reading: TxnReading,
   header: ResponseHeader,
   call: RangeBy["call"],
+  pool: BufferPool,
 ): Promise<LongAnswer> {
-  return answerLater(reading, call, async (txn) => {
+  return answerLater(reading, call, pool, async (txn) => {
     const parts: AnswerPart[] = [...encodeTxnResponse(header, { ...txn, responses: [] })];
     for await (const responses of inParts(txn.responses)) parts.push(...encodeTxnResponses(responses));
     return parts;
@@ -176,6 +189,7 @@ export function lateDeleteAnswer(
   result: DeleteRangeResult,
   header: ResponseHeader,
   call: RangeBy["call"],
+  pool: BufferPool,
 ): Promise<LongAnswer> {
   const { revision } = result;
   const reading = new TxnReading({
@@ -183,7 +197,7 @@ export function lateDeleteAnswer(
     responses: [{ kind: "deleteRange", result }],
     revision,
   });
-  return answerLater(reading, call, async ({ responses: [measured] }) => {
+  return answerLater(reading, call, pool, async ({ responses: [measured] }) => {
     assert(measured?.kind === "deleteRange", "a measured result has the same operations");
     return encodeLongDelete(header, measured.result);
   });
@@ -192,6 +206,7 @@ export function lateDeleteAnswer(
 async function answerLater(
   reading: TxnReading,
   call: RangeBy["call"],
+  pool: BufferPool,
   encode: (result: TxnResult) => Promise<readonly AnswerPart[]>,
 ): Promise<LongAnswer> {
   const list = new Tally(call.account, MemoryUse.Reads);
@@ -205,7 +220,7 @@ async function answerLater(
       done = reading.measure();
       list.set(reading.listBytes);
     }
-    return new LongAnswer([...(await encode(reading.result()))], closed);
+    return new LongAnswer([...(await encode(reading.result()))], closed, pool);
   } catch (error) {
     closed();
     throw error;
@@ -266,7 +281,7 @@ async function streamRange(
     times,
   }: RangeBy & { readonly sink: ResponseSink<Encoded>; readonly times: ReadTimes },
 ): Promise<void> {
-  const encoder = new RangeEncoder(undefined, pairFields.range);
+  const encoder = new RangeEncoder(undefined, pairFields.range, member.memory.pool);
   let keysMax: number = limits.streamFirstChunkKeys;
   const readChunk = (from: RangeCursor): boolean =>
     from.nextInto(encoder, keysMax, call.account.isCongested ? limits.answerStepBytes : undefined);

@@ -11,11 +11,11 @@ export class SnapshotRoom {
   private heldBytes = 0;
   private freed = new AbortController();
 
-  constructor(private readonly bytesMax: number) {}
+  constructor(private readonly bytesMax: () => number) {}
 
   /** For one caller at a time. Clients that do not read must not stop all backups, so while memory is free the wait has a limit. */
   async wait(call: Wanted): Promise<void> {
-    while (this.heldBytes > this.bytesMax && !call.cancelled) {
+    while (this.heldBytes > this.bytesMax() && !call.cancelled) {
       this.freed = new AbortController();
       await pause(limits.snapshotWaitMs, this.freed.signal, false);
       if (!this.freed.signal.aborted && call.account.pressure === Pressure.None) return;

@@ -15,13 +15,11 @@ import { ProtoWriter, wireBytes } from "../../base/protowire.js";
 import { setTimeout } from "../../base/timers.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
 import { SnapshotRequest, SnapshotResponse } from "../../gen/etcdserver.js";
-import { clientMemory } from "../../http2/client-memory.js";
 import { generatedCodec } from "../../http2/generated-codec.js";
 import type { ResponseSink } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
 import type { Member } from "../../member/contract.js";
-import { MemoryUse, Tally } from "../../memory/budget.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import { MemoryUse, passingBytesMaxOf, Tally } from "../../memory/budget.js";
 import { Pressure } from "../../memory/gauge.js";
 import { openSnapshot, type Snapshot } from "../../storage/etcd/snapshot.js";
 import { turnOf } from "./long-work.js";
@@ -44,7 +42,7 @@ const sendingBytes = 4 * limits.blockReadBytesMax;
 
 export function snapshotMethod(member: Member): ServerStreamService<SnapshotRequest, Chunk> {
   const files = new OpenFiles(member);
-  const room = new SnapshotRoom(clientMemory.passingBytesMax);
+  const room = new SnapshotRoom(() => passingBytesMaxOf(member.memory.limits));
   // The pass that finds the layout does not notice that its client has gone, and holds the names of all users and roles.
   const starts = new InOrder();
   let sending = 0;
@@ -151,7 +149,11 @@ async function closeUnused({ calls, view }: OpenFile): Promise<void> {
 }
 
 /** Makes the whole file again, because its hash needs all of it, and sends what comes after the first `from` bytes. */
-async function send({ name, snapshot }: OpenFile, from: number, sink: ResponseSink<Chunk>): Promise<void> {
+async function send(
+  { name, view, snapshot }: OpenFile,
+  from: number,
+  sink: ResponseSink<Chunk>,
+): Promise<void> {
   let end = 0;
   for await (const chunk of snapshot.chunks()) {
     end += chunk.length;
@@ -161,7 +163,7 @@ async function send({ name, snapshot }: OpenFile, from: number, sink: ResponseSi
       continue;
     }
     const blob = chunk.subarray(Math.max(0, chunk.length - (end - from)));
-    reusedMemory.lend(chunk, blob);
+    view.memory.pool.lend(chunk, blob);
     // The hash does not count.
     const leftBytes = Math.max(0, snapshot.sizeBytes - end);
     if (!sink.write({ blob, leftBytes, receivedBytes: name === "" ? 0 : end })) await sink.drained();

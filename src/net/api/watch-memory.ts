@@ -1,6 +1,5 @@
 /** The memory of the watches of one call: in the account of its connection, and their gaps in the measurement of the heap. */
 
-import { processMemory } from "../../base/process-memory.js";
 import { type WatchKeys, watchGapBytes, watchMemoryBytes } from "../../core/mvcc/watch/watch.js";
 import { type MemoryAccount, MemoryUse } from "../../memory/budget.js";
 
@@ -25,7 +24,7 @@ export class WatchMemory {
   private count(bytes: number, gapBytes: number): void {
     this.bytes += bytes;
     this.gapBytes += gapBytes;
-    processMemory.watchGapBytes += gapBytes;
+    this.account.countGaps(gapBytes);
     this.account.count(MemoryUse.Watches, bytes);
   }
 }

@@ -5,9 +5,9 @@
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { processMemory } from "../../base/process-memory.js";
 import type { PutRequest, RequestOp, TxnRequest } from "../../core/mvcc/requests.js";
 import type { Member } from "../../member/contract.js";
+import type { MemoryLimits } from "../../memory/port.js";
 
 /** Size of the pair that a put returns (`prev_kv`) or writes again (`ignore_value`), as it is now. */
 export function putBytes(member: Member, { key, prevKv, ignoreValue }: PutRequest): number {
@@ -28,14 +28,14 @@ function opsBytes(member: Member, ops: readonly RequestOp[]): number {
 }
 
 /** Throws ResourceExhausted if a transaction would not fit even alone. */
-export function checkTxnBytes(bytes: number): void {
-  if (bytes <= Math.min(processMemory.heapLimitBytes, processMemory.containerBytes) / 2) return;
+export function checkTxnBytes(bytes: number, memory: MemoryLimits): void {
+  if (bytes <= Math.min(memory.heapLimitBytes, memory.containerBytes) / 2) return;
   const text = "etcdserver: the transaction is too large for the memory of this member";
   throw new StoreError({ code: "Other", status: "ResourceExhausted", text });
 }
 
 /** For `decodeTxnRequest`: stops the decoding of such a transaction. */
-export function opsCounter(): () => void {
+export function opsCounter(memory: MemoryLimits): () => void {
   let ops = 0;
-  return () => checkTxnBytes(++ops * limits.txnOpBytes);
+  return () => checkTxnBytes(++ops * limits.txnOpBytes, memory);
 }

@@ -60,6 +60,7 @@ export class EtcdLink implements Link {
     const readerDeps = {
       open: deps.openRequest,
       clock: deps.clock,
+      pool: deps.pool,
       nextUrl: deps.nextUrl,
       received: metrics.counter("etcd_network_peer_received_bytes_total", peer),
       answered: (head: PeerHead) => this.answered(head),
@@ -102,6 +103,7 @@ export class EtcdLink implements Link {
       clock: this.deps.clock,
       sent: this.sent,
       ended: () => this.detach(kind, writer),
+      pool: this.deps.pool,
     });
     this.writers.set(kind, writer);
     replaced?.end();

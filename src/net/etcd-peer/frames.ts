@@ -18,7 +18,7 @@ import { readEntry } from "../../core/raft/codec.js";
 import { type AppendMessage, type Message, noMember } from "../../core/raft/message.js";
 import { checkConsecutive, decodeMessage, type MessageParts } from "../../core/raft/message-codec.js";
 import type { Entry } from "../../core/raft/types.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import { isReused, isWithLog } from "../peer/received-message.js";
 
 export const streamKinds = ["msgapp", "message"] as const;
@@ -73,7 +73,11 @@ export class FrameReader {
   private returned: Uint8Array[] = [];
 
   /** `from` is the member that writes the stream, `to` this one. */
-  constructor(kind: StreamKind, ends: { readonly from: MemberId; readonly to: MemberId }) {
+  constructor(
+    kind: StreamKind,
+    ends: { readonly from: MemberId; readonly to: MemberId },
+    private readonly pool: BufferPool,
+  ) {
     this.frames = kind === "msgapp" ? new AppendFrames(ends) : new MessageFrames();
   }
 
@@ -102,7 +106,7 @@ export class FrameReader {
 
   /** Call it when the returned messages are handled. The log then owns the entries that it has taken. */
   release(): void {
-    for (const memory of this.returned) reusedMemory.giveBack(memory);
+    for (const memory of this.returned) this.pool.giveBack(memory);
     this.returned = [];
   }
 
@@ -110,7 +114,7 @@ export class FrameReader {
   private beginLong(start: Uint8Array): boolean {
     const sizeBytes = this.neededBytes;
     if (!isReused(sizeBytes) || !this.frames.isSizeKnown(start)) return false;
-    const memory = reusedMemory.take(sizeBytes);
+    const memory = this.pool.take(sizeBytes);
     memory.set(start);
     this.long = { memory, sizeBytes, filledBytes: start.length };
     this.neededBytes = 1;

@@ -6,6 +6,7 @@ import { limits } from "../../base/limits.js";
 import { ProtoError } from "../../base/protowire.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { Message } from "../../core/raft/message.js";
+import type { BufferPool } from "../../memory/port.js";
 import type { Introduction } from "../peer/introduction.js";
 import { Redial } from "../peer/redial.js";
 import { answerTo, type OpenRequest, readWhole } from "./exchange.js";
@@ -13,6 +14,7 @@ import { FrameReader, type StreamKind } from "./frames.js";
 import { etcdPaths, introductionHeaders, type PeerHead, readHead } from "./protocol.js";
 
 export interface StreamReaderDeps {
+  readonly pool: BufferPool;
   readonly open: OpenRequest;
   readonly clock: Pick<Clock, "after" | "monotonicMs">;
   /** The URL to dial next; undefined while none is known. */
@@ -114,7 +116,7 @@ export class StreamReader {
   /** Resolves when the stream ends. Rejects if it breaks, and after a frame that can not be read. */
   private take(response: IncomingMessage): Promise<void> {
     const { from, to } = this.introduction;
-    const frames = new FrameReader(this.kind, { from: to, to: from });
+    const frames = new FrameReader(this.kind, { from: to, to: from }, this.deps.pool);
     return new Promise((resolve, reject) => {
       response.on("data", (chunk: Buffer) => {
         this.deps.received.add(chunk.length);

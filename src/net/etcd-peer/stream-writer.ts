@@ -6,7 +6,7 @@ import { limits } from "../../base/limits.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
 import type { HttpResponse } from "../../http2/server-contract.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import { aliveFrames, encodeFrame, type StreamKind } from "./frames.js";
 
 /** Up to this size, one write of a copy is faster than a write of the parts. */
@@ -30,6 +30,7 @@ export class StreamWriter {
     private readonly deps: {
       readonly clock: Pick<Clock, "every">;
       readonly sent: Counter;
+      readonly pool: BufferPool;
       readonly ended: () => void;
     },
   ) {
@@ -49,7 +50,7 @@ export class StreamWriter {
   write(message: MessageParts): boolean {
     if (this.response.writableLength + this.partsBytes > limits.peerQueueBytesMax) return false;
     for (const part of encodeFrame(this.kind, message)) {
-      reusedMemory.share(part);
+      this.deps.pool.share(part);
       this.parts.push(part);
       this.partsBytes += part.length;
     }
@@ -67,8 +68,8 @@ export class StreamWriter {
     socket?.cork();
     if (partsBytes <= copiedBytesMax) {
       this.send(concatBytes(parts));
-      for (const part of parts) reusedMemory.giveBack(part);
-    } else for (const part of parts) this.send(part, () => reusedMemory.giveBack(part));
+      for (const part of parts) this.deps.pool.giveBack(part);
+    } else for (const part of parts) this.send(part, () => this.deps.pool.giveBack(part));
     socket?.uncork();
   }
 

@@ -173,7 +173,7 @@ export class Lane {
       onDrain: () => outlet.drained(),
       onEnd: (status) => this.ended(own, status),
     });
-    const outlet = new Outlet((message) => stream.write(message), sent);
+    const outlet = new Outlet((message) => stream.write(message), sent, this.deps.pool);
     const own: OwnCall = { url, channel, stream, outlet, isAccepted: false };
     this.own = own;
   }

@@ -7,6 +7,7 @@ import type { AnswerOf, MemberOrigin, PeerRpc, RequestOf } from "../../core/port
 import type { PeerProgram } from "../../core/ports/peer-transport.js";
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
+import type { BufferPool } from "../../memory/port.js";
 import type { Introduction } from "./introduction.js";
 import type { PeerMetrics } from "./peer-metrics.js";
 
@@ -33,6 +34,7 @@ export interface Link extends Carrier {
 }
 
 export interface LinkDeps {
+  readonly pool: BufferPool;
   readonly peer: MemberId;
   readonly introduction: Introduction;
   readonly clock: Clock;

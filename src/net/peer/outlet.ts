@@ -6,17 +6,21 @@ import { partsBytes } from "../../base/bytes.js";
 import type { Counter } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
 import type { MessageParts } from "../../core/raft/message-codec.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 
 export class Outlet {
   /** Written since the peer last kept up. */
   private waitingBytes = 0;
+  private readonly lent: (part: Uint8Array) => Uint8Array;
 
   constructor(
     /** Returns false if much is waiting; `drained` must be called then when there is room again. */
     private readonly write: (message: MessageParts) => boolean,
     private readonly sent: Counter,
-  ) {}
+    pool: BufferPool,
+  ) {
+    this.lent = (part) => lent(part, pool);
+  }
 
   /**
    * False if the peer does not keep up: the message is dropped. What counts is what waits already, so that a message above the limit can
@@ -26,7 +30,7 @@ export class Outlet {
     if (this.waitingBytes > limits.peerQueueBytesMax) return false;
     const bytes = partsBytes(message);
     this.sent.add(bytes);
-    if (!this.write(message.map(lent))) this.waitingBytes += bytes;
+    if (!this.write(message.map(this.lent))) this.waitingBytes += bytes;
     return true;
   }
 
@@ -36,11 +40,11 @@ export class Outlet {
 }
 
 /** The log may drop an entry before the transport has sent it. */
-function lent(part: Uint8Array): Uint8Array {
-  if (part.length < limits.entryBufferBytesMin || !reusedMemory.owns(part)) return part;
+function lent(part: Uint8Array, pool: BufferPool): Uint8Array {
+  if (part.length < limits.entryBufferBytesMin || !pool.owns(part)) return part;
   // Another object, because the log may send the same one to another peer.
   const view = part.subarray();
-  reusedMemory.share(part);
-  reusedMemory.lend(part, view);
+  pool.share(part);
+  pool.lend(part, view);
   return view;
 }

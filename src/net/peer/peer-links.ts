@@ -25,6 +25,7 @@ import {
 import type { StoreSnapshot } from "../../core/ports/revision-store.js";
 import type { Message, SnapshotMessage } from "../../core/raft/message.js";
 import { stretched } from "../../member/settings.js";
+import type { BufferPool } from "../../memory/port.js";
 import type { ConnectPeer, PeerCall, PeerChannel } from "./lane.js";
 import type { Link, OpenOtherLink } from "./link.js";
 import type { LaneName } from "./metadata.js";
@@ -48,6 +49,7 @@ export interface PeerLinksOptions {
 }
 
 export interface PeerLinksDeps<Other extends Link> {
+  readonly pool: BufferPool;
   readonly connect: ConnectPeer;
   readonly openOther: OpenOtherLink<Other>;
   readonly clock: Clock;

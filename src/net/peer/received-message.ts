@@ -4,7 +4,7 @@ import { staysInPlace } from "../../core/raft/entry-page.js";
 import type { Message } from "../../core/raft/message.js";
 import { decodeMessage } from "../../core/raft/message-codec.js";
 import { newMemory } from "../../http2/grpc-framing.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 
 /** True for the size of a message that arrives in several chunks, and is put together in reused memory. */
 export function isReused(sizeBytes: number): boolean {
@@ -19,13 +19,13 @@ export function isWithLog(message: Message): boolean {
   return message.type === "MsgApp" && message.entries.every(staysInPlace);
 }
 
-export function messageMemory(sizeBytes: number): Uint8Array {
-  return isReused(sizeBytes) ? reusedMemory.take(sizeBytes).subarray(0, sizeBytes) : newMemory(sizeBytes);
+export function messageMemory(sizeBytes: number, pool: BufferPool): Uint8Array {
+  return isReused(sizeBytes) ? pool.take(sizeBytes).subarray(0, sizeBytes) : newMemory(sizeBytes);
 }
 
 /** Passes the message on, and gives its memory back if the log then owns all that it needs. Throws ProtoError. */
-export function takeMessage(bytes: Uint8Array, take: (message: Message) => void): void {
+export function takeMessage(bytes: Uint8Array, pool: BufferPool, take: (message: Message) => void): void {
   const message = decodeMessage(bytes);
   take(message);
-  if (isWithLog(message)) reusedMemory.giveBack(bytes);
+  if (isWithLog(message)) pool.giveBack(bytes);
 }

@@ -29,7 +29,7 @@ export function throughRelay(channel: PeerChannel, lane: LaneName): PeerChannel 
 }
 
 export interface RelayedLinkDeps
-  extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "metrics" | "meet"> {
+  extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "metrics" | "meet" | "pool"> {
   readonly channels: Readonly<Record<LaneName, PeerChannel>>;
   /** A message was dropped. */
   readonly unreachable: () => void;
@@ -87,11 +87,15 @@ export class RelayedLink implements Carrier {
     const { introduction, channels, meet, broke } = this.deps;
     /** Messages wait here, within the outlet's bound, until the peer has shown that its data belong to this cluster. */
     let held: MessageParts[] | undefined = [];
-    const outlet = new Outlet((message) => {
-      if (held === undefined) return stream.write(message);
-      held.push(message);
-      return false;
-    }, this.sent);
+    const outlet = new Outlet(
+      (message) => {
+        if (held === undefined) return stream.write(message);
+        held.push(message);
+        return false;
+      },
+      this.sent,
+      this.deps.pool,
+    );
     const stream: GrpcClientStream = channels[lane].openStream(raftPath, introductionMetadata(introduction), {
       onMessage: (bytes) => {
         if (held === undefined || this.isClosed) return;

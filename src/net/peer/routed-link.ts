@@ -30,7 +30,7 @@ export interface Relaying extends RelayChannels {
 }
 
 export interface RoutedLinkDeps
-  extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "logger" | "metrics" | "meet"> {
+  extends Pick<LinkDeps, "peer" | "introduction" | "clock" | "logger" | "metrics" | "meet" | "pool"> {
   readonly relaying: Relaying;
   readonly direct: () => Carrier;
   /** Of the direct link. */

@@ -27,6 +27,7 @@ import type {
   RpcMethod,
   UnaryMethod,
 } from "../../http2/rpc.js";
+import type { BufferPool } from "../../memory/port.js";
 import { type AdmissionDeps, type Asker, admit, Refusal, removedText } from "./admission.js";
 import { lineageText } from "./introduction.js";
 import { echoPath, type PeerCall, raftPath } from "./lane.js";
@@ -57,6 +58,7 @@ export interface CalledLinks extends RelayLinks {
 }
 
 export interface PeerServiceDeps extends AdmissionDeps {
+  readonly pool: BufferPool;
   readonly lineage: Lineage;
   readonly links: CalledLinks;
   readonly events: Pick<PeerEvents, "message" | "snapshot">;
@@ -103,7 +105,7 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
     kind: "bidi",
     path: raftPath,
     ...rawBytes,
-    memory: messageMemory,
+    memory: (sizeBytes) => messageMemory(sizeBytes, deps.pool),
     handle: async (requests, call, sink) => {
       const peer = await admitted(call, "member", deps);
       const lineage = lineageText(deps.lineage);
@@ -116,7 +118,11 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
           },
         }).finish(),
       ]);
-      const own = new RepliedCall(sink, deps.metrics.counter("etcd_network_peer_sent_bytes_total", peer.id));
+      const own = new RepliedCall(
+        sink,
+        deps.metrics.counter("etcd_network_peer_sent_bytes_total", peer.id),
+        deps.pool,
+      );
       const detach = attach(peer, call, own, deps.links);
       if (detach === undefined) return;
       const received = deps.metrics.counter("etcd_network_peer_received_bytes_total", peer.id);
@@ -124,7 +130,7 @@ function raftMethod(deps: PeerServiceDeps): BidiMethod<Uint8Array, MessageParts>
         const take = (bytes: Uint8Array): undefined => {
           received.add(bytes.length);
           // As in etcd, this failpoint drops all messages of the stream, not only heartbeats.
-          takeMessage(bytes, (message) => {
+          takeMessage(bytes, deps.pool, (message) => {
             deps.links.received(peer.id, message);
             if (failpoints.raftDropHeartbeat?.() === undefined) deps.events.message(message);
           });
@@ -169,8 +175,9 @@ class RepliedCall implements PeerCall {
   constructor(
     private readonly sink: ResponseSink<MessageParts>,
     sent: Counter,
+    pool: BufferPool,
   ) {
-    this.outlet = new Outlet((message) => this.write(message), sent);
+    this.outlet = new Outlet((message) => this.write(message), sent, pool);
     this.dismissed = new Promise((resolve) => {
       this.end = resolve;
     });

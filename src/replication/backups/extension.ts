@@ -54,7 +54,7 @@ export const archives: Extension = {
     if (options.ageMsMax < 0) throw new ConfigError("--backup-max-age must not be negative");
     return async (context) => {
       if (location === "") return {};
-      const archive = await openConfigured(location, { recipientsFile });
+      const archive = await openConfigured(location, { recipientsFile }, context.memory.pool);
       return {
         backups: (member) => openBackups(options, member, { ...context, archive }),
         close: () => archive[Symbol.dispose](),

@@ -130,7 +130,12 @@ async function waitForPlace(
       stopSignal,
     },
   );
-  const listeners = new Listeners(config.tlsPolicy, { log: logger, holdsProcess, resolver: addresses });
+  const listeners = new Listeners(config.tlsPolicy, {
+    log: logger,
+    holdsProcess,
+    memory: host.memory,
+    resolver: addresses,
+  });
   try {
     await openWaitingPorts(config, finder, { listeners, logger });
     return await finder.find();

@@ -1,14 +1,13 @@
 /** The store of a member that is not running. */
-import { containerBytes } from "../../base/container-memory.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import { nextTurn } from "../../base/next-turn.js";
 import { ampleRoom } from "../../core/ports/disk-headroom.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
-import { fitShares, memoryShares } from "../../memory/shares.js";
 import { openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
 import { nodeClock } from "../process/node-clock.js";
+import { memoryOfProcess } from "../process/process-memory.js";
 
 /** Creates the store if there is none. Errors as `openRevisionStore`. */
 export async function withClosedStore<Result>(
@@ -16,10 +15,10 @@ export async function withClosedStore<Result>(
   logger: Logger,
   use: (store: RevisionStore) => Promise<Result>,
 ): Promise<Result> {
-  fitShares(containerBytes());
+  const memory = memoryOfProcess();
   const store = await openRevisionStore(
     directory,
-    { blockCacheBytesMax: Math.min(limits.restoreCacheBytesMax, memoryShares.blockCacheBytesMax) },
+    { blockCacheBytesMax: Math.min(limits.restoreCacheBytesMax, memory.shares.blockCacheBytesMax) },
     {
       logger,
       clock: nodeClock,
@@ -27,6 +26,7 @@ export async function withClosedStore<Result>(
       yieldTurn: nextTurn,
       restAfter: nextTurn,
       headroom: ampleRoom,
+      memory,
     },
   );
   try {

@@ -10,7 +10,6 @@ import type { RevisionStore } from "../../core/ports/revision-store.js";
 import { pause } from "../../member/pause.js";
 import type { OpenedLog } from "../../member/ports.js";
 import { decodeIdentity, encodeIdentity } from "../../member/start/log-identity.js";
-import { memoryShares } from "../../memory/shares.js";
 import { ReservedHeadroom } from "../../storage/disk-headroom.js";
 import { openInstalledStore, openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
 import type { RevisionStoreDeps } from "../../storage/leveldb/store-deps.js";
@@ -60,7 +59,7 @@ export async function openStorage(
   const { headroom, storeDeps } = deps;
   const storeDir = storeDirectory(config);
   const wal = { ...deps.wal, releaseReserve: () => headroom.giveUp() };
-  const open = () => headroom.lend(() => openRevisionStore(storeDir, memoryShares, storeDeps));
+  const open = () => headroom.lend(() => openRevisionStore(storeDir, storeDeps.memory.shares, storeDeps));
   await discardNamedData(config, { logger: storeDeps.logger, checkUnused: () => checkUnused(open) });
   const opening = open();
   const log = openOrCreateLog(config, opening, { ...deps, wal })
@@ -101,7 +100,7 @@ function asRefusal(path: string, error: unknown): unknown {
 
 /** Opens the store after a received snapshot was installed, while the member runs. */
 export async function reopenStore(config: ServerConfig, deps: RevisionStoreDeps): Promise<RevisionStore> {
-  return openInstalledStore(storeDirectory(config), memoryShares, deps);
+  return openInstalledStore(storeDirectory(config), deps.memory.shares, deps);
 }
 
 async function openOrCreateLog(

@@ -1,7 +1,7 @@
 /** Receives the store of another member on the disk of this one. */
 
+import { getHeapStatistics } from "node:v8";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import { processMemory } from "../../base/process-memory.js";
 import { collectNow } from "../../base/runtime/garbage-collector.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
@@ -47,11 +47,12 @@ export function snapshotReceiver(
   };
   const installable = (snapshot: SnapshotOnDisk): ReceivedSnapshot =>
     installableOn(config, storeDeps, snapshot);
-  const begun = new PartialSnapshots(directory, clock);
+  const { shares } = storeDeps.memory;
+  const begun = new PartialSnapshots(directory, clock, shares);
   return {
     held: () => begun.held((target) => keeper.store.shareBlocks(target)),
     receive: async (chunks) =>
-      installable(await timed(chunks, (arriving) => receiveSnapshot(directory, arriving, begun))),
+      installable(await timed(chunks, (arriving) => receiveSnapshot(directory, arriving, shares, begun))),
     receiveFromEtcd: async (body) => {
       const silentDeps = { ...storeDeps, observer: silentStoreObserver };
       const { message, snapshot } = await timed(body, (arriving) =>
@@ -89,7 +90,7 @@ function installableOn(
     install: async () => {
       await snapshot.install();
       // A collection that began before the old state was freed would keep it, and V8 would end the process when the new one fills the rest.
-      if (processMemory.heapBytes() > processMemory.heapLimitBytes / 3) collectNow();
+      if (getHeapStatistics().used_heap_size > storeDeps.memory.limits.heapLimitBytes / 3) collectNow();
       return reopenStore(config, storeDeps);
     },
     discard: () => snapshot.discard(),

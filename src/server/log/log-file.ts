@@ -1,11 +1,11 @@
 /**
  * A log output that is a file. Its disk may stall, so it is written in the thread pool, one write at a time. Lines wait in memory
- * meanwhile, up to memoryShares.logBacklogBytesMax.
+ * meanwhile, up to shares.logBacklogBytesMax.
  */
 
 import { close, fstat, fstatSync, write, writeSync } from "node:fs";
 import { promisify } from "node:util";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import type { LogRotator } from "./log-rotation.js";
 
 export interface LogOutput {
@@ -35,10 +35,11 @@ export class FileOutput implements LogOutput {
   constructor(
     private descriptor: number,
     private readonly rotator: LogRotator | undefined,
+    private readonly shares: MemoryShares,
   ) {}
 
   write(batch: Buffer): boolean {
-    if (this.waitingBytes + batch.length > memoryShares.logBacklogBytesMax) return false;
+    if (this.waitingBytes + batch.length > this.shares.logBacklogBytesMax) return false;
     this.waiting.push(batch);
     this.waitingBytes += batch.length;
     if (!this.isBusy) void this.writeWaiting();

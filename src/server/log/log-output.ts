@@ -2,7 +2,7 @@
 
 import { constants, fstatSync, openSync, writeSync } from "node:fs";
 import { setTimeout } from "../../base/timers.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import type { LogRotation } from "../flags/config-parts.js";
 import { blockUntil, FileOutput, type LogOutput } from "./log-file.js";
 import { LogRotator } from "./log-rotation.js";
@@ -11,12 +11,16 @@ import { LogRotator } from "./log-rotation.js";
 const retryMs = 10;
 
 /** `name` is "stderr", "stdout" or the path of a file. The file is created if it does not exist. */
-export function openLogOutput(name: string, rotation: LogRotation | undefined): LogOutput {
+export function openLogOutput(
+  name: string,
+  rotation: LogRotation | undefined,
+  shares: MemoryShares,
+): LogOutput {
   const standard = name === "stderr" ? 2 : name === "stdout" ? 1 : undefined;
   const descriptor = standard ?? openSync(name, "a", 0o600);
-  if (!fstatSync(descriptor).isFile()) return new StreamOutput(nonBlockingDescriptor(descriptor));
+  if (!fstatSync(descriptor).isFile()) return new StreamOutput(nonBlockingDescriptor(descriptor), shares);
   const rotates = standard === undefined && rotation !== undefined;
-  return new FileOutput(descriptor, rotates ? new LogRotator(name, rotation) : undefined);
+  return new FileOutput(descriptor, rotates ? new LogRotator(name, rotation) : undefined, shares);
 }
 
 /**
@@ -32,17 +36,20 @@ function nonBlockingDescriptor(descriptor: number): number {
   }
 }
 
-/** Writes to a pipe, a socket or a terminal. While a pipe is full, lines wait in memory, up to memoryShares.logBacklogBytesMax. */
+/** Writes to a pipe, a socket or a terminal. While a pipe is full, lines wait in memory, up to shares.logBacklogBytesMax. */
 export class StreamOutput implements LogOutput {
   private waiting: Buffer[] = [];
   private waitingBytes = 0;
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(private readonly descriptor: number) {}
+  constructor(
+    private readonly descriptor: number,
+    private readonly shares: MemoryShares,
+  ) {}
 
   write(batch: Buffer): boolean {
     // Drop whole batches if the reader is too slow, so that no line is cut.
-    if (this.waitingBytes + batch.length > memoryShares.logBacklogBytesMax) return false;
+    if (this.waitingBytes + batch.length > this.shares.logBacklogBytesMax) return false;
     this.waiting.push(batch);
     this.waitingBytes += batch.length;
     this.advance();

@@ -2,12 +2,12 @@
  * The log of the process: one line per event, in JSON or console format, to stderr, stdout or files.
  *
  * All lines of one turn of the event loop are written together. A pipe without a reader or a stalled disk must not stop the
- * event loop, so lines wait in memory, up to memoryShares.logBacklogBytesMax. Further lines are counted and dropped. `flush` writes
+ * event loop, so lines wait in memory, up to shares.logBacklogBytesMax. Further lines are counted and dropped. `flush` writes
  * the waiting lines, and blocks: it is for a process that ends.
  */
 
 import { type LogFields, type Logger, type LogLevel, logLevels } from "../../base/logger.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import type { LogConfig } from "../flags/config-parts.js";
 import type { LogOutput } from "./log-file.js";
 import { formatConsoleLine, formatJsonLine, type LogLine, LogTimestamps } from "./log-format.js";
@@ -28,6 +28,7 @@ export class LogWriter implements Logger {
   constructor(
     config: Pick<LogConfig, "level" | "format">,
     private readonly outputs: readonly LogOutput[],
+    private readonly shares: MemoryShares,
   ) {
     this.threshold = logLevels.indexOf(config.level);
     this.format = config.format === "console" ? formatConsoleLine : formatJsonLine;
@@ -71,7 +72,7 @@ export class LogWriter implements Logger {
   private write(level: LogLevel, caller: string, message: string, fields: LogFields | undefined): void {
     if (logLevels.indexOf(level) < this.threshold) return;
     const line = this.format({ level, timestamp: this.timestamps.now(), caller, message, fields });
-    if (this.linesLength + line.length > memoryShares.logBacklogBytesMax) {
+    if (this.linesLength + line.length > this.shares.logBacklogBytesMax) {
       this.droppedLines++;
       return;
     }
@@ -100,9 +101,10 @@ export class LogWriter implements Logger {
 }
 
 /** Opens the outputs listed in `config`. Throws the file system's error if a file cannot be opened. */
-export function openLogWriter(config: LogConfig): LogWriter {
+export function openLogWriter(config: LogConfig, shares: MemoryShares): LogWriter {
   return new LogWriter(
     config,
-    config.outputs.map((output) => openLogOutput(output, config.rotation)),
+    config.outputs.map((output) => openLogOutput(output, config.rotation, shares)),
+    shares,
   );
 }

@@ -5,6 +5,7 @@ import { createServer, isIPv4, isIPv6 } from "node:net";
 import type { Logger } from "../../base/logger.js";
 import { GrpcServer } from "../../http2/server.js";
 import type { GrpcServerOptions } from "../../http2/server-contract.js";
+import type { Memory } from "../../memory/memory.js";
 import { lookupAll } from "../bootstrap/host-resolver.js";
 import type { TlsPolicy } from "../flags/config-parts.js";
 import type { TlsConfig } from "../flags/server-config.js";
@@ -15,6 +16,7 @@ import type { Resolver } from "../tls/tls-admission.js";
 export type ListenOptions = Omit<GrpcServerOptions, "tls" | "holdsProcess">;
 
 interface ListenersDeps {
+  readonly memory: Pick<Memory, "budget" | "pool">;
   readonly log: Logger;
   /** See `Host.holdsProcess`. */
   readonly holdsProcess: boolean;
@@ -88,7 +90,7 @@ export class Listeners {
         holdsProcess,
         tls: tls && listenTls(tls, this.policy, address, { log, resolver }),
       },
-      { log },
+      { log, memory: this.deps.memory },
     );
     this.servers.push(server);
     if (options.endpoint === "client") this.clientServers.push(server);

@@ -39,7 +39,7 @@ export interface DialerDeps {
 
 export function peerDialers(
   config: ServerConfig,
-  host: Pick<Host, "holdsProcess" | "reach">,
+  host: Pick<Host, "holdsProcess" | "reach" | "memory">,
   deps: DialerDeps,
 ): PeerDialers {
   const route = {
@@ -86,7 +86,7 @@ const handshakeMsMax = 600_000;
 /** Connects to the gRPC service of a member, and keeps its certificate in `certificates`, by URL. */
 function peerConnector(
   { tlsTo, localAddress, addresses, connectMsMax, handshakeMsMax }: Route,
-  { holdsProcess, reach }: Pick<Host, "holdsProcess" | "reach">,
+  { holdsProcess, reach, memory }: Pick<Host, "holdsProcess" | "reach" | "memory">,
   certificates: Map<string, X509Certificate>,
 ): ConnectPeer {
   const greetedMsMax = connectMsMax + limits.peerSilentMsMax;
@@ -106,6 +106,7 @@ function peerConnector(
       lookup: (host) => addresses.lookup(host),
       localAddress,
       holdsProcess,
+      pool: memory.pool,
       signal,
     });
     addresses.reached(url.host, channel.remoteAddress);

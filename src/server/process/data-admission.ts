@@ -20,12 +20,11 @@
 import { getHeapStatistics } from "node:v8";
 import { limits, pressureParts, usableContainerPart } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
-import { processMemory } from "../../base/process-memory.js";
 import { collectInSteps } from "../../base/runtime/garbage-collector.js";
 import { sharedInterval } from "../../base/shared-interval.js";
-import { clientMemory } from "../../http2/client-memory.js";
 import { type DataKind, dataKinds, passingShortage } from "../../member/context.js";
 import { MemoryUse } from "../../memory/budget.js";
+import type { Memory } from "../../memory/memory.js";
 import { dividedBytesOf } from "../../memory/shares.js";
 
 const caller = "server/heap";
@@ -101,7 +100,7 @@ export class DataAdmission {
   private shortRecordBytes = Number.POSITIVE_INFINITY;
   /** The code of a member, which does not grow. */
   private readonly startBytes = getHeapStatistics().used_heap_size;
-  private readonly limitBytes = processMemory.heapLimitBytes;
+  private readonly limitBytes: number;
   private looksToCollection = 0;
   private isCollecting = false;
   private data: DataSizes = {
@@ -122,7 +121,10 @@ export class DataAdmission {
   constructor(
     private readonly owner: "member" | "program",
     private readonly logger: Logger,
-  ) {}
+    private readonly memory: Memory,
+  ) {
+    this.limitBytes = memory.limits.heapLimitBytes;
+  }
 
   /** The reason why the heap has no room for more data of this kind; undefined if it has. To be read before data is added. */
   shortage(kind: DataKind): string | undefined {
@@ -132,8 +134,8 @@ export class DataAdmission {
     }
     if (kind !== "keys" && !this.hasManyRecords) return undefined;
     if (this.rankOf(kind) < this.refusedKinds) return this.reason;
-    return clientMemory.gauge.isContainerCritical && !this.fitsBesideProgram()
-      ? containerShortage()
+    return this.memory.budget.gauge.isContainerCritical && !this.fitsBesideProgram()
+      ? containerShortage(this.memory)
       : undefined;
   }
 
@@ -154,9 +156,9 @@ export class DataAdmission {
   private fitsBesideProgram(): boolean {
     if (this.owner === "member") return false;
     // Calls in progress can take many times their bytes.
-    if (clientMemory.passingBytes > limits.largeAccountBytes) return false;
+    if (this.memory.budget.passingBytes > limits.largeAccountBytes) return false;
     const { keys, recordBytes, storedBytes } = this.data;
-    const { source } = clientMemory.gauge;
+    const { source } = this.memory.budget.gauge;
     const freeBytes = usableContainerPart * source.containerBytes - source.residentBytes();
     return newKeyBytes * keys() + recordBytes() + storedBytes() < freeBytes;
   }
@@ -175,7 +177,7 @@ export class DataAdmission {
 
   /** With the values that another thread has copied. */
   private get processGrowth(): number {
-    return this.growth + processMemory.copiedBytes / newKeyBytes;
+    return this.growth + this.memory.copiedBytes / newKeyBytes;
   }
 
   private get hasManyRecords(): boolean {
@@ -194,7 +196,7 @@ export class DataAdmission {
       collectInSteps(() => {
         this.isCollecting = false;
         const leftBytes = getHeapStatistics().used_heap_size;
-        this.decide(this.needsConfirmation(leftBytes) ? clientMemory.gauge.liveHeapBytes() : leftBytes);
+        this.decide(this.needsConfirmation(leftBytes) ? this.memory.budget.gauge.liveHeapBytes() : leftBytes);
       });
     }
   }
@@ -217,9 +219,9 @@ export class DataAdmission {
   private neededBytes(aliveBytes: number, rank: number): number {
     const keys = this.data.keys();
     // The reserve is meant for what clients hold. Counted twice, the watches of one client would stop the writes of all.
-    const dataBytes = Math.max(0, aliveBytes - clientHeapBytes());
+    const dataBytes = Math.max(0, aliveBytes - clientHeapBytes(this.memory));
     // Calls in progress can take many times their bytes. That ends with them, and their admission bounds it.
-    const isBusy = this.owner === "member" && clientMemory.passingBytes > limits.largeAccountBytes;
+    const isBusy = this.owner === "member" && this.memory.budget.passingBytes > limits.largeAccountBytes;
     const growingBytes =
       this.owner === "member"
         ? Math.min(dataBytes - this.startBytes, isBusy ? newKeyBytes * this.growth : dataBytes)
@@ -235,7 +237,7 @@ export class DataAdmission {
     // Records that come in long requests must not pass the limit that keys have once the member is idle.
     const busyBytes = lateness < 1 ? (this.startBytes + growingBytes) / dataPart : 0;
     const safeBytes = isBusy ? busyBytes : Math.max(dataBytes / dataPart, aliveBytes / safePart);
-    const copiedBytes = this.owner === "member" ? copyFactor * processMemory.copiedBytes : 0;
+    const copiedBytes = this.owner === "member" ? copyFactor * this.memory.copiedBytes : 0;
     // Keys and the leases of others may take half of this room: an earlier release may have stored more names.
     const snapshotBytes = (rank === 0 ? 1 : 1 / 2) * snapshotCopies * this.data.nameBytes();
     const gapBytes = this.data.gapBytes();
@@ -253,7 +255,7 @@ export class DataAdmission {
 
   /** Keys and other data outside the heap have the container for their limit. The part of it that they take is lost to the heap. */
   private externalPart(otherBytes: number): number {
-    const roomBytes = pressureParts.container[0] * dividedBytesOf(processMemory.containerBytes);
+    const roomBytes = pressureParts.container[0] * dividedBytesOf(this.memory.limits.containerBytes);
     return (this.data.externalKeyBytes() + otherBytes) / roomBytes;
   }
 
@@ -283,8 +285,8 @@ export class DataAdmission {
 }
 
 /** The bytes of requests and answers lie outside the heap. Streams and connections take up to twice what they count for. */
-function clientHeapBytes(): number {
-  const bytes = clientMemory.bytesByUse;
+function clientHeapBytes({ budget }: Memory): number {
+  const bytes = budget.bytesByUse;
   return (
     bytes[MemoryUse.Watches]! +
     bytes[MemoryUse.Reads]! +
@@ -294,12 +296,12 @@ function clientHeapBytes(): number {
 }
 
 /** While clients hold the memory, their connections are closed instead. Keys can be the cause only if the heap may outgrow the container. */
-function containerShortage(): string | undefined {
-  const { gauge } = clientMemory;
+function containerShortage(memory: Memory): string | undefined {
+  const { gauge } = memory.budget;
   // No timer measures memory that clients do not hold, and refused requests may be too small to cause a measurement.
   gauge.measure();
-  if (!gauge.isContainerCritical || clientMemory.pressure === gauge.pressure) return undefined;
-  const { heapLimitBytes, containerBytes } = processMemory;
+  if (!gauge.isContainerCritical || memory.budget.pressure === gauge.pressure) return undefined;
+  const { heapLimitBytes, containerBytes } = memory.limits;
   if (heapLimitBytes <= pressureParts.container[0] * containerBytes) return passingShortage;
   return `the memory for keys is nearly full: the container has ${Math.round(containerBytes / mib)} MiB`;
 }

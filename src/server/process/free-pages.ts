@@ -23,8 +23,15 @@ export function hasGlibc(): boolean {
   return existsSync(mappings) && /\/libc(?:\.so\.6|-2\.\d+\.so)/.test(readFileSync(mappings, "latin1"));
 }
 
-/** Throws without glibc or the package. The function takes about 0.2 ms for each megabyte that it returns. */
-export function loadTrim(): () => void {
+let loaded: (() => void) | undefined;
+
+/** No effect before `loadTrim`. Takes about 0.2 ms for each megabyte that it returns. */
+export function returnFreePages(): void {
+  loaded?.();
+}
+
+/** Throws without glibc or the package. */
+export function loadTrim(): void {
   // The package does not promise that threads can share its table of libraries.
   if (!isMainThread) throw new Error("the member runs in a worker thread");
   const fromPackage = createRequire(createRequire(import.meta.filename).resolve("ffi-rs"));
@@ -34,5 +41,5 @@ export function loadTrim(): () => void {
   const trim = (): void => void load({ ...signature, paramsValue: [0], freeResultMemory: false });
   // A later version of the package must prove that it takes this call.
   trim();
-  return trim;
+  loaded = trim;
 }

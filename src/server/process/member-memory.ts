@@ -1,10 +1,10 @@
 /** What connects a member to the memory budget: the metrics of what clients hold, and the measurements that apply causes. */
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
-import { noteGarbage } from "../../base/memory-notes.js";
 import type { MemberCore } from "../../core/member/core.js";
-import { clientMemory } from "../../http2/client-memory.js";
+import type { MemoryBudget } from "../../memory/budget.js";
 import { MemoryUse } from "../../memory/budget.js";
 import { Pressure } from "../../memory/gauge.js";
+import type { MemoryPort } from "../../memory/port.js";
 
 /** A lease with its countdown and its record. */
 const leaseBytes = 450;
@@ -18,11 +18,11 @@ export function recordBytes({ state }: Pick<MemberCore, "state">): number {
  * Returns a function to call after each turn. What a member applies leaves garbage of several times its bytes, however short the requests
  * were, and a follower has no requests. So it brings the next measurement nearer.
  */
-export function appliedNotes(core: Pick<MemberCore, "state">): () => void {
+export function appliedNotes(core: Pick<MemberCore, "state">, memory: MemoryPort): () => void {
   let bytesBefore = 0;
   return () => {
     const { pendingBytes } = core.state.records;
-    if (pendingBytes > bytesBefore) noteGarbage(pendingBytes - bytesBefore);
+    if (pendingBytes > bytesBefore) memory.noteGarbage(pendingBytes - bytesBefore);
     bytesBefore = pendingBytes;
   };
 }
@@ -34,18 +34,22 @@ const usesByLabel = {
   watches: [MemoryUse.Watches],
 };
 
-export function showMemory(registry: MetricRegistry, core: Pick<MemberCore, "state">): void {
-  const { gauge, bytesByUse } = clientMemory;
+export function showMemory(
+  registry: MetricRegistry,
+  core: Pick<MemberCore, "state">,
+  budget: MemoryBudget,
+): void {
+  const { gauge, bytesByUse } = budget;
   const storedBytes = (): number => recordBytes(core);
   registry.gauge("quorate_client_memory_budget_bytes").follow(() => {
     gauge.measure();
-    return Math.round(clientMemory.usedBytes + storedBytes() + gauge.bytesBelow(Pressure.Full));
+    return Math.round(budget.usedBytes + storedBytes() + gauge.bytesBelow(Pressure.Full));
   });
   for (const [label, uses] of Object.entries(usesByLabel))
     registry
       .gauge("quorate_client_memory_used_bytes", label)
       .follow(() => uses.reduce((sum: number, use) => sum + bytesByUse[use]!, 0));
   registry.gauge("quorate_client_memory_used_bytes", "stored").follow(storedBytes);
-  registry.follow("quorate_client_memory_refusals_total", () => clientMemory.refusals);
-  registry.follow("quorate_client_memory_evictions_total", () => clientMemory.evictions);
+  registry.follow("quorate_client_memory_refusals_total", () => budget.refusals);
+  registry.follow("quorate_client_memory_evictions_total", () => budget.evictions);
 }

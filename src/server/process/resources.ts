@@ -1,9 +1,9 @@
 /** What this process has to work with, and its fallbacks for what it lacks. A member logs both at its start, and `quorate why` reports the fallbacks. */
 import { hasWebAssemblyCrc32c, offerNativeCrc32c } from "../../base/crc32c.js";
 import type { Logger } from "../../base/logger.js";
-import { processMemory } from "../../base/process-memory.js";
 import { isPoolSmall, poolThreads } from "../../base/thread-pool.js";
 import type { Fallback } from "../../gen/quorate.js";
+import type { MemoryReadings } from "../../memory/readings.js";
 import { readerThreadFailure } from "../../storage/leveldb/file-reads.js";
 import { loadNativeCrc32c } from "../native-crc32c.js";
 import { loadBcrypt } from "../password-hasher.js";
@@ -29,9 +29,7 @@ const nativeModules: readonly NativeModule[] = [
   { name: "bcrypt", load: loadBcrypt, loss: "Passwords cannot be set or checked" },
   {
     name: "ffi-rs",
-    load: () => {
-      processMemory.returnFreePages = loadTrim();
-    },
+    load: loadTrim,
     loss: "Freed memory stays resident, so after a burst the member may reject writes until it restarts",
     isUseless: () => !hasGlibc(),
   },
@@ -45,12 +43,12 @@ interface Resources {
 let resources: Resources | undefined;
 
 /** To be called at a member's start: loading a module blocks, and later its disk may hang. */
-export function prepareResources(logger: Logger): void {
-  resources ??= loadResources();
+export function prepareResources(logger: Logger, memory: MemoryReadings): void {
+  resources ??= loadResources(memory);
   // A small pool is no reason for a warning: every program that embeds a member has one by default.
   logger[resources.missing.length > 0 ? "warn" : "info"]("server/process", "process resources", {
-    "memory-limit-mib": Math.round(processMemory.containerBytes / mib),
-    "heap-limit-mib": Math.round(processMemory.heapLimitBytes / mib),
+    "memory-limit-mib": Math.round(memory.containerBytes / mib),
+    "heap-limit-mib": Math.round(memory.heapLimitBytes / mib),
     "thread-pool-size": poolThreads(),
     "native-modules": resources.loaded,
     fallbacks: fallbacks().map(({ text }) => text),
@@ -74,7 +72,7 @@ export function fallbacks(): Fallback[] {
   return found;
 }
 
-function loadResources(): Resources {
+function loadResources(memory: MemoryReadings): Resources {
   const loaded: string[] = [];
   const missing: Fallback[] = [];
   for (const { name, load, loss, isUseless } of nativeModules) {
@@ -94,7 +92,7 @@ function loadResources(): Resources {
       text: "WebAssembly is not available",
       advice: "Checksums take more CPU time. Start the member without --jitless and without ulimit -v",
     });
-  if (processMemory.residentBytes() === 0)
+  if (memory.residentBytes() === 0)
     missing.push({
       text: "Memory use cannot be measured",
       advice: "The member cannot stay within its memory limit. Mount /proc",

@@ -2,7 +2,7 @@
 
 import { pipeline } from "node:stream";
 import { DamageError } from "../../base/etcd/errors.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import { BackupKeyError } from "./encryption/key-error.js";
 import type { Identities, Recipients } from "./encryption/key-files.js";
 
@@ -13,7 +13,7 @@ export interface ObjectCodec {
   readonly fingerprint: string;
   /** Of the names of what it encodes. */
   readonly ending: string;
-  /** May give pooled chunks back (memory/buffer-pool.ts). */
+  /** May give chunks back to the pool of this codec. */
   encode(content: Chunks): Chunks;
   /** By the ending of `path`. Errors: DamageError, BackupKeyError, and those of `stored`. */
   decode(stored: Chunks, path: string): Chunks;
@@ -22,13 +22,17 @@ export interface ObjectCodec {
 /** Each output chunk is a job in the thread pool. */
 const chunkSize = 256 * 1024;
 
-export function objectCodec(recipients?: Recipients, identities?: Identities): ObjectCodec {
+export function objectCodec(
+  recipients?: Recipients,
+  identities?: Identities,
+  pool?: BufferPool,
+): ObjectCodec {
   return {
     fingerprint: recipients?.fingerprint ?? "",
     ending: recipients === undefined ? ".gz" : ".gz.age",
     async *encode(content) {
       if (recipients === undefined) return yield* gzip(content);
-      yield* (await import("./encryption/codec.js")).encrypt(givingBack(content), recipients);
+      yield* (await import("./encryption/codec.js")).encrypt(givingBack(content, pool), recipients);
     },
     async *decode(stored, path) {
       if (path.endsWith(".gz")) return yield* gunzip(stored, path);
@@ -40,10 +44,10 @@ export function objectCodec(recipients?: Recipients, identities?: Identities): O
 }
 
 /** For a reader that has finished with a chunk when it takes the next. */
-async function* givingBack(chunks: Chunks): Chunks {
+async function* givingBack(chunks: Chunks, pool: BufferPool | undefined): Chunks {
   for await (const chunk of chunks) {
     yield chunk;
-    reusedMemory.giveBack(chunk);
+    pool?.giveBack(chunk);
   }
 }
 

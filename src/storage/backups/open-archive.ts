@@ -1,6 +1,7 @@
 /** Opens the backups that flags name. The code for buckets and for encryption is loaded only if they need it. */
 
 import type { Clock } from "../../core/ports/clock.js";
+import type { BufferPool } from "../../memory/port.js";
 import { Archive } from "./archive.js";
 import type { ArchiveWriter } from "./archive-writer.js";
 import { localDisk } from "./backup-disk.js";
@@ -17,8 +18,12 @@ export interface KeyFiles {
 }
 
 /** `location`: a directory or a URL, which is not contacted yet. Errors: BackupKeyError, and BucketError for a bad URL. */
-export async function openArchive(location: string, keys: KeyFiles = {}): Promise<Archive> {
-  const codec = await codecOf(keys);
+export async function openArchive(
+  location: string,
+  keys: KeyFiles = {},
+  pool?: BufferPool,
+): Promise<Archive> {
+  const codec = await codecOf(keys, pool);
   if (!isUrl(location)) return directoryArchive(location, localDisk, codec);
   const { openS3Store } = await import("./s3/s3-store.js");
   return new Archive(await openS3Store(location), codec, undefined);
@@ -36,11 +41,12 @@ export function writerOf(archive: Archive, clock: Pick<Clock, "monotonicMs">): A
     : objectWriter(archive);
 }
 
-async function codecOf({ recipientsFile, identityFile }: KeyFiles): Promise<ObjectCodec> {
+async function codecOf({ recipientsFile, identityFile }: KeyFiles, pool?: BufferPool): Promise<ObjectCodec> {
   if (!recipientsFile && !identityFile) return objectCodec();
   const { readRecipients, readIdentities } = await import("./encryption/key-files.js");
   return objectCodec(
     recipientsFile ? await readRecipients(recipientsFile) : undefined,
     identityFile ? await readIdentities(identityFile) : undefined,
+    pool,
   );
 }

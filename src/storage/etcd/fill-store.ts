@@ -8,7 +8,6 @@ import {
   scheduledCompactionKey,
 } from "../../core/member/replicated-state.js";
 import type { AppliedPosition, RevisionStore } from "../../core/ports/revision-store.js";
-import { memoryShares } from "../../memory/shares.js";
 import type { FileBytes } from "./bbolt/reader.js";
 import { type ImportChoices, type ImportedRevisions, importSnapshot } from "./import-snapshot.js";
 
@@ -25,7 +24,7 @@ export async function fillStore(
   const steps = importSnapshot(file, store, choices);
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) {
-    if (store.pendingBytes > memoryShares.storeBatchBytesMax) await flushStore(store, applied);
+    if (store.pendingBytes > store.memory.shares.storeBatchBytesMax) await flushStore(store, applied);
     else await nextTurn();
   }
   setRevisions(store, step.value);

@@ -9,7 +9,6 @@ import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
-import { noteGarbage } from "../../base/memory-notes.js";
 import { inSteps, nextTurn } from "../../base/next-turn.js";
 import { decodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
 import { isVersionAbove } from "../../core/membership/cluster-version.js";
@@ -53,7 +52,7 @@ const firstStorageVersion = "3.6.0";
 export async function openSnapshot(view: StoreView, versionIfNone = storageVersion): Promise<Snapshot> {
   const counting = fill(new DatabaseWriter(), view, view.heads(), versionIfNone);
   let step = await counting.next();
-  for (; step.done !== true; step = await counting.next()) noteStep();
+  for (; step.done !== true; step = await counting.next()) noteStep(view);
   const layout = step.value;
   const pages = () => pagesOf(view, layout, versionIfNone);
   return {
@@ -66,13 +65,13 @@ export async function openSnapshot(view: StoreView, versionIfNone = storageVersi
 }
 
 async function* pagesOf(view: StoreView, layout: Layout, versionIfNone: string): AsyncGenerator<Uint8Array> {
-  const chunks = new Chunks(limits.backupChunkBytes);
+  const chunks = new Chunks(limits.backupChunkBytes, view.memory.pool);
   for (const page of metaPages(layout)) chunks.add(page);
   const database = new DatabaseWriter((pages) => chunks.add(pages));
   const filling = fill(database, view, view.revisions({ borrows: true }), versionIfNone);
   let step = await filling.next();
   for (; step.done !== true; step = await filling.next()) {
-    noteStep();
+    noteStep(view);
     yield* chunks.takeFull();
   }
   assert(step.value.rootPage === layout.rootPage, "both passes over a view find the same content");
@@ -80,8 +79,8 @@ async function* pagesOf(view: StoreView, layout: Layout, versionIfNone: string):
 }
 
 /** What a step has read is garbage now, also while nothing is sent. */
-function noteStep(): void {
-  noteGarbage(limits.answerStepBytes);
+function noteStep({ memory }: StoreView): void {
+  memory.noteGarbage(limits.answerStepBytes);
 }
 
 /** Fills all buckets, and yields after some slices of the view. Heads are enough for a database that is not written. */
@@ -92,7 +91,7 @@ async function* fill(
   versionIfNone: string,
 ): AsyncGenerator<void, Layout & Pick<Snapshot, "sortedBytes" | "revision">> {
   for (const name of etcdBuckets) database.bucket(name);
-  const rest = new WaitingPairs();
+  const rest = new WaitingPairs(view.memory.shares.snapshotRecordBytesMax);
   rest.add(metaPair(metaKeys.index, encodeUint64(view.applied.index)));
   rest.add(metaPair(metaKeys.term, encodeUint64(view.applied.term)));
   const leases = database.bucket("lease");

@@ -1,13 +1,13 @@
 /**
  * Sorts state records into the order of etcd's file. Users and roles may fill most of the heap, so their bytes wait outside of it, packed
- * into pages. Beyond memoryShares.snapshotRecordBytesMax only the name of a long one waits, and its record is read again.
+ * into pages. Beyond shares.snapshotRecordBytesMax only the name of a long one waits, and its record is read again.
  */
+
+import { noteAllocation } from "../../base/allocations.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { noteAllocation } from "../../base/memory-notes.js";
 import { StepSort } from "../../base/step-sort.js";
 import type { Steps } from "../../base/steps.js";
-import { memoryShares } from "../../memory/shares.js";
 import type { BucketName } from "./etcd-schema.js";
 import type { BucketPair } from "./save-state.js";
 
@@ -36,9 +36,10 @@ export class WaitingPairs {
   /** The memory of all pairs. */
   bytes = 0;
   private items: Item[] = [];
-  private roomBytes = memoryShares.snapshotRecordBytesMax;
   private page = Buffer.alloc(0);
   private usedBytes = 0;
+
+  constructor(private roomBytes: number) {}
 
   /** `recordKey`: of the state record that has the same bytes as the value. */
   add({ bucket, key, value: whole }: BucketPair, recordKey?: string): void {

@@ -18,7 +18,11 @@ export class BlockCache {
   private hand: Iterator<IndexedBlock, undefined> | undefined;
   private bytes = 0;
 
-  constructor(readonly bytesMax: number) {}
+  constructor(private readonly share: { readonly blockCacheBytesMax: number }) {}
+
+  get bytesMax(): number {
+    return this.share.blockCacheBytesMax;
+  }
 
   get sizeBytes(): number {
     return this.bytes;
@@ -65,14 +69,15 @@ export class BlockCache {
     if (cachedPairs.length === 0) this.remove(indexed);
   }
 
-  /** Removes the blocks that were not read since the last call. */
+  /** Removes the blocks that were not read since the last call, and those beyond a share that has shrunk. */
   dropUnread(): void {
-    // At rest, it keeps each table that the set has outgrown.
-    this.hand = undefined;
     for (const indexed of this.blocks) {
       if (!indexed.wasRead) this.remove(indexed);
       indexed.wasRead = false;
     }
+    while (this.bytes > this.bytesMax) this.evictNext();
+    // At rest, it keeps each table that the set has outgrown.
+    this.hand = undefined;
   }
 
   empty(): void {

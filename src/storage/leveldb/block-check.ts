@@ -10,7 +10,6 @@ import { limits } from "../../base/limits.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { DiskHeadroom } from "../../core/ports/disk-headroom.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
 import { Block } from "./block-codec.js";
 import { headsOf } from "./block-heads.js";
 import type { IndexedBlock } from "./block-index.js";
@@ -52,9 +51,9 @@ export class BlockCheck {
       if (key.location === undefined) continue;
       bytes += key.sizeBytes;
       // With new memory for each block, V8 would mark the whole heap every few seconds.
-      const memory = reusedMemory.take(key.sizeBytes);
+      const memory = this.store.content.memory.pool.take(key.sizeBytes);
       const heads = await this.missingHeads(await this.read(key, memory), key);
-      reusedMemory.giveBack(memory);
+      this.store.content.memory.pool.giveBack(memory);
       if (heads === undefined) continue;
       missing.push([key, heads]);
       missingBytes += heads.length;

@@ -18,7 +18,7 @@ import { allocateBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { limits } from "../../base/limits.js";
 import type { RevisionId, RevisionRecord, RevisionSlice } from "../../core/mvcc/contract.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import { unknownFormat } from "./damage.js";
 import type { BlockKey } from "./keys.js";
 import { type RevisionColumns, subMax, tombstoneBit } from "./revision-columns.js";
@@ -154,17 +154,17 @@ export class Block implements BlockKey, RevisionSlice {
 }
 
 /**
- * Encodes the revisions from position `from` (included) to `to` (excluded). A value with room around it stays where it is
+ * Encodes the revisions from position `from` (included) to `to` (excluded). With `pool`, a value with room around it stays where it is
  * (`ValueMemory`), and the block becomes an owner of that memory. Give back the memory of a large block.
  */
-export function encodeBlock(revisions: RevisionColumns, from: number, to: number): Block {
+export function encodeBlock(revisions: RevisionColumns, from: number, to: number, pool?: BufferPool): Block {
   assert(from < to, "a block holds at least one record");
   const firstMain = revisions.mainAt(from);
   const values = blockHeaderBytes + (to - from) * directoryEntryBytes;
-  const headroom = to - from === 1 ? revisions.blockRoomAt(from) : undefined;
-  const bytes = headroom ?? blockMemory(values, revisions, from, to);
+  const headroom = pool !== undefined && to - from === 1 ? revisions.blockRoomAt(from) : undefined;
+  const bytes = headroom ?? blockMemory(values, revisions, from, to, pool);
   if (headroom === undefined) revisions.copyValues(from, to, bytes, values);
-  else reusedMemory.share(headroom);
+  else pool!.share(headroom);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   view.setUint32(4, formatVersion, true);
   view.setUint32(8, to - from, true);
@@ -184,10 +184,18 @@ export function encodeBlock(revisions: RevisionColumns, from: number, to: number
   return new Block(bytes);
 }
 
-function blockMemory(headBytes: number, revisions: RevisionColumns, from: number, to: number): Uint8Array {
+function blockMemory(
+  headBytes: number,
+  revisions: RevisionColumns,
+  from: number,
+  to: number,
+  pool: BufferPool | undefined,
+): Uint8Array {
   let size = headBytes;
   for (let at = from; at < to; at++) size += revisions.valueBytesAt(at);
-  return size < limits.blockInFileBytesMin ? allocateBytes(size) : reusedMemory.take(size).subarray(0, size);
+  return pool === undefined || size < limits.blockInFileBytesMin
+    ? allocateBytes(size)
+    : pool.take(size).subarray(0, size);
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Distributes records over blocks. */
 import { limits } from "../../base/limits.js";
+import type { BufferPool } from "../../memory/port.js";
 import {
   type Block,
   blockHeaderBytes,
@@ -10,7 +11,7 @@ import {
 import type { RevisionColumns } from "./revision-columns.js";
 
 /** Packs consecutive revisions into blocks of up to limits.blockBytesMax. A larger revision gets a block to itself. */
-export function* packBlocks(revisions: RevisionColumns): Generator<Block, void> {
+export function* packBlocks(revisions: RevisionColumns, pool: BufferPool): Generator<Block, void> {
   let start = 0;
   let size = blockHeaderBytes;
   for (let at = 0; at < revisions.length; at++) {
@@ -18,13 +19,13 @@ export function* packBlocks(revisions: RevisionColumns): Generator<Block, void> 
     const distance = revisions.mainAt(at) - revisions.mainAt(start);
     const full = size + bytes > limits.blockBytesMax || distance > mainDistanceMax;
     if (full && at > start) {
-      yield encodeBlock(revisions, start, at);
+      yield encodeBlock(revisions, start, at, pool);
       start = at;
       size = blockHeaderBytes;
     }
     size += bytes;
   }
-  if (start < revisions.length) yield encodeBlock(revisions, start, revisions.length);
+  if (start < revisions.length) yield encodeBlock(revisions, start, revisions.length, pool);
 }
 
 /**

@@ -5,7 +5,7 @@ import { allocateBytes } from "../../base/bytes.js";
 import { crc32c } from "../../base/crc32c.js";
 import { limits } from "../../base/limits.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import { BlockCache, cachedPair } from "./block-cache.js";
 import { Block, decodeAt, decodeBlock } from "./block-codec.js";
 import type { BlockFiles } from "./block-files.js";
@@ -35,11 +35,11 @@ export class BlockTable {
   readonly cache: BlockCache;
 
   constructor(
-    options: { readonly cacheBytesMax: number },
+    options: { readonly blockCacheBytesMax: number },
     private readonly ordered: OrderedStore,
     private readonly files: BlockFiles,
   ) {
-    this.cache = new BlockCache(options.cacheBytesMax);
+    this.cache = new BlockCache(options);
   }
 
   /** The value of a revision, if it is cached. */
@@ -108,15 +108,14 @@ export class BlockTable {
    */
   async loadAll(
     positions: readonly number[],
+    pool: BufferPool,
   ): Promise<{ readonly buffer: Uint8Array; readonly blockAt: (position: number) => Promise<Block> }> {
     const parts = new Map<number, FilePart>();
     for (const position of positions) {
       const { location, sizeBytes } = this.index.at(position);
       if (location !== undefined) parts.set(position, { location, sizeBytes });
     }
-    const { buffer, values } = await this.files.readParts([...parts.values()], (bytes) =>
-      reusedMemory.take(bytes),
-    );
+    const { buffer, values } = await this.files.readParts([...parts.values()], (bytes) => pool.take(bytes));
     const blockAt = async (position: number): Promise<Block> => {
       const part = parts.get(position);
       return part === undefined

@@ -3,7 +3,6 @@
  * use. So files are emptied while there still is the space to move their blocks.
  */
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../memory/shares.js";
 import type { CompactionCursor } from "./compaction.js";
 import type { DurableContent } from "./durable-content.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
@@ -43,7 +42,10 @@ export class CompactionRoom {
   async make(next: CompactionCursor): Promise<number> {
     const { content, turns } = this.store;
     const { headroom, logger } = this.deps;
-    const [longBytes, shortBytes] = [memoryShares.compactionCopyBytesMax, limits.blockReadBytesMax];
+    const [longBytes, shortBytes] = [
+      this.store.content.memory.shares.compactionCopyBytesMax,
+      limits.blockReadBytesMax,
+    ];
     await headroom.measure();
     for (let isFirst = true; ; isFirst = false) {
       turns.check();

@@ -5,7 +5,6 @@
  */
 import { limits } from "../../base/limits.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
 import type { Block } from "./block-codec.js";
 import type { BlockIndex } from "./block-index.js";
 import { packBlocks } from "./block-packer.js";
@@ -61,7 +60,7 @@ async function readHeads(
   let bytes = 0;
   const needs: NeedsBlock = (key, heads) =>
     blocksWithoutHeads(key, heads) && !isSkipped(index.floor(key.main, key.sub));
-  const pass = { needs, view: undefined };
+  const pass = { needs, view: undefined, pool: content.memory.pool };
   for await (const entries of storedEntries(ordered, files, keyRange(index, from, to), pass)) {
     for (const [encodedKey, value] of entries) {
       const key = decodeStoredKey(encodedKey);
@@ -112,14 +111,14 @@ export function reclaimRanges(index: BlockIndex): KeyRange[] {
 
 /** Packs the live records of each run into full blocks. */
 async function repack(
-  { blocks }: DurableContent,
+  { blocks, memory }: DurableContent,
   runs: readonly Run[],
   { yieldTurn }: CompactionStep,
 ): Promise<readonly BlockSplice[]> {
   const unread = runs.flatMap((run) =>
     run.blocks.flatMap(({ heads, living }, at) => (heads.isHead && living.length > 0 ? [run.from + at] : [])),
   );
-  const { buffer, blockAt } = await blocks.loadAll(unread);
+  const { buffer, blockAt } = await blocks.loadAll(unread, memory.pool);
   let bytes = 0;
   const isTurnOver = ({ sizeBytes }: Block): boolean => {
     bytes = (bytes >= limits.sliceBytesMax ? 0 : bytes) + sizeBytes;
@@ -136,12 +135,12 @@ async function repack(
       if (isTurnOver(whole)) await yieldTurn();
     }
     const packed: Block[] = [];
-    for (const block of packBlocks(kept)) {
+    for (const block of packBlocks(kept, memory.pool)) {
       packed.push(block);
       if (isTurnOver(block)) await yieldTurn();
     }
     splices.push({ from, to: from + replaced.length, blocks: packed });
   }
-  reusedMemory.giveBack(buffer);
+  memory.pool.giveBack(buffer);
   return splices;
 }

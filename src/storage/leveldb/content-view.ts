@@ -25,6 +25,10 @@ export class ContentView implements StoreView {
     this.blockCount = content.blocks.index.length;
   }
 
+  get memory() {
+    return this.content.memory;
+  }
+
   get applied() {
     return this.mark.applied;
   }

@@ -5,8 +5,7 @@ import { emptyBytes, latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryPort } from "../../memory/port.js";
 import type { Block } from "./block-codec.js";
 import { BlockFiles } from "./block-files.js";
 import { headsOf } from "./block-heads.js";
@@ -48,7 +47,7 @@ interface PreparedChange {
 /** Heads take at most this part of the blocks in files: limits.headPairBytesMin. */
 const headsPart = 1 / 16;
 /** The size on disk is measured again after this many bytes were written. */
-const remeasureBytes = (): number => 2 * memoryShares.storeWriteBufferBytes;
+const remeasureBytes = ({ shares }: MemoryPort): number => 2 * shares.storeWriteBufferBytes;
 
 export class DurableContent {
   private bytesOnDisk = 0;
@@ -62,19 +61,20 @@ export class DurableContent {
     readonly blocks: BlockTable,
     readonly state: StateTable,
     private newest: StoreMark,
+    readonly memory: MemoryPort,
   ) {}
 
   static async open(
     options: { readonly blockCacheBytesMax: number },
-    deps: { readonly ordered: OrderedStore },
+    deps: { readonly ordered: OrderedStore; readonly memory: MemoryPort },
   ): Promise<DurableContent> {
     const { ordered } = deps;
     const files = await BlockFiles.open(ordered.blockDisk);
-    const blocks = new BlockTable({ cacheBytesMax: options.blockCacheBytesMax }, ordered, files);
+    const blocks = new BlockTable(options, ordered, files);
     const state = new StateTable();
     const mark = await loadContent(ordered, { blocks, files, state });
     files.settle();
-    const content = new DurableContent(ordered, files, blocks, state, mark);
+    const content = new DurableContent(ordered, files, blocks, state, mark, deps.memory);
     await content.measure();
     return content;
   }
@@ -106,7 +106,8 @@ export class DurableContent {
     const view: OrderedView = ordered.view();
     const release = files.hold();
     return {
-      entries: (range, pass) => storedEntries(ordered, files, range, { ...pass, view }),
+      entries: (range, pass) =>
+        storedEntries(ordered, files, range, { ...pass, view, pool: this.memory.pool }),
       async close() {
         await view.close();
         await release();
@@ -136,7 +137,7 @@ export class DurableContent {
     for (const block of blocks.splice(0))
       (block.sizeBytes >= limits.blockInFileBytesMin ? large : blocks).push(block);
     const locations = await this.files.write(large.map(({ bytes }) => bytes));
-    for (const { bytes } of large) reusedMemory.giveBack(bytes);
+    for (const { bytes } of large) this.memory.pool.giveBack(bytes);
     return large.map(({ main, sub, sizeBytes, checksum }, at) => ({
       main,
       sub,
@@ -158,14 +159,14 @@ export class DurableContent {
     const prepared = this.prepare(change, placed);
     await this.ordered.batch(prepared.operations);
     const replaced = this.blocks.apply(change.splices, placed);
-    for (const { bytes } of placed.keys()) reusedMemory.giveBack(bytes);
+    for (const { bytes } of placed.keys()) this.memory.pool.giveBack(bytes);
     for (const key of change.written ?? []) this.blocks.insert(key);
     await this.files.release(replaced);
     for (const [key, checksum] of prepared.stateChecksums) this.state.makeDurable(key, checksum);
     this.newest = prepared.mark;
     this.isCommitting = false;
     this.bytesSinceMeasured += prepared.bytes;
-    if (this.bytesSinceMeasured > remeasureBytes()) await this.measure();
+    if (this.bytesSinceMeasured > remeasureBytes(this.memory)) await this.measure();
   }
 
   private async writeLargeBlocks(splices: readonly BlockSplice[]): Promise<ReadonlyMap<Block, PlacedBlock>> {

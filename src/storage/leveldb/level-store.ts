@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { Level } from "level";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
 import { BlockDirectory } from "./block-directory.js";
 import type { BlockDisk } from "./block-disk.js";
@@ -44,6 +44,7 @@ const levelCacheBytes = 1024 * 1024;
 const lowestKey = Uint8Array.of(0);
 
 export interface LevelOptions {
+  readonly shares: Pick<MemoryShares, "storeWriteBufferBytes">;
   readonly create: boolean;
   /** Without it, a full disk makes a write fail. */
   readonly releaseReserve?: ReleaseReserve;
@@ -69,7 +70,7 @@ export async function openLevelStore(directory: string, options: LevelOptions): 
   return new LevelStore(directory, level, { blockDisk, releaseReserve });
 }
 
-async function openDatabase(directory: string, options: { readonly create: boolean }): Promise<Database> {
+async function openDatabase(directory: string, options: LevelOptions): Promise<Database> {
   // Before there is a database object, which opens the files by itself.
   const before = await readLevelFiles(directory, options);
   try {
@@ -79,7 +80,7 @@ async function openDatabase(directory: string, options: { readonly create: boole
       createIfMissing: options.create,
       compression: false,
       cacheSize: levelCacheBytes,
-      writeBufferSize: memoryShares.storeWriteBufferBytes,
+      writeBufferSize: options.shares.storeWriteBufferBytes,
       maxFileSize: limits.storeFileBytes,
     });
     await level.open();

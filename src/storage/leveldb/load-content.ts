@@ -22,7 +22,7 @@ type StateLoader = Pick<StateTable, "load">;
 /** Verifies as `loadContent` does, but keeps no state records: those of the store in use may fill the heap. */
 export async function verifyContent(ordered: OrderedStore): Promise<StoreMark> {
   const files = await BlockFiles.open(ordered.blockDisk);
-  const blocks = new BlockTable({ cacheBytesMax: 0 }, ordered, files);
+  const blocks = new BlockTable({ blockCacheBytesMax: 0 }, ordered, files);
   return loadContent(ordered, { blocks, files, state: { load: () => {} } });
 }
 

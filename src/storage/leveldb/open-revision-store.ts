@@ -53,6 +53,7 @@ async function openActive(
     create: active === undefined,
     releaseReserve,
     mayBlock: isStart,
+    shares: deps.memory.shares,
   });
   try {
     const store = await LevelRevisionStore.open(options, { ...deps, ordered });

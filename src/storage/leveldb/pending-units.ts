@@ -10,8 +10,7 @@ import { limits } from "../../base/limits.js";
 import type { RevisionId, RevisionRecord } from "../../core/mvcc/contract.js";
 import { tombstoneBytes } from "../../core/mvcc/key-value.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { BufferPool, MemoryPort } from "../../memory/port.js";
 import { blockHeaderBytes, directoryEntryBytes } from "./block-codec.js";
 import { DeferredPut, DeferredTombstones } from "./deferred-values.js";
 import { RevisionColumns, type ValueMemory } from "./revision-columns.js";
@@ -52,7 +51,7 @@ export class PendingBatch {
 export class PendingUnits {
   readonly revisions = new RevisionColumns();
   /** The memory of the revisions' values. */
-  private readonly pages = new ValuePages();
+  private readonly pages: ValuePages;
   /** What was added since the last `seal`. */
   private open = new PendingBatch();
   /** Oldest first, without the one that is being written. */
@@ -61,7 +60,12 @@ export class PendingUnits {
   private deletedBytes = 0;
 
   /** `readAny` reads a revision, pending or durable. */
-  constructor(private readonly readAny: (revision: RevisionId) => Uint8Array) {}
+  constructor(
+    private readonly memory: MemoryPort,
+    private readonly readAny: (revision: RevisionId) => Uint8Array,
+  ) {
+    this.pages = new ValuePages(memory.pool);
+  }
 
   get bytes(): number {
     return this.totalBytes;
@@ -87,7 +91,7 @@ export class PendingUnits {
 
   append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: RevisionId): void {
     const { pages, revisions } = this;
-    if (origin !== undefined && this.totalBytes > memoryShares.pendingRevisionBytesMax) {
+    if (origin !== undefined && this.totalBytes > this.memory.shares.pendingRevisionBytesMax) {
       pages.interrupt();
       revisions.append(
         main,
@@ -127,12 +131,12 @@ export class PendingUnits {
     this.addOpenBytes(key.length + (value?.length ?? 0));
   }
 
-  /** See `RevisionStore.seal`. A batch has at most memoryShares.storeBatchBytesMax, or what was sealed at once. */
+  /** See `RevisionStore.seal`. A batch has at most shares.storeBatchBytesMax, or what was sealed at once. */
   seal(applied: AppliedPosition): void {
     const { open, sealed } = this;
     const newest = sealed.at(-1);
     assert(applied.index >= (newest?.applied.index ?? 0), "batches are sealed in the order of the log");
-    if (newest !== undefined && newest.bytes + open.bytes <= memoryShares.storeBatchBytesMax) {
+    if (newest !== undefined && newest.bytes + open.bytes <= this.memory.shares.storeBatchBytesMax) {
       newest.take(open);
       newest.applied = applied;
       return;
@@ -210,6 +214,8 @@ class ValuePages {
   memory = noMemory;
   start = 0;
 
+  constructor(private readonly pool: BufferPool) {}
+
   /** Returns memory for the next value. `add` then leaves it there. */
   allocate(sizeBytes: number): Uint8Array {
     this.place(sizeBytes);
@@ -234,22 +240,22 @@ class ValuePages {
   /** Call when no value in `memory` is needed any more. */
   release(memory: ValueMemory): void {
     if (memory === this.page) this.page = noMemory;
-    reusedMemory.giveBack(memory.bytes);
+    this.pool.giveBack(memory.bytes);
   }
 
   private place(sizeBytes: number): void {
     const loneBytes = loneValueStart + sizeBytes;
     if (loneBytes >= limits.blockInFileBytesMin) {
-      this.memory = { bytes: reusedMemory.take(loneBytes), hasBlockRoom: true };
+      this.memory = { bytes: this.pool.take(loneBytes), hasBlockRoom: true };
       this.start = loneValueStart;
       return;
     }
     if (this.page === noMemory || this.used + sizeBytes > limits.pendingPageBytes) {
-      this.page = { bytes: reusedMemory.take(limits.pendingPageBytes), hasBlockRoom: false };
+      this.page = { bytes: this.pool.take(limits.pendingPageBytes), hasBlockRoom: false };
       this.used = 0;
     } else if (this.memory !== this.page) {
       // The columns refer to the page once before the large value, and once after it.
-      reusedMemory.share(this.page.bytes);
+      this.pool.share(this.page.bytes);
     }
     this.memory = this.page;
     this.start = this.used;

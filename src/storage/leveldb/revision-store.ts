@@ -36,7 +36,6 @@ import type {
   StoreSnapshot,
   StoreView,
 } from "../../core/ports/revision-store.js";
-import { memoryShares } from "../../memory/shares.js";
 import { shareBlocks } from "../snapshot/share-blocks.js";
 import { LevelSnapshot } from "../snapshot/snapshot-source.js";
 import { BlockCheck } from "./block-check.js";
@@ -57,12 +56,12 @@ import { Fetches, ValueFetch } from "./value-fetch.js";
 import { WriteTurns } from "./write-turns.js";
 
 export interface RevisionStoreOptions {
-  /** Bytes of blocks kept in memory for reads: memoryShares.blockCacheBytesMax. */
+  /** Bytes of blocks kept in memory for reads: shares.blockCacheBytesMax. */
   readonly blockCacheBytesMax: number;
 }
 
 export class LevelRevisionStore implements RevisionStore {
-  private readonly pending: PendingUnits = new PendingUnits(({ main, sub }) => this.read(main, sub));
+  private readonly pending: PendingUnits;
   private readonly turns = new WriteTurns();
   /** The newest revision; 0.0 for an empty store. */
   private newestMain: Revision;
@@ -78,7 +77,10 @@ export class LevelRevisionStore implements RevisionStore {
     newest: RevisionId | undefined,
     private readonly deps: RevisionStoreDeps,
   ) {
-    this.fetches = new Fetches(content.blocks, content.files, (main, sub) => this.pending.has(main, sub));
+    this.pending = new PendingUnits(deps.memory, ({ main, sub }) => this.read(main, sub));
+    this.fetches = new Fetches(content.blocks, content.files, deps.memory, (main, sub) =>
+      this.pending.has(main, sub),
+    );
     this.replaced = new ReplacedPairs(content.blocks, deps.yieldTurn);
     this.newestMain = newest?.main ?? 0;
     this.newestSub = newest?.sub ?? 0;
@@ -97,6 +99,10 @@ export class LevelRevisionStore implements RevisionStore {
   ): Promise<LevelRevisionStore> {
     const content = await DurableContent.open(options, deps);
     return new LevelRevisionStore(content, await content.newestRevision(), deps);
+  }
+
+  get memory() {
+    return this.deps.memory;
   }
 
   get durableApplied(): AppliedPosition {
@@ -353,15 +359,15 @@ export class LevelRevisionStore implements RevisionStore {
     }
     revisions.appendFirst(this.pending.revisions, recordCount);
     const blocks: Block[] = [];
-    const isTooLarge = recordBytes > memoryShares.pendingRevisionBytesMax;
+    const isTooLarge = recordBytes > this.memory.shares.pendingRevisionBytesMax;
     let bytes = 0;
     let packed = 0;
     if (hasDeferredPuts) await this.fetchAll(originsOfBlock(revisions, packed));
-    for (const block of packBlocks(revisions)) {
+    for (const block of packBlocks(revisions, this.memory.pool)) {
       packed += block.count;
       blocks.push(block);
       bytes += block.sizeBytes;
-      if (isTooLarge && bytes >= memoryShares.storeBatchBytesMax) {
+      if (isTooLarge && bytes >= this.memory.shares.storeBatchBytesMax) {
         for (const key of await this.content.writeAhead(blocks)) written.push(key);
         bytes = 0;
       }

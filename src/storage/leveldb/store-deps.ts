@@ -3,6 +3,7 @@
 import type { Logger } from "../../base/logger.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { DiskHeadroom } from "../../core/ports/disk-headroom.js";
+import type { MemoryPort } from "../../memory/port.js";
 import type { RevisionStoreObserver } from "./store-observer.js";
 
 /** Revisions that a compaction has read since its start. */
@@ -13,6 +14,7 @@ export interface CompactedSoFar {
 }
 
 export interface RevisionStoreDeps {
+  readonly memory: MemoryPort;
   readonly logger: Logger;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly observer: RevisionStoreObserver;

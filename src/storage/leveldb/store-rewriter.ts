@@ -10,8 +10,6 @@ import { failpoints, sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
 import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type { RevisionAlive } from "../../core/ports/revision-store.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
-import { memoryShares } from "../../memory/shares.js";
 import type { BlockIndex } from "./block-index.js";
 import type { BlockSplice } from "./block-table.js";
 import { type CompactionCursor, type CompactionSlice, compactSlice, reclaimRanges } from "./compaction.js";
@@ -114,13 +112,13 @@ export class StoreRewriter {
     }
   }
 
-  /** Moves the next memoryShares.reclaimStepBytes out of a sparse file. A start forgets these files, and the next compaction finds them again. */
+  /** Moves the next shares.reclaimStepBytes out of a sparse file. A start forgets these files, and the next compaction finds them again. */
   async reclaimSome(): Promise<void> {
     const { content, turns } = this.store;
     const sparse = this.sparse.at(-1);
     if (sparse === undefined || this.compacting) return;
-    if (!this.deps.headroom.fits(memoryShares.reclaimStepBytes, "kept")) return;
-    const step = { ...sparse, bytesMax: memoryShares.reclaimStepBytes };
+    if (!this.deps.headroom.fits(this.deps.memory.shares.reclaimStepBytes, "kept")) return;
+    const step = { ...sparse, bytesMax: this.deps.memory.shares.reclaimStepBytes };
     const next = await turns.write(async () => this.writeSlice(await moveSlice(content, step)));
     if (next !== undefined) sparse.from = next;
     else if (this.sparse.at(-1) === sparse) this.sparse.pop();
@@ -160,7 +158,7 @@ export class StoreRewriter {
       }
       // A later compaction tries again. A file that a view holds gives nothing back to the reserve.
       if (!headroom.fits(liveBytes, content.files.isHeld ? "kept" : "used")) continue;
-      const bytesMax = headroom.isTight ? limits.blockReadBytesMax : memoryShares.reclaimStepBytes;
+      const bytesMax = headroom.isTight ? limits.blockReadBytesMax : this.deps.memory.shares.reclaimStepBytes;
       await this.rewrite(
         (from) => moveSlice(content, { from, file, bytesMax }),
         () => this.deps.yieldTurn(),
@@ -239,15 +237,15 @@ async function moveSlice(
     positions.push(at);
     bytes += index.at(at).sizeBytes;
   }
-  const { buffer, blockAt } = await blocks.loadAll(positions);
+  const { buffer, blockAt } = await blocks.loadAll(positions, content.memory.pool);
   const splices: BlockSplice[] = [];
   for (const position of positions) {
     const block = await blockAt(position);
     if (step.file === undefined) blocks.pin(position, block);
     // The batch gives back the memory of each block that it has written.
-    else reusedMemory.share(block.bytes);
+    else content.memory.pool.share(block.bytes);
     splices.push({ from: position, to: position + 1, blocks: [block] });
   }
-  reusedMemory.giveBack(buffer);
+  content.memory.pool.giveBack(buffer);
   return { splices, dropped: 0, next: at < index.length ? index.at(at) : undefined };
 }

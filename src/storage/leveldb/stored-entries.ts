@@ -5,7 +5,7 @@
 
 import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
+import type { BufferPool } from "../../memory/port.js";
 import type { BlockFiles } from "./block-files.js";
 import type { FilePart } from "./file-runs.js";
 import { decodeStoredKey, recordKinds, type StoredBlockKey, withoutLocation } from "./keys.js";
@@ -42,9 +42,14 @@ export async function* storedEntries(
   ordered: OrderedStore,
   files: BlockFiles,
   range: KeyRange,
-  { needs, borrows, view }: Pass & { readonly view: OrderedView | undefined },
+  {
+    needs,
+    borrows,
+    view,
+    pool,
+  }: Pass & { readonly view: OrderedView | undefined; readonly pool: BufferPool },
 ): AsyncGenerator<readonly StoreEntry[]> {
-  const allocate = borrows === true ? (bytes: number) => reusedMemory.take(bytes) : allocateBytes;
+  const allocate = borrows === true ? (bytes: number) => pool.take(bytes) : allocateBytes;
   const read = async ({ entries, parts }: Window) => {
     const { buffer, values } = await files.readParts(parts, allocate);
     for (const part of parts)
@@ -54,7 +59,7 @@ export async function* storedEntries(
   async function* hand(reading: ReturnType<typeof read>): AsyncGenerator<readonly StoreEntry[]> {
     const { entries, buffer } = await reading;
     yield entries;
-    reusedMemory.giveBack(buffer);
+    pool.giveBack(buffer);
   }
   for await (const slice of ordered.entries(range, view)) {
     let next: ReturnType<typeof read> | undefined;

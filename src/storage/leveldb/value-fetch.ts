@@ -12,8 +12,7 @@ import type { Revision } from "../../base/brand.js";
 import { allocateBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import type { Fetch, FetchPurpose, RevisionId } from "../../core/mvcc/contract.js";
-import { reusedMemory } from "../../memory/buffer-pool.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryPort } from "../../memory/port.js";
 import { cachedPair } from "./block-cache.js";
 import { blockHeaderBytes, directoryEntryBytes } from "./block-codec.js";
 import type { BlockFiles } from "./block-files.js";
@@ -60,13 +59,14 @@ export class Fetches {
   constructor(
     readonly blocks: BlockTable,
     readonly files: BlockFiles,
+    readonly memory: MemoryPort,
     readonly isPending: (main: Revision, sub: number) => boolean,
   ) {}
 
   /** A range needs two fetches, however small the cache is. */
   get hasRoomForScan(): boolean {
     const bytesMax = this.blocks.cache.bytesMax * limits.readAheadCachePart;
-    return this.scans.size < Math.max(2, bytesMax / memoryShares.fetchBytesMax);
+    return this.scans.size < Math.max(2, bytesMax / this.memory.shares.fetchBytesMax);
   }
 
   /** See `RevisionHistory.fetchHistory`. */
@@ -82,7 +82,7 @@ export class Fetches {
     ) {
       const { main, sizeBytes, cached } = index.at(at);
       isMissing = cached === undefined;
-      if (main > lastMain || seen > Math.max(memoryShares.fetchBytesMax, 2 * bytes)) break;
+      if (main > lastMain || seen > Math.max(this.memory.shares.fetchBytesMax, 2 * bytes)) break;
       // The walk counts only the values.
       if (at > first) seen += sizeBytes - blockHeaderBytes - (cached?.count ?? 0) * directoryEntryBytes;
       if (seen >= bytes) lastMain = Math.min(lastMain, index.at(Math.min(at + 1, index.length - 1)).main);
@@ -91,7 +91,7 @@ export class Fetches {
     const fetch = new ValueFetch(this, "member");
     for (
       let at = first, seen = 0;
-      at < index.length && seen < 2 * memoryShares.fetchBytesMax && !fetch.isFull;
+      at < index.length && seen < 2 * this.memory.shares.fetchBytesMax && !fetch.isFull;
       at++
     ) {
       fetch.addBlock(index.at(at));
@@ -162,7 +162,7 @@ export class ValueFetch implements Fetch {
     const isBounded = this.purpose === "client" && length > 0;
     if (isBounded && length + this.shared.valuesUnderWay >= limits.fetchedValuesMax) return true;
     const isShort = this.isScan && !this.shared.hasRoomForScan;
-    return this.bytes >= (isShort ? limits.fetchShortBytesMax : memoryShares.fetchBytesMax);
+    return this.bytes >= (isShort ? limits.fetchShortBytesMax : this.shared.memory.shares.fetchBytesMax);
   }
 
   add(main: Revision, sub: number): void {
@@ -224,7 +224,7 @@ export class ValueFetch implements Fetch {
     // Other threads still write to the buffer.
     if (this.state === "reading") return;
     this.shared.scans.delete(this);
-    if (this.buffer !== undefined) reusedMemory.giveBack(this.buffer);
+    if (this.buffer !== undefined) this.shared.memory.pool.giveBack(this.buffer);
     this.buffer = undefined;
     this.wanted = [];
     this.counted = undefined;
@@ -307,7 +307,9 @@ export class ValueFetch implements Fetch {
       for (const wanted of served) wanted.value = valueIn(block, wanted.main, wanted.sub);
       if (blocks.cache.sizeBytes + block.sizeBytes <= blocks.cache.bytesMax) blocks.keep(indexed, block);
     });
-    const read = await files.readParts(pairs, (bytes) => reusedMemory.take(bytes)).catch(() => undefined);
+    const read = await files
+      .readParts(pairs, (bytes) => this.shared.memory.pool.take(bytes))
+      .catch(() => undefined);
     this.buffer = read?.buffer;
     for (const [{ wanted, extent }, pair] of read?.values ?? [])
       if (isIntact(pair, extent)) wanted.value = pair;

@@ -67,7 +67,7 @@ export class NextStoresOnDisk {
     const path = await findNext(this.directory, id);
     if (path === undefined) return undefined;
     const copy = await copyNext(this.directory, path);
-    const ordered = await openLevelStore(copy.path, { create: false });
+    const ordered = await openLevelStore(copy.path, { create: false, shares: this.deps.memory.shares });
     const store = await LevelRevisionStore.open(options, { ...this.deps, ordered });
     return { copy, store };
   }

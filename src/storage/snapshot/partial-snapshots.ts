@@ -5,6 +5,7 @@
 import { rm } from "node:fs/promises";
 import type { Clock } from "../../core/ports/clock.js";
 import type { BlockTaker } from "../../core/ports/revision-store.js";
+import type { MemoryShares } from "../../memory/port.js";
 import { makeSubdirectory } from "../directory.js";
 import { allBlocks } from "../leveldb/keys.js";
 import { openLevelStore } from "../leveldb/level-store.js";
@@ -20,13 +21,14 @@ export class PartialSnapshots {
   constructor(
     private readonly directory: string,
     private readonly clock: Pick<Clock, "after">,
+    private readonly shares: MemoryShares,
   ) {}
 
   /** The list of blocks for the sender. `share` puts those of the store in use into a new database. */
   async held(share: (target: BlockTaker) => Promise<void>): Promise<Uint8Array> {
     const begun = this.take() ?? (await this.begin(share));
     try {
-      return await listBlocks(begun);
+      return await listBlocks(begun, this.shares);
     } finally {
       await this.keep(begun);
     }
@@ -55,7 +57,7 @@ export class PartialSnapshots {
     await makeSubdirectory(this.directory);
     const begun = await makeIncoming(this.directory);
     try {
-      const ordered = await openLevelStore(begun.path, { create: true });
+      const ordered = await openLevelStore(begun.path, { create: true, shares: this.shares });
       await share(ordered).finally(() => ordered.close());
       return begun;
     } catch (error) {
@@ -65,8 +67,8 @@ export class PartialSnapshots {
   }
 }
 
-async function listBlocks({ path }: Incoming): Promise<Uint8Array> {
-  const ordered = await openLevelStore(path, { create: true });
+async function listBlocks({ path }: Incoming, shares: MemoryShares): Promise<Uint8Array> {
+  const ordered = await openLevelStore(path, { create: true, shares });
   try {
     const keys: Uint8Array[] = [];
     for await (const slice of ordered.keys(allBlocks)) keys.push(...slice);

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { assert } from "../../base/assert.js";
 import { StoreError } from "../../base/etcd/errors.js";
 import type { AppliedPosition, RevisionStore } from "../../core/ports/revision-store.js";
+import type { MemoryShares } from "../../memory/port.js";
 import { makeSubdirectory } from "../directory.js";
 import { openLevelStore } from "../leveldb/level-store.js";
 import { verifyContent } from "../leveldb/load-content.js";
@@ -42,13 +43,14 @@ export interface SnapshotOnDisk {
 export function receiveSnapshot(
   directory: string,
   chunks: AsyncIterable<Uint8Array>,
+  shares: MemoryShares,
   begun?: PartialSnapshots,
 ): Promise<SnapshotOnDisk> {
   const write = async (path: string): Promise<AppliedPosition> => {
     const reader = new SnapshotReader(chunks);
     try {
-      const mark = await writeDatabase(path, reader);
-      const { content } = await markOnDisk(path);
+      const mark = await writeDatabase(path, reader, shares);
+      const { content } = await markOnDisk(path, shares);
       if (!content.equals(mark.content))
         throw refusedSnapshot("the database on disk differs from the snapshot");
       return mark.applied;
@@ -69,16 +71,17 @@ export function receiveStore(
   deps: RevisionStoreDeps,
   fill: (store: RevisionStore, temporaryFile: string) => Promise<void>,
 ): Promise<SnapshotOnDisk> {
+  const { shares } = deps.memory;
   return receive(directory, async (path) => {
     const file = join(path, "received");
-    const ordered = await openLevelStore(path, { create: true, isReceived: true });
+    const ordered = await openLevelStore(path, { create: true, isReceived: true, shares });
     try {
       await fill(await LevelRevisionStore.open({ blockCacheBytesMax: 0 }, { ...deps, ordered }), file);
     } finally {
       await ordered.close();
     }
     await rm(file, { force: true });
-    return (await markOnDisk(path)).applied;
+    return (await markOnDisk(path, shares)).applied;
   });
 }
 
@@ -128,18 +131,18 @@ export function snapshotIn(directory: string, incoming: Incoming, applied: Appli
   };
 }
 
-async function writeDatabase(path: string, reader: SnapshotReader): Promise<StoreMark> {
-  const ordered = await openLevelStore(path, { create: true, isReceived: true });
+async function writeDatabase(path: string, reader: SnapshotReader, shares: MemoryShares): Promise<StoreMark> {
+  const ordered = await openLevelStore(path, { create: true, isReceived: true, shares });
   try {
-    return await writeSnapshot(ordered, reader);
+    return await writeSnapshot(ordered, reader, shares);
   } finally {
     await ordered.close();
   }
 }
 
 /** Opens the database as a start would: LevelDB must be able to read it, and its content must match the mark. */
-async function markOnDisk(path: string): Promise<StoreMark> {
-  const ordered = await openLevelStore(path, { create: false });
+async function markOnDisk(path: string, shares: MemoryShares): Promise<StoreMark> {
+  const ordered = await openLevelStore(path, { create: false, shares });
   try {
     return await verifyContent(ordered);
   } finally {

@@ -42,7 +42,7 @@ export class LevelSnapshot extends ContentView implements StoreSnapshot {
 
   /** All but the digest. */
   private async *records(held: HeldBlocks): AsyncGenerator<Uint8Array> {
-    const chunks = new Chunks(limits.snapshotChunkBytes);
+    const chunks = new Chunks(limits.snapshotChunkBytes, this.memory.pool);
     const { location } = this.content.ordered;
     const content = new ContentSummary();
     let count = 0;

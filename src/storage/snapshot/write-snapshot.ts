@@ -6,7 +6,7 @@
 import { assert } from "../../base/assert.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import { memoryShares } from "../../memory/shares.js";
+import type { MemoryShares } from "../../memory/port.js";
 import { Block } from "../leveldb/block-codec.js";
 import { BlockFiles } from "../leveldb/block-files.js";
 import { headsOf } from "../leveldb/block-heads.js";
@@ -25,7 +25,11 @@ import { HeldBlocks, isSame } from "./held-blocks.js";
 import { refusedSnapshot, type SnapshotReader } from "./snapshot-reader.js";
 
 /** The mark is written last. Returns it. */
-export async function writeSnapshot(ordered: OrderedStore, reader: SnapshotReader): Promise<StoreMark> {
+export async function writeSnapshot(
+  ordered: OrderedStore,
+  reader: SnapshotReader,
+  shares: MemoryShares,
+): Promise<StoreMark> {
   const mark = await reader.readMark();
   const files = await BlockFiles.open(ordered.blockDisk);
   // The store in use may share the files that are there. So none of them takes a block.
@@ -44,7 +48,7 @@ export async function writeSnapshot(ordered: OrderedStore, reader: SnapshotReade
       operations.push({ key: encodeStoredKey(before, before.location), value: undefined });
     operations.push({ key, value });
     bytes += key.length + value.length;
-    if (bytes < memoryShares.storeBatchBytesMax) continue;
+    if (bytes < shares.storeBatchBytesMax) continue;
     await write(ordered, files, operations);
     operations = [];
     bytes = 0;

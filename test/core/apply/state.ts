@@ -27,6 +27,7 @@ import {
   DeleteRangeRequest,
   PutRequest,
 } from "../../../src/gen/etcdserver.js";
+import { testMemory } from "../../support/test-memory.js";
 import { MemoryRecords } from "../lease/core-cluster.js";
 import { MemoryLog, range } from "../mvcc/fakes.js";
 import { StoreAtOnce } from "../mvcc/store-at-once.js";
@@ -43,7 +44,11 @@ export class State {
     leases: this.leases,
   });
   readonly sessions = new SessionTable({ ttlMs: 1_000, nowMs: 0 });
-  readonly auth = new AuthStore({ records: this.records, sessions: this.sessions });
+  readonly auth = new AuthStore({
+    records: this.records,
+    sessions: this.sessions,
+    shares: testMemory.shares,
+  });
   readonly access = new KeyAccess("log", this);
   readonly usage = new UsageLimits(this);
   readonly standby = new ReplicationState(this);

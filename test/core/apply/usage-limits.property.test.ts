@@ -16,6 +16,7 @@ import { Permission_Type } from "../../../src/gen/auth.js";
 import type { UsageLimit } from "../../../src/gen/quorate.js";
 import { MemoryState } from "../../support/memory-state.js";
 import { runs } from "../../support/runs.js";
+import { testMemory } from "../../support/test-memory.js";
 import { putRequest, txnRequest } from "../mvcc/arbitraries.js";
 import { type Bench, freshStore, range, sliceOf, txn } from "../mvcc/fakes.js";
 import type { StoreAtOnce } from "../mvcc/store-at-once.js";
@@ -73,7 +74,11 @@ test("a write is refused exactly if it adds to what is limited, and ends above t
     (limitValues, requests) => {
       const bench = freshStore();
       const records = new MemoryState();
-      const auth = new AuthStore({ records, sessions: new SessionTable({ ttlMs: 1, nowMs: 0 }) });
+      const auth = new AuthStore({
+        records,
+        sessions: new SessionTable({ ttlMs: 1, nowMs: 0 }),
+        shares: testMemory.shares,
+      });
       auth.addUser({ name: "app", passwordHash: new Uint8Array(), noPassword: false });
       auth.addRole("app");
       for (const [key, rangeEnd] of [

@@ -7,6 +7,7 @@ import { encodeRole } from "../../../src/core/auth/records.js";
 import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
 import { MemoryState } from "../../support/memory-state.js";
+import { testMemory } from "../../support/test-memory.js";
 
 const { READ, WRITE, READWRITE } = Permission_Type;
 const passwordHash = Uint8Array.from(utf8Bytes("a hash"));
@@ -27,7 +28,7 @@ function addUser(name: string, ...roles: readonly string[]): void {
 beforeEach(() => {
   records = new MemoryState();
   sessions = new SessionTable({ ttlMs: 1_000, nowMs: 0 });
-  auth = new AuthStore({ records, sessions });
+  auth = new AuthStore({ records, sessions, shares: testMemory.shares });
 });
 
 describe("the auth revision", () => {
@@ -151,7 +152,7 @@ test("a restart finds the same users, roles and revision, whatever their names a
   }
   auth.deleteUser("😀");
   auth.enable();
-  const restarted = new AuthStore({ records, sessions });
+  const restarted = new AuthStore({ records, sessions, shares: testMemory.shares });
   expect(restarted.enabled).toBe(true);
   expect(restarted.revision).toBe(auth.revision);
   expect(restarted.userNames()).toEqual(auth.userNames());
@@ -185,7 +186,7 @@ describe("a simple token", () => {
     expect(sessions.use("t1")).toBeUndefined();
     auth.enable();
     auth.logIn("u", "t4");
-    new AuthStore({ records, sessions });
+    new AuthStore({ records, sessions, shares: testMemory.shares });
     expect(sessions.use("t4")).toBeUndefined();
   });
 

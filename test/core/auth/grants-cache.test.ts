@@ -5,14 +5,15 @@ import { keyAlone } from "../../../src/base/key-interval.js";
 import { AuthStore } from "../../../src/core/auth/auth-store.js";
 import { SessionTable } from "../../../src/core/auth/sessions.js";
 import { Permission_Type } from "../../../src/gen/auth.js";
-import { fitShares, memoryShares } from "../../../src/memory/shares.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
+import { testMemory } from "../../support/test-memory.js";
 import { MemoryRecords } from "../lease/core-cluster.js";
 
-afterEach(() => fitShares(Number.POSITIVE_INFINITY));
+afterEach(restoreLimits);
 
 test("merged permissions are kept up to their share of the memory", () => {
   const sessions = new SessionTable({ ttlMs: 1_000, nowMs: 0 });
-  const auth = new AuthStore({ records: new MemoryRecords(), sessions });
+  const auth = new AuthStore({ records: new MemoryRecords(), sessions, shares: testMemory.shares });
   const names = Array.from({ length: 10 }, (_, at) => `${at}`.padEnd(1_000));
   for (const name of names) {
     auth.addRole(name);
@@ -24,7 +25,7 @@ test("merged permissions are kept up to their share of the memory", () => {
     auth.addUser({ name, passwordHash: emptyBytes, noPassword: true });
     auth.grantRole(name, name);
   }
-  Object.assign(memoryShares, { grantsCacheBytesMax: 10_000 });
+  changeLimits({ grantsCacheBytesMax: 10_000 });
   const first = auth.grantsOf(names[0]!);
   expect(auth.grantsOf(names[0]!)).toBe(first);
   for (const name of names) expect(auth.grantsOf(name)!.mayRead(keyAlone(name))).toBe(true);

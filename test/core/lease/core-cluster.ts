@@ -27,8 +27,8 @@ import { RaftNode } from "../../../src/core/raft/node.js";
 import { PutRequest } from "../../../src/gen/etcdserver.js";
 import { ApplyPause } from "../../../src/member/failpoints.js";
 import { foundingLog } from "../../../src/member/start/bootstrap.js";
-import { memoryShares } from "../../../src/memory/shares.js";
 import { laneOf } from "../../../src/net/peer/grpc-link.js";
+import { testMemory } from "../../support/test-memory.js";
 import { MemoryLog as Revisions } from "../mvcc/fakes.js";
 import { StoreAtOnce } from "../mvcc/store-at-once.js";
 
@@ -90,12 +90,12 @@ export class TestMember {
     this.mvcc = new StoreAtOnce({ log: new Revisions(), leases: this.leases });
     const { leases, mvcc } = this;
     const sessions = new SessionTable({ ttlMs: 1_000, nowMs: 0 });
-    const auth = new AuthStore({ records, sessions });
+    const auth = new AuthStore({ records, sessions, shares: testMemory.shares });
     const state = new ReplicatedState(
       { learnersMax: 1, leaseTtlSecondsMin: 2, hashPassword: String },
       { records, mvcc, leases, auth },
     );
-    const log = new MemoryLog();
+    const log = new MemoryLog(testMemory.pool);
     const founding = foundingLog(ids.map((of) => ({ id: of, name: `m${of}`, peerUrls: [`http://m${of}`] })));
     log.setHardState(founding.hardState!);
     log.append(founding.entries);
@@ -111,12 +111,10 @@ export class TestMember {
       readOnlyOption: "safe",
       appendMessageBytesMax: 1 << 20,
       committedBytesMax: 1 << 20,
-      uncommittedBytesMax: memoryShares.uncommittedBytesMax,
+      shares: testMemory.shares,
       inflightMessagesMax: 256,
-      inflightBytesMax: 1 << 26,
       bindForwardedProposals: true,
       quietNotices: true,
-      unsyncedBytesMax: memoryShares.unsyncedBytesMax,
       earlyCommit: true,
       disableConfChangeValidation: false,
       random: seededRandom(id),
@@ -130,6 +128,7 @@ export class TestMember {
         snapshotCount: 1 << 30,
         catchUpEntries: 100,
         leaseCheckpoints,
+        shares: testMemory.shares,
       },
       {
         raft,

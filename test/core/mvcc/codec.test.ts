@@ -16,6 +16,7 @@ import type { ResponseOp, TxnResult } from "../../../src/core/mvcc/results.js";
 import * as gen from "../../../src/gen/etcdserver.js";
 import { KeyValue as GenKeyValue } from "../../../src/gen/kv.js";
 import { runs } from "../../support/runs.js";
+import { testMemory } from "../../support/test-memory.js";
 
 const bytes = fc.uint8Array({ maxLength: 12 });
 const int64 = fc.oneof(
@@ -381,7 +382,7 @@ describe("encodes answers like the generated encoder", () => {
           codec.encodeRangeResponse(header, ranged),
           gen.RangeResponse.encode(genRangeResponse(full, ranged)).finish(),
         );
-        const encoder = new codec.RangeEncoder(header, codec.pairFields.range);
+        const encoder = new codec.RangeEncoder(header, codec.pairFields.range, testMemory.pool);
         for (const pair of ranged.kvs) encoder.take(pair);
         same(encoder.finish(ranged), gen.RangeResponse.encode(genRangeResponse(full, ranged)).finish());
         same(

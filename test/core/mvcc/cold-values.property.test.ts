@@ -12,11 +12,11 @@ import type { RevisionLog } from "../../../src/core/mvcc/contract.js";
 import { RangeCursor } from "../../../src/core/mvcc/range-cursor.js";
 import type { RequestOp } from "../../../src/core/mvcc/requests.js";
 import { MvccStore } from "../../../src/core/mvcc/store.js";
-import { reusedMemory } from "../../../src/memory/buffer-pool.js";
 import { openOn } from "../../storage/leveldb/fixture.js";
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { runs } from "../../support/runs.js";
+import { testMemory } from "../../support/test-memory.js";
 import { deleteRequest, leaseIds, putRequest, rangeRequest, txnRequest } from "./arbitraries.js";
 import { MemoryLeases, MemoryLog, put } from "./fakes.js";
 
@@ -89,7 +89,7 @@ const layouts = fc.record({
 });
 
 test("requests have the same results with values on disk, and wait for them instead of blocking", async () => {
-  expect(reusedMemory.overwritesFree).toBe(true);
+  expect(testMemory.pool.overwritesFree).toBe(true);
   let waits = 0;
   const property = fc.asyncProperty(layouts, fc.array(request, { minLength: 10 }), async (layout, ops) => {
     changeLimits(layout);

@@ -16,6 +16,7 @@ import { ValueFetch } from "../../../src/storage/leveldb/value-fetch.js";
 import { openOn } from "../../storage/leveldb/fixture.js";
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { testMemory } from "../../support/test-memory.js";
 import { del, MemoryLeases, put, range, txn } from "./fakes.js";
 import { StoreAtOnce } from "./store-at-once.js";
 import { FakeClient, type WatchBench } from "./watch/fixture.js";
@@ -121,7 +122,13 @@ test("a watch that catches up waits once for several slices, and writes fetch fo
     for (const key of keys.slice(1)) filled.put(put(key, key.repeat(20)));
   });
   let wake = () => {};
-  const source = () => ({ store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY });
+  const source = () => ({
+    store,
+    history: log,
+    readable: true,
+    shares: testMemory.shares,
+    eventBytesMax: Number.POSITIVE_INFINITY,
+  });
   const hub = new WatchHub({ source, wake: () => wake() });
   const client = new FakeClient({ hub, store } as WatchBench);
   const id = client.create("key", { rangeEnd: "kez", startRevision: 42, options: WatchOption.PrevKv });
@@ -146,7 +153,13 @@ test("a watch that catches up fetches while it sends, so it waits only at its st
     for (const key of keys) filled.put(put(key, key.repeat(20)));
   });
   changeLimits({ fetchBytesMax: 2_500 });
-  const source = () => ({ store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY });
+  const source = () => ({
+    store,
+    history: log,
+    readable: true,
+    shares: testMemory.shares,
+    eventBytesMax: Number.POSITIVE_INFINITY,
+  });
   const hub = new WatchHub({ source, wake: () => {} });
   const client = new FakeClient({ hub, store } as WatchBench);
   client.create("key", { rangeEnd: "kez", startRevision: 42, options: WatchOption.PrevKv });
@@ -167,7 +180,13 @@ test.for([
   { watch: "catches up", startRevision: 2, isGivenUp: false },
 ])("a put gives up the pair before it only if its watch needs it no later: $watch", async (row) => {
   const { store, log } = await coldStore();
-  const source = () => ({ store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY });
+  const source = () => ({
+    store,
+    history: log,
+    readable: true,
+    shares: testMemory.shares,
+    eventBytesMax: Number.POSITIVE_INFINITY,
+  });
   const client = new FakeClient({ hub: new WatchHub({ source, wake: () => {} }), store } as WatchBench);
   client.create("key", { rangeEnd: "kez", startRevision: row.startRevision, options: WatchOption.PrevKv });
   const noted = vi.spyOn(log, "noteReplaced");
@@ -178,7 +197,13 @@ test.for([
 
 test("writes fetch and keep the pair before them for a parked watch, until it ends", async () => {
   const { store, log } = await coldStore();
-  const source = () => ({ store, history: log, readable: true, eventBytesMax: Number.POSITIVE_INFINITY });
+  const source = () => ({
+    store,
+    history: log,
+    readable: true,
+    shares: testMemory.shares,
+    eventBytesMax: Number.POSITIVE_INFINITY,
+  });
   const hub = new WatchHub({ source, wake: () => {} });
   const client = new FakeClient({ hub, store } as WatchBench);
   const id = client.create("key", { rangeEnd: "kez", options: WatchOption.PrevKv });

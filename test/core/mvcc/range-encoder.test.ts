@@ -7,7 +7,7 @@ import { limits } from "../../../src/base/limits.js";
 import { encodeRangeResponse, pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
 import { SortOrder, SortTarget } from "../../../src/core/mvcc/requests.js";
 import type { MvccStore } from "../../../src/core/mvcc/store.js";
-import { reusedMemory } from "../../../src/memory/buffer-pool.js";
+import { testMemory } from "../../support/test-memory.js";
 import { freshStore, put, range } from "./fakes.js";
 
 const header = { clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 };
@@ -23,13 +23,13 @@ function filled(count: number, valueBytes: (number: number) => number): MvccStor
 
 function encoded(store: MvccStore, request = range("k", "l")): readonly Uint8Array[] {
   const cursor = store.openRange(request);
-  const encoder = new RangeEncoder(header, pairFields.range);
+  const encoder = new RangeEncoder(header, pairFields.range, testMemory.pool);
   while (!cursor.nextInto(encoder));
   return encoder.finish(cursor);
 }
 
 const piecesOf = (parts: readonly Uint8Array[]): Uint8Array[] =>
-  parts.map((part) => reusedMemory.lentWith(part)).filter((buffer) => buffer !== undefined);
+  parts.map((part) => testMemory.pool.lentWith(part)).filter((buffer) => buffer !== undefined);
 const buffersOf = (buffers: readonly Uint8Array[]): ReadonlySet<ArrayBufferLike> =>
   new Set(buffers.map(({ buffer }) => buffer));
 
@@ -67,7 +67,7 @@ describe("a range answer encoded while it is read", () => {
     const second = encoded(store);
     expect(buffersOf([...lent, ...piecesOf(second)]).size).toBe(2 * lent.length);
     expect(Buffer.concat(first).equals(bytes)).toBe(true);
-    for (const buffer of lent) reusedMemory.giveBack(buffer);
+    for (const buffer of lent) testMemory.pool.giveBack(buffer);
     const third = piecesOf(encoded(store));
     expect(buffersOf([...lent, ...third]).size).toBe(lent.length);
     expect(Buffer.concat(second).equals(bytes)).toBe(true);

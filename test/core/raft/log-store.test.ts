@@ -5,6 +5,7 @@ import { dataBytes } from "../../../src/core/raft/entry-page.js";
 import { MemoryLog } from "../../../src/core/raft/log-store.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
 import { runs } from "../../support/runs.js";
+import { testMemory } from "../../support/test-memory.js";
 
 function payload(index: number, term: number, sizeBytes: number): Uint8Array {
   return new Uint8Array(sizeBytes).fill((index * 7 + term) & 0xff);
@@ -43,7 +44,7 @@ describe("the entries in memory", () => {
   it("behaves like one list, also when a new leader replaces entries", () => {
     fc.assert(
       fc.property(fc.array(steps, { minLength: 4, maxLength: 12 }), (plan) => {
-        const log = new MemoryLog();
+        const log = new MemoryLog(testMemory.pool);
         let cut = 0;
         let applied = 0;
         let model: Entry[] = [];

@@ -6,7 +6,8 @@ import { entrySizeBytes } from "../../../src/core/raft/codec.js";
 import { MemoryLog } from "../../../src/core/raft/log-store.js";
 import { RaftLog } from "../../../src/core/raft/raft-log.js";
 import type { Entry } from "../../../src/core/raft/types.js";
-import { reusedMemory } from "../../../src/memory/buffer-pool.js";
+import { testMemory } from "../../support/test-memory.js";
+import { etcdShares } from "./etcd-shares.js";
 import { confState, entry, logOf, snapshotAt } from "./network.js";
 
 const members = confState([1n]);
@@ -15,12 +16,12 @@ const ids = (entries: readonly Entry[] | undefined): string[] | undefined =>
   entries?.map(({ term, index }) => `${term}/${index}`);
 
 function raftLogOf(terms: readonly number[], applyingBytesMax = noLimit): RaftLog {
-  return new RaftLog(logOf(members, terms), applyingBytesMax, 0);
+  return new RaftLog(logOf(members, terms), applyingBytesMax, etcdShares);
 }
 
 describe("the entries in memory", () => {
   function window(): MemoryLog {
-    const log = new MemoryLog();
+    const log = new MemoryLog(testMemory.pool);
     log.applySnapshot(snapshotAt(3, 3, members));
     log.append([entry(4, 4), entry(5, 5), entry(6, 6)]);
     return log;
@@ -54,14 +55,14 @@ describe("the entries in memory", () => {
   });
 
   it("drops small entries, and keeps a large one whose memory they share", () => {
-    const message = reusedMemory.take(2 * limits.entryBufferBytesMin);
+    const message = testMemory.pool.take(2 * limits.entryBufferBytesMin);
     const large = message.subarray(0, limits.entryBufferBytesMin).fill(1);
     const small = message.subarray(limits.entryBufferBytesMin, limits.entryBufferBytesMin + 10);
     const entries = [small, small, small, large].map((data, at) => ({ ...entry(1, at + 1), data }));
-    const log = new MemoryLog();
+    const log = new MemoryLog(testMemory.pool);
     log.append(entries);
     log.compact(3);
-    expect(reusedMemory.owns(large)).toBe(true);
+    expect(testMemory.pool.owns(large)).toBe(true);
     expect(new Set(log.entry(4).data)).toEqual(new Set([1]));
   });
 
@@ -102,7 +103,7 @@ describe("the entries in memory", () => {
 describe("entries that are being written", () => {
   /** Entries up to 4 are durable. */
   function unwritten(): MemoryLog {
-    const log = new MemoryLog();
+    const log = new MemoryLog(testMemory.pool);
     log.append([entry(1, 1), entry(1, 2), entry(1, 3), entry(1, 4)]);
     log.add([entry(1, 5), entry(1, 6)]);
     return log;
@@ -166,10 +167,10 @@ describe("the log", () => {
   });
 
   it("guesses an index below the compacted entries when all known terms are later", () => {
-    const stable = new MemoryLog();
+    const stable = new MemoryLog(testMemory.pool);
     stable.applySnapshot(snapshotAt(5, 3, members));
     stable.append([entry(7, 6)]);
-    expect(new RaftLog(stable, noLimit, 0).findConflictByTerm({ term: 2, index: 6 })).toEqual({
+    expect(new RaftLog(stable, noLimit, etcdShares).findConflictByTerm({ term: 2, index: 6 })).toEqual({
       term: 0,
       index: 4,
     });
@@ -282,7 +283,7 @@ describe("the log", () => {
     fc.assert(
       fc.property(fc.array(action, { maxLength: 30 }), (actions) => {
         const stable = logOf(members);
-        const log = new RaftLog(stable, noLimit, 0);
+        const log = new RaftLog(stable, noLimit, etcdShares);
         let model: number[] = [];
         let cut = 0;
         for (const [at, { do: kind, at: position, count }] of actions.entries()) {

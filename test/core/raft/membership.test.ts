@@ -21,6 +21,7 @@ import type { TrackedConfig } from "../../../src/core/raft/tracker/tracker.js";
 import type { ConfState } from "../../../src/core/raft/types.js";
 import { EntryType } from "../../../src/core/raft/types.js";
 import { runs } from "../../support/runs.js";
+import { etcdShares } from "./etcd-shares.js";
 import {
   confState,
   entry,
@@ -35,7 +36,7 @@ import {
 
 const context: ChangeContext = {
   lastIndex: 10,
-  inflightLimits: { messagesMax: 10, bytesMax: Number.POSITIVE_INFINITY },
+  inflightLimits: { messagesMax: 10, shares: etcdShares },
 };
 const one = (type: ConfChangeType, nodeId: bigint): ConfChange => ({
   version: 1,

@@ -10,6 +10,8 @@ import type { RaftConfig, ReadState } from "../../../src/core/raft/node.js";
 import { RaftNode } from "../../../src/core/raft/node.js";
 import type { ConfState, Entry, HardState, Snapshot } from "../../../src/core/raft/types.js";
 import { EntryType } from "../../../src/core/raft/types.js";
+import { testMemory } from "../../support/test-memory.js";
+import { etcdShares } from "./etcd-shares.js";
 import { SyncStorage, type Work, workOf } from "./storage-work.js";
 
 export interface Options extends Partial<Omit<RaftConfig, "id" | "log">> {
@@ -26,12 +28,10 @@ export const plainConfig: Omit<RaftConfig, "id" | "log"> = {
   readOnlyOption: "safe",
   appendMessageBytesMax: Number.POSITIVE_INFINITY,
   committedBytesMax: Number.POSITIVE_INFINITY,
-  uncommittedBytesMax: Number.POSITIVE_INFINITY,
+  shares: etcdShares,
   inflightMessagesMax: 256,
-  inflightBytesMax: Number.POSITIVE_INFINITY,
   bindForwardedProposals: true,
   quietNotices: true,
-  unsyncedBytesMax: 0,
   earlyCommit: false,
   disableConfChangeValidation: false,
   random: seededRandom(1),
@@ -58,7 +58,7 @@ export function snapshotAt(index: Index, term: Term, members: ConfState): Snapsh
 
 /** A log that starts with the configuration `members` and contains one entry for each of `terms`, from index 1 on. */
 export function logOf(members: ConfState, terms: readonly Term[] = [], hardState?: HardState): MemoryLog {
-  const log = new MemoryLog();
+  const log = new MemoryLog(testMemory.pool);
   log.applySnapshot(snapshotAt(0, 0, members));
   log.append(terms.map((term, at) => entry(term, at + 1, `${term}`)));
   if (hardState !== undefined) log.setHardState(hardState);

@@ -6,6 +6,7 @@ import { dataBytes } from "../../../src/core/raft/entry-page.js";
 import { PackedEntries } from "../../../src/core/raft/packed-entries.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
 import { runs } from "../../support/runs.js";
+import { testMemory } from "../../support/test-memory.js";
 
 function payload(index: number, term: number, sizeBytes: number): Uint8Array {
   return new Uint8Array(sizeBytes).fill((index * 7 + term) & 0xff);
@@ -35,7 +36,7 @@ describe("packed entries", () => {
   it("are read unchanged, whatever entries are dropped", () => {
     fc.assert(
       fc.property(fc.array(steps, { maxLength: 25 }), (plan) => {
-        const pages = new PackedEntries();
+        const pages = new PackedEntries(testMemory.pool);
         let model: Entry[] = [];
         let index = 0;
         const given: [Entry, Entry][] = [];

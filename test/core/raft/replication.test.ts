@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { emptyBytes, utf8Bytes } from "../../../src/base/bytes.js";
 import { entrySizeBytes } from "../../../src/core/raft/codec.js";
 import type { AppendMessage, Message } from "../../../src/core/raft/message.js";
+import { etcdShares } from "./etcd-shares.js";
 import type { Options } from "./network.js";
 import { confState, entry, logOf, Network, network, Peer, payload, snapshotAt } from "./network.js";
 
@@ -148,7 +149,7 @@ describe("a proposal is dropped", () => {
   });
 
   it("if there are too many uncommitted bytes; a first proposal and empty ones are always accepted", () => {
-    const peer = leader({ uncommittedBytesMax: 10 });
+    const peer = leader({ shares: { ...etcdShares, uncommittedBytesMax: 10 } });
     const big = [new Uint8Array(100)];
     expect(peer.node.propose(big).kind).toBe("accepted");
     expect(peer.node.propose(payload("x"))).toEqual({ kind: "dropped", reason: "uncommittedBytes" });
@@ -196,7 +197,7 @@ describe("flow control for a follower", () => {
   });
 
   it("limits the bytes in flight, which only the last message may exceed", () => {
-    const peer = leader({ inflightBytesMax: 100, appendMessageBytesMax: 50 });
+    const peer = leader({ shares: { ...etcdShares, inflightBytesMax: 100 }, appendMessageBytesMax: 50 });
     for (let count = 0; count < 5; count++) peer.node.propose([new Uint8Array(40)]);
     expect(pages(peer.drain())).toEqual([1, 1, 1]);
     expect(progressOf(peer).inflights.bytes).toBe(120);

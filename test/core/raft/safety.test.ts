@@ -12,6 +12,7 @@ import type { Message, StorageAppendMessage, StorageApplyMessage } from "../../.
 import { decodeMessage, encodeMessage } from "../../../src/core/raft/message-codec.js";
 import { RaftNode } from "../../../src/core/raft/node.js";
 import type { Entry, HardState } from "../../../src/core/raft/types.js";
+import { testMemory } from "../../support/test-memory.js";
 import { confState, plainConfig, snapshotAt, text } from "./network.js";
 
 const voters = [1n, 2n, 3n];
@@ -21,7 +22,7 @@ class Machine {
   node: RaftNode;
   appendWork: StorageAppendMessage[] = [];
   applyWork: StorageApplyMessage[] = [];
-  disk = new MemoryLog();
+  disk = new MemoryLog(testMemory.pool);
   hardState: HardState = { term: 0, vote: 0n, commit: 0 };
   /** Index of the last applied entry. It survives a crash. */
   applied = 0;
@@ -43,7 +44,7 @@ class Machine {
   }
 
   private start(): RaftNode {
-    const log = new MemoryLog();
+    const log = new MemoryLog(testMemory.pool);
     const snapshot = this.disk.snapshot();
     log.applySnapshot(snapshot ?? snapshotAt(0, 0, members));
     log.append(

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { limits } from "../../../src/base/limits.js";
 import { isLocalTarget, type Message } from "../../../src/core/raft/message.js";
+import { etcdShares } from "./etcd-shares.js";
 import { type Network, network } from "./network.js";
 
 const stalled = 3n;
@@ -10,7 +11,11 @@ const entriesMax = 40;
 /** Three members with a window of four messages. Member 1 leads, and then the disk of member 3 stalls. */
 function withStalledFollower(): Network {
   const unsyncedBytesMax = entriesMax * (limits.unsyncedEntryOverheadBytes + 1);
-  const cluster = network(3, { asyncStorageWrites: true, unsyncedBytesMax, inflightMessagesMax: 4 });
+  const cluster = network(3, {
+    asyncStorageWrites: true,
+    shares: { ...etcdShares, unsyncedBytesMax },
+    inflightMessagesMax: 4,
+  });
   let isStalled = false;
   for (const peer of cluster.peers.values()) {
     const drain = peer.drain.bind(peer);

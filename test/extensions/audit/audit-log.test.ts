@@ -20,8 +20,8 @@ import { searchAuditLog } from "../../../src/extensions/audit/audit-reader.js";
 import { AuditWriter } from "../../../src/extensions/audit/audit-writer.js";
 import { auditLimits } from "../../../src/extensions/audit/limits.js";
 import { AuditSearchRequest } from "../../../src/gen/quorate.js";
-import { memoryShares } from "../../../src/memory/shares.js";
 import { makeTempDir, type TempDir } from "../../support/temp-dir.js";
+import { testMemory } from "../../support/test-memory.js";
 
 let directory: TempDir;
 beforeAll(async () => {
@@ -65,7 +65,7 @@ function startWriter(output: AuditOutput): { readonly writer: AuditWriter; reado
     },
   };
   const deps = { output, clock, timestamp: () => "now", logger: silentLogger, missing };
-  return { writer: new AuditWriter(deps), missing };
+  return { writer: new AuditWriter({ ...deps, shares: testMemory.shares }), missing };
 }
 
 describe("the writer", () => {
@@ -91,7 +91,7 @@ describe("the writer", () => {
     let written = 0;
     for (; missing.value < 5; written++) writer.write(line);
     expect(written * line.length).toBeLessThanOrEqual(
-      memoryShares.extensionBacklogBytesMax + 5 * line.length,
+      testMemory.shares.extensionBacklogBytesMax + 5 * line.length,
     );
     const closed = writer.close().then(() => "closed" as const);
     while (true) {

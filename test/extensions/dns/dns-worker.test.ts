@@ -12,7 +12,8 @@ test("in a full container, the thread gives back the memory of deleted records",
     const { setTimeout: sleep } = require("node:timers/promises");
     const { Worker } = require("node:worker_threads");
     (async () => {
-      const { processMemory } = await import(${built("base/process-memory.js")});
+      const { ProcessReadings } = await import(${built("memory/readings.js")});
+      const readings = new ProcessReadings("program");
       const workerData = { listen: [], zones: ["local"], prefix: "/skydns", containerBytes: 2 ** 26 };
       const worker = new Worker(${built("extensions/dns/dns-worker.js")}, { workerData });
       await once(worker, "message");
@@ -24,10 +25,10 @@ test("in a full container, the thread gives back the memory of deleted records",
         }
       };
       await changeAll(JSON.stringify({ text: "t".repeat(2 ** 20) }));
-      const fullBytes = processMemory.residentBytes();
+      const fullBytes = readings.residentBytes();
       await changeAll(undefined);
       // Another thread returns the pages to the system.
-      while (processMemory.residentBytes() > fullBytes - 75 * 2 ** 20) await sleep(20);
+      while (readings.residentBytes() > fullBytes - 75 * 2 ** 20) await sleep(20);
       await worker.terminate();
     })();`;
   const flags = interpreterFlags(requireOurBinary().path);

@@ -7,13 +7,14 @@ import { keysOf, recordKey, settingsKey, waitingKey } from "../../../src/extensi
 import { machineKey } from "../../../src/extensions/reboots/rules/quorum.js";
 import { airlockKey, airlockPrefix } from "../../../src/extensions/reboots/rules/semaphore.js";
 import type { Member } from "../../../src/member/contract.js";
-import { fitShares, memoryShares } from "../../../src/memory/shares.js";
 import { freshStore, MemoryLeases, put } from "../../core/mvcc/fakes.js";
 import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
 import { openOn } from "../../storage/leveldb/fixture.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { testMemory } from "../../support/test-memory.js";
 
-afterEach(() => fitShares(Number.POSITIVE_INFINITY));
+afterEach(restoreLimits);
 
 const readWithoutWaiters = (member: Member, caller: Caller) =>
   readPairs(member, airlockPrefix, caller, keysOf.withoutWaiters);
@@ -23,7 +24,7 @@ function memberWith(keys: readonly string[], value: string, store = freshStore()
   const range = vi.fn((request: RangeRequest) => store.range(request));
   const rangeOrWait = (request: RangeRequest) => store.rangeOrWait(request);
   const access = { keys: { checkRange: () => {} } };
-  const member = { keys: { range, rangeOrWait, names: () => store }, access };
+  const member = { memory: testMemory, keys: { range, rangeOrWait, names: () => store }, access };
   const pairsRead = (): number => range.mock.results.reduce((sum, { value }) => sum + value.kvs.length, 0);
   return { member: member as unknown as Member, pairsRead };
 }
@@ -45,7 +46,7 @@ test("waiting machines and the keys of other programs are skipped, not read", ()
 });
 
 test("groups that are too large for memory are refused before any is read", () => {
-  Object.assign(memoryShares, { rebootGroupBytesMax: 2_500 });
+  changeLimits({ rebootGroupBytesMax: 2_500 });
   const { member, pairsRead } = memberWith(["a", "b", "c"].map(airlockKey), "v".repeat(1_000));
   expect(() => readWithoutWaiters(member, ownServer)).toThrow("too large for reboot groups");
   expect(readOwn((caller) => readWithoutWaiters(member, caller))).toEqual([]);

@@ -16,6 +16,7 @@ import {
   setting,
   uint32,
 } from "../../http2/support.js";
+import { testMemory } from "../../support/test-memory.js";
 import { memorySocket, play } from "../memory-socket.js";
 import { chunksOf, type FuzzTarget, streamSeeds } from "../target.js";
 
@@ -84,6 +85,7 @@ export const target: FuzzTarget = {
         holdBack() {},
         failed: (error) => failures.push(error),
         closed() {},
+        pool: testMemory.pool,
       },
     );
     await play(socket, [preface, ...chunksOf(input)]);

@@ -13,6 +13,7 @@ import {
   streamOf,
 } from "../../../src/net/etcd-peer/frames.js";
 import { encodeUint64 } from "../../../src/storage/etcd/etcd-schema.js";
+import { testMemory } from "../../support/test-memory.js";
 import { confState, entry } from "../samples.js";
 import { choose, chosenSeed, chunksOf, type FuzzTarget, streamSeeds } from "../target.js";
 
@@ -48,7 +49,7 @@ function entriesFrame(): Buffer {
 }
 
 function messagesIn(kind: StreamKind, chunks: readonly Buffer[]): readonly string[] {
-  const reader = new FrameReader(kind, ends);
+  const reader = new FrameReader(kind, ends, testMemory.pool);
   return chunks.flatMap((chunk) => {
     const read = reader.push(chunk).map((message) => Buffer.from(encodeMessage(message)).toString("hex"));
     reader.release();

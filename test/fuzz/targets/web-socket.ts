@@ -7,6 +7,7 @@ import { createServer } from "node:http";
 import { accountOf, openAccount } from "../../../src/http2/open-connections.js";
 import type { HttpRequest } from "../../../src/http2/server-contract.js";
 import { offerWebSockets, upgradeOnlyToWebSockets } from "../../../src/http2/web-socket.js";
+import { memoryOfProcess } from "../../../src/server/process/process-memory.js";
 import { clientFrame, upgradeRequest } from "../../support/web-socket.js";
 import { memorySocket, play } from "../memory-socket.js";
 import { chunksOf, type FuzzTarget, streamSeeds } from "../target.js";
@@ -50,7 +51,7 @@ export const target: FuzzTarget = {
     // Otherwise the first input would be over before the server has loaded it.
     await import("../../../src/http2/web-socket-exchange.js");
     const socket = memorySocket().on("error", () => {});
-    openAccount(socket, () => socket.destroy());
+    openAccount(socket, memoryOfProcess().budget, () => socket.destroy());
     http1.emit("connection", socket);
     await play(socket, chunksOf(input));
     if (failures.length > 0) throw failures.pop();

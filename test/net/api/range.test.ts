@@ -29,6 +29,7 @@ import { rangeDurations } from "../../../src/server/show-metrics.js";
 import { del, freshStore, put, range, txn } from "../../core/mvcc/fakes.js";
 import { patientCall, patientClient, sameCaller } from "../../support/callers.js";
 import { FakeMemory } from "../../support/fake-memory.js";
+import { testMemory } from "../../support/test-memory.js";
 
 afterEach(() => {
   failpoints.beforeRangeStreamChunk = undefined;
@@ -57,6 +58,7 @@ test("a long range whose call is cancelled is not read to its end", async () => 
         return cursor;
       },
     },
+    memory: testMemory,
   } as unknown as Member;
   const call = { ...patientCall, cancelled: false };
   const by = { caller: patientClient, call };
@@ -94,6 +96,7 @@ function memberOf(store: MvccStore): Member {
   return {
     header: (revision: number) => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision }),
     keys: { openRange: (request: RangeRequest) => store.openRange(request) },
+    memory: testMemory,
   } as unknown as Member;
 }
 
@@ -201,7 +204,7 @@ test("a transaction with many sorted ranges between two writes needs the memory 
   const reads = Array(10).fill({ kind: "range", request: byRevision });
   const result = store.txn(txn({ success: [first!, ...reads, last!] }));
   const header = memberOf(store).header(result.revision);
-  const answer = lateAnswer(new TxnReading(result), header, call);
+  const answer = lateAnswer(new TxnReading(result), header, call, testMemory.pool);
   store.compact(store.revision);
   expect(store.held.holdsBelow(store.revision)).toBe(true);
   const responses = result.responses.map((response) => (response.kind === "range" ? read : response));
@@ -280,7 +283,7 @@ test("a transaction that reads many keys and changes one answers with the keys a
     }),
   );
   const header = memberOf(store).header(result.revision);
-  const answer = lateAnswer(new TxnReading(result), header, patientCall);
+  const answer = lateAnswer(new TxnReading(result), header, patientCall, testMemory.pool);
   store.deleteRange(del("k", "l"));
   store.compact(store.revision);
   const responses = [{ kind: "range", result: before } as const, result.responses[1]!];
@@ -293,6 +296,7 @@ async function streamAll(store: MvccStore, order: string[] = []) {
   const member = {
     header: (revision: number) => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision }),
     keys: { openRange: (request: RangeRequest) => store.openRange(request) },
+    memory: testMemory,
   } as unknown as Member;
   const sink = {
     write: (parts: readonly Uint8Array[]) => {

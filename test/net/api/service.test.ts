@@ -41,6 +41,7 @@ import { patientCall } from "../../support/callers.js";
 import { postJson } from "../../support/http-post.js";
 import { oneCluster } from "../../support/one-cluster.js";
 import { requestStream } from "../../support/request-stream.js";
+import { testMemory } from "../../support/test-memory.js";
 import { everyJsonPath } from "./every-method.js";
 import { healthyState } from "./http/fake-member.js";
 
@@ -276,7 +277,7 @@ describe("the caller that a handler gets", () => {
     const callers: Caller[] = [];
     const methods = serve([putFor((caller) => callers.push(caller))]);
     const service = new GrpcService({ ...serviceOptions, methods }, undefined);
-    const http = createGateway(everyJsonPath, service);
+    const http = createGateway(everyJsonPath, service, testMemory.pool);
     const server = await startServer({ service, http });
     const client = new GrpcJsClient(server.port);
     close = async () => {

@@ -9,7 +9,7 @@ beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
 function waitAtFullRoom(pressure: Pressure) {
-  const room = new SnapshotRoom(100);
+  const room = new SnapshotRoom(() => 100);
   const ends = [room.take(101), room.take(101)];
   const begin = vi.fn();
   void room.wait({ cancelled: false, account: { pressure } } as Wanted).then(begin);

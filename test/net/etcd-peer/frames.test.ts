@@ -7,8 +7,8 @@ import { writeEntry } from "../../../src/core/raft/codec.js";
 import type { Message } from "../../../src/core/raft/message.js";
 import { encodeMessage } from "../../../src/core/raft/message-codec.js";
 import { type Entry, EntryType } from "../../../src/core/raft/types.js";
-import { reusedMemory } from "../../../src/memory/buffer-pool.js";
 import { aliveFrames, encodeFrame, FrameReader } from "../../../src/net/etcd-peer/frames.js";
+import { testMemory } from "../../support/test-memory.js";
 
 const ends = { from: 2n, to: 1n };
 
@@ -42,7 +42,7 @@ function framed(kind: "msgapp" | "message", message: Message): Uint8Array {
 
 /** All messages of `stream` when it arrives in chunks of `size` bytes. */
 function readIn(size: number, kind: "msgapp" | "message", stream: Uint8Array): readonly Message[] {
-  const reader = new FrameReader(kind, ends);
+  const reader = new FrameReader(kind, ends, testMemory.pool);
   const messages: Message[] = [];
   for (let at = 0; at < stream.length; at += size)
     messages.push(...reader.push(stream.subarray(at, at + size)));
@@ -88,7 +88,7 @@ describe("a stream of append messages", () => {
 test("large entries in several chunks stay as they are for the log that keeps them", () => {
   const data = (at: number): Uint8Array => new Uint8Array(20_000).fill(at);
   const large = (index: number): Entry => ({ ...entry(index), data: data(index) });
-  const reader = new FrameReader("msgapp", ends);
+  const reader = new FrameReader("msgapp", ends, testMemory.pool);
   const kept: Entry[] = [];
   for (let index = 11; index < 40; index += 3) {
     const message = append(index - 1, [large(index), large(index + 1), large(index + 2)], 9);
@@ -96,7 +96,7 @@ test("large entries in several chunks stay as they are for the log that keeps th
     for (let at = 0; at < bytes.length; at += 16_384) {
       for (const found of reader.push(bytes.slice(at, at + 16_384))) {
         if (found.type !== "MsgApp") throw new Error(`${found.type} in place of an append message`);
-        for (const one of found.entries) reusedMemory.share(one.data);
+        for (const one of found.entries) testMemory.pool.share(one.data);
         kept.push(...found.entries);
       }
       reader.release();
@@ -104,7 +104,7 @@ test("large entries in several chunks stay as they are for the log that keeps th
   }
   expect(kept.map(({ index }) => index)).toEqual(Array.from({ length: 30 }, (_, at) => 11 + at));
   expect(kept.every(({ index, data: found }) => Buffer.compare(found, data(index)) === 0)).toBe(true);
-  expect(kept.every(({ data: found }) => reusedMemory.owns(found))).toBe(true);
+  expect(kept.every(({ data: found }) => testMemory.pool.owns(found))).toBe(true);
 });
 
 describe("a stream of other messages", () => {

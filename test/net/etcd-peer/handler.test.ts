@@ -20,6 +20,7 @@ import { type PeerStream, StreamWriter } from "../../../src/net/etcd-peer/stream
 import { PeerMetrics } from "../../../src/net/peer/peer-metrics.js";
 import { RefusalLog } from "../../../src/net/peer/refusal-log.js";
 import { openRequest } from "../../support/open-request.js";
+import { testMemory } from "../../support/test-memory.js";
 
 const own = 1n;
 const [known, removed, stranger] = [2n, 3n, 4n];
@@ -197,6 +198,7 @@ describe("a stream of messages", () => {
             known,
           ),
           ended: () => {},
+          pool: testMemory.pool,
         });
         // The head waits for the end of the turn, as it may.
         setImmediate(() => {

@@ -38,6 +38,7 @@ import { withRefusals } from "../../../src/net/peer/refusal-status.js";
 import { peerMethods } from "../../../src/net/peer/service.js";
 import { errorMapper } from "../../../src/server/error-mapper.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
+import { memoryOfProcess } from "../../../src/server/process/process-memory.js";
 import { readSnapshotHead } from "../../../src/storage/etcd/snapshot-head.js";
 import { defaultOptions } from "../../http2/support.js";
 import { openRequest } from "../../support/open-request.js";
@@ -201,6 +202,7 @@ export class Member {
     const service = new GrpcService(
       {
         methods: peerMethods({
+          pool: memoryOfProcess().pool,
           ...common,
           links: {
             origin: acquaintances.origin(this.id, { member: () => undefined, isRemoved: () => false }),
@@ -231,7 +233,7 @@ export class Member {
         },
         endpoint: "peer",
       },
-      { log: silentLogger },
+      { log: silentLogger, memory: memoryOfProcess() },
     );
     // Some members come back at their port, which nobody may have taken meanwhile.
     const [port] = options.port === undefined ? await freePorts(1) : [options.port];
@@ -241,6 +243,7 @@ export class Member {
       { clusterId: cluster, memberId: this.id, urls: options.urls ?? [this.url], relays, timers },
       {
         connect: isEtcd ? speaksNoGrpc : (options.connect ?? connectTo(options.silenceFactor)),
+        pool: memoryOfProcess().pool,
         openOther: (link): EtcdLink => new SeenLink({ ...link, ...etcdDeps }),
         clock: options.clock ?? nodeClock,
         logger: this.logger,

@@ -22,6 +22,7 @@ import { watchMethods } from "../../../src/net/api/watch.js";
 import { standbyInstance } from "../../../src/replication/standby/extension.js";
 import type { StandbyPorts } from "../../../src/replication/standby/ports.js";
 import type { MemberExtensionContext } from "../../../src/server/extension.js";
+import { testMemory } from "../../support/test-memory.js";
 import { Dice } from "../dice.js";
 import type { MemberProcess } from "../member-process.js";
 import { electionTicks, heartbeatMs } from "../process.js";
@@ -54,6 +55,7 @@ export class MemberServer {
     const registry = new MetricRegistry();
     const { random } = Dice.of(deps.seed, `server ${process.name} ${process.life}`);
     const context: Omit<MemberExtensionContext, "member"> = {
+      memory: { ...testMemory, copiedBytes: 0 },
       clock,
       random,
       registry,

@@ -18,11 +18,11 @@ import { encodeMember } from "../../../src/core/membership/member-record.js";
 import { encodeKeyValue, encodeTombstone } from "../../../src/core/mvcc/key-value.js";
 import { Permission } from "../../../src/gen/auth.js";
 import { UsageLimit, UsageLimits } from "../../../src/gen/quorate.js";
-import { fitShares, memoryShares } from "../../../src/memory/shares.js";
 import { sha256Bytes } from "../../../src/storage/etcd/etcd-file.js";
 import { restoreStore } from "../../../src/storage/etcd/restore-store.js";
 import { openSnapshot } from "../../../src/storage/etcd/snapshot.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { runs } from "../../support/runs.js";
 import { storedRecords } from "../../support/stored-records.js";
@@ -124,8 +124,8 @@ test("a store restored from a snapshot has the same content", async () => {
 });
 
 test("roles beyond their share do not wait in memory, and are saved as they were when the view was opened", async () => {
-  Object.assign(memoryShares, { snapshotRecordBytesMax: 150_000 });
-  onTestFinished(() => fitShares(Number.POSITIVE_INFINITY));
+  changeLimits({ snapshotRecordBytesMax: 150_000 });
+  onTestFinished(restoreLimits);
   const store = await openOn(new MemoryOrderedStore());
   const restored = await openOn(new MemoryOrderedStore());
   const roles = ["c", "a", "b"].map((name, at) => {

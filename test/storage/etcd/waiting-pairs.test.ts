@@ -4,6 +4,7 @@ import { seededRandom } from "../../../src/base/prng.js";
 import { finish } from "../../../src/base/steps.js";
 import type { BucketPair } from "../../../src/storage/etcd/save-state.js";
 import { WaitingPairs } from "../../../src/storage/etcd/waiting-pairs.js";
+import { testMemory } from "../../support/test-memory.js";
 
 const shown = ({ key, value }: BucketPair): string => [key, value].map((bytes) => `${bytes}`).join("=");
 
@@ -15,7 +16,7 @@ test("thousands of pairs come back whole and in byte order, whether or not a val
     const value = ["", body, `..${name}${body}`][random.below(3)]!;
     return { bucket: "authRoles", key: Buffer.from(name), value: Buffer.from(value) };
   });
-  const waiting = new WaitingPairs();
+  const waiting = new WaitingPairs(testMemory.shares.snapshotRecordBytesMax);
   for (const pair of pairs) waiting.add(pair);
   finish(waiting.sort());
   const sorted = pairs.toSorted((a, b) => Buffer.compare(a.key, b.key));

@@ -15,7 +15,7 @@ function blockAt(main: number, sizeBytes = blockBytes): Block {
 /** An index of blocks that start at the revisions 0 to `count` − 1, and a cache for them. */
 function cacheOf(bytesMax: number, count: number) {
   const index = new BlockIndex();
-  const cache = new BlockCache(bytesMax);
+  const cache = new BlockCache({ blockCacheBytesMax: bytesMax });
   const keys = Array.from({ length: count }, (_, main) => {
     return indexedBlock({ main, sub: 0, sizeBytes: blockBytes, checksum: 0 }, undefined);
   });

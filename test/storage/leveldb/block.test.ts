@@ -8,6 +8,7 @@ import { packBlocks, trailingBlocksToJoin } from "../../../src/storage/leveldb/b
 import { decodeBlockKey, encodeBlockKey } from "../../../src/storage/leveldb/keys.js";
 import { columnsOf, subMax } from "../../../src/storage/leveldb/revision-columns.js";
 import { runs } from "../../support/runs.js";
+import { testMemory } from "../../support/test-memory.js";
 
 const record = fc.record({
   main: fc.oneof(fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER })),
@@ -23,7 +24,7 @@ const ascending = fc
 describe("blocks", () => {
   it("return all packed records, in order and by search", () => {
     const property = fc.property(ascending, (records) => {
-      const blocks = [...packBlocks(columnsOf(records))];
+      const blocks = [...packBlocks(columnsOf(records), testMemory.pool)];
       const decoded = blocks.map((block) => decodeBlock(Buffer.from(block.bytes), block) as Block);
       expect(decoded.flatMap((block) => block.records())).toEqual(records);
       for (const { main, sub, keyValue } of records) {
@@ -80,7 +81,7 @@ describe("blocks", () => {
       tombstone: false,
       keyValue: Buffer.alloc(at % 10 === 9 ? 100_000 : 7_000),
     }));
-    for (const block of packBlocks(columnsOf(records))) {
+    for (const block of packBlocks(columnsOf(records), testMemory.pool)) {
       expect(block.sizeBytes <= limits.blockBytesMax || block.count === 1).toBe(true);
     }
   });

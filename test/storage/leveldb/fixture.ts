@@ -5,21 +5,22 @@ import { setImmediate as yieldTurn } from "node:timers/promises";
 import { silentLogger } from "../../../src/base/logger.js";
 import { bytesFieldSize, ProtoWriter } from "../../../src/base/protowire.js";
 import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
-import { memoryShares } from "../../../src/memory/shares.js";
 import { openRevisionStore } from "../../../src/storage/leveldb/open-revision-store.js";
 import type { OrderedStore } from "../../../src/storage/leveldb/ordered-store.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { silentStoreObserver } from "../../../src/storage/leveldb/store-observer.js";
+import { testMemory } from "../../support/test-memory.js";
 
 export const deps = {
   logger: silentLogger,
   yieldTurn,
   restAfter: () => yieldTurn(),
   clock: { monotonicMs: () => performance.now() },
+  memory: testMemory,
   observer: silentStoreObserver,
   headroom: ampleRoom,
 };
-export const options = { blockCacheBytesMax: memoryShares.blockCacheBytesMax };
+export const options = { blockCacheBytesMax: testMemory.shares.blockCacheBytesMax };
 
 export function openOn(ordered: OrderedStore, blockCacheBytesMax: number = options.blockCacheBytesMax) {
   return LevelRevisionStore.open({ blockCacheBytesMax }, { ...deps, ordered });

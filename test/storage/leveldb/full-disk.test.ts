@@ -6,6 +6,7 @@ import { openLevelStore } from "../../../src/storage/leveldb/level-store.js";
 import { planCluster } from "../../support/cluster.js";
 import { isLeftOut } from "../../support/leave-out.js";
 import { fillDisk, mountRefusal, SmallDisks } from "../../support/small-disks.js";
+import { testMemory } from "../../support/test-memory.js";
 
 const refusal = await mountRefusal();
 
@@ -23,7 +24,11 @@ test.skipIf(isLeftOut(refusal))(
         return true;
       };
       const database = join(disk.directory(members[0]!), "database");
-      const store = await openLevelStore(database, { create: true, releaseReserve });
+      const store = await openLevelStore(database, {
+        create: true,
+        releaseReserve,
+        shares: testMemory.shares,
+      });
       const keys = [1, 2, 3].map((key) => Uint8Array.of(key));
       const write = (key: Uint8Array) => store.batch([{ key, value: new Uint8Array(100_000).fill(key[0]!) }]);
       await write(keys[0]!);
@@ -32,7 +37,7 @@ test.skipIf(isLeftOut(refusal))(
       expect(calls).toBe(1);
       await write(keys[2]!);
       await store.close();
-      const reopened = await openLevelStore(database, { create: false });
+      const reopened = await openLevelStore(database, { create: false, shares: testMemory.shares });
       for (const key of keys) expect(reopened.getSync(key)).toEqual(Buffer.alloc(100_000, key));
       await reopened.close();
     } finally {

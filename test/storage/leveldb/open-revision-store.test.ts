@@ -7,6 +7,7 @@ import { KeyValueHead } from "../../../src/core/mvcc/key-value.js";
 import { openLevelStore } from "../../../src/storage/leveldb/level-store.js";
 import { openInstalledStore } from "../../../src/storage/leveldb/open-revision-store.js";
 import { storedRecords } from "../../support/stored-records.js";
+import { testMemory } from "../../support/test-memory.js";
 import { bytesOf, deps, fill, openIn, options, withDirectory } from "./fixture.js";
 
 /** The files of the active database whose name ends with `ending`, in order. */
@@ -222,7 +223,7 @@ describe("the size on disk", () => {
 describe("LevelDB behind the ordered store", () => {
   it("keeps a view unchanged, and lets it be closed after the store", async () => {
     await withDirectory(async (directory) => {
-      const ordered = await openLevelStore(directory, { create: true });
+      const ordered = await openLevelStore(directory, { create: true, shares: testMemory.shares });
       await ordered.batch([{ key: Uint8Array.of(1), value: Uint8Array.of(1) }]);
       const view = ordered.view();
       await ordered.batch([{ key: Uint8Array.of(1), value: undefined }]);

@@ -4,30 +4,30 @@ import { bytesToLatin1 } from "../../../src/base/bytes.js";
 import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
 import { storedValue } from "../../../src/core/mvcc/key-value.js";
 import type { RevisionStore } from "../../../src/core/ports/revision-store.js";
-import { reusedMemory } from "../../../src/memory/buffer-pool.js";
-import { fitShares, memoryShares } from "../../../src/memory/shares.js";
 import { del, freshStore, MemoryLeases, put } from "../../core/mvcc/fakes.js";
 import { StoreAtOnce } from "../../core/mvcc/store-at-once.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
+import { testMemory } from "../../support/test-memory.js";
 import { openIn, withDirectory } from "./fixture.js";
 
 const kib = 1024;
 
 afterEach(() => {
   vi.restoreAllMocks();
-  fitShares(Number.POSITIVE_INFINITY);
+  restoreLimits();
 });
 
 /** Returns a function that gives the most bytes of pooled buffers that were in use since this call. */
 function peakOfPool(): () => number {
-  const take = reusedMemory.take.bind(reusedMemory);
+  const take = testMemory.pool.take.bind(testMemory.pool);
   const taken = new Set<Uint8Array>();
   const sizes = new Map<ArrayBufferLike, number>();
   let peak = 0;
-  vi.spyOn(reusedMemory, "take").mockImplementation((bytes) => {
+  vi.spyOn(testMemory.pool, "take").mockImplementation((bytes) => {
     const buffer = take(bytes);
     taken.add(buffer);
     sizes.clear();
-    for (const one of taken) if (reusedMemory.owns(one)) sizes.set(one.buffer, one.length);
+    for (const one of taken) if (testMemory.pool.owns(one)) sizes.set(one.buffer, one.length);
     peak = Math.max(
       peak,
       [...sizes.values()].reduce((sum, size) => sum + size, 0),
@@ -77,7 +77,7 @@ test.each<[string, Write, Write]>([
       fill(store);
       log.seal({ index: 1, term: 1 });
       await log.flush();
-      Object.assign(memoryShares, { pendingRevisionBytesMax: 128 * kib, storeBatchBytesMax: 128 * kib });
+      changeLimits({ pendingRevisionBytesMax: 128 * kib, storeBatchBytesMax: 128 * kib });
       const peakBytes = peakOfPool();
       write(store);
       expect(log.pendingBytes).toBeGreaterThan(2_000 * kib);
@@ -98,7 +98,7 @@ test("a waiting put keeps its value when a compaction drops the revision that fi
   await withDirectory(async (directory) => {
     const log = await openIn(directory);
     const store = new StoreAtOnce({ log, leases: new MemoryLeases() });
-    Object.assign(memoryShares, { pendingRevisionBytesMax: 0 });
+    changeLimits({ pendingRevisionBytesMax: 0 });
     store.put(put("key", "value"));
     store.put(put("key", "", { ignoreValue: true }));
     log.seal({ index: 1, term: 1 });

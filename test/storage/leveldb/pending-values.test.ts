@@ -7,6 +7,7 @@ import { packBlocks } from "../../../src/storage/leveldb/block-packer.js";
 import { PendingUnits } from "../../../src/storage/leveldb/pending-units.js";
 import { RevisionColumns } from "../../../src/storage/leveldb/revision-columns.js";
 import { runs } from "../../support/runs.js";
+import { testMemory } from "../../support/test-memory.js";
 
 const sizes = fc.oneof(
   { weight: 6, arbitrary: fc.constantFrom(0, 1, 300, 5_000) },
@@ -32,7 +33,7 @@ function same(a: RevisionRecord, b: RevisionRecord): boolean {
 describe("pending revisions", () => {
   it("are returned unchanged by reads, walks and blocks, whatever is flushed before and after", () => {
     const property = fc.property(fc.array(steps, { maxLength: 25 }), (plan) => {
-      const pending = new PendingUnits(() => expect.unreachable());
+      const pending = new PendingUnits(testMemory, () => expect.unreachable());
       let model: RevisionRecord[] = [];
       const given: [Uint8Array, Uint8Array][] = [];
       plan.forEach((step, at) => {
@@ -51,7 +52,7 @@ describe("pending revisions", () => {
           const batch = pending.nextBatch();
           const flushed = new RevisionColumns();
           flushed.appendFirst(pending.revisions, batch.recordCount);
-          const stored = [...packBlocks(flushed)].flatMap((block) => block.records());
+          const stored = [...packBlocks(flushed, testMemory.pool)].flatMap((block) => block.records());
           expect(stored.length).toBe(batch.recordCount);
           expect(stored.every((record, position) => same(record, model[position]!))).toBe(true);
           pending.release(batch);

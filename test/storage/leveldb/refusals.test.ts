@@ -11,6 +11,7 @@ import { openFailure, useFailure } from "../../../src/storage/leveldb/level-fail
 import { openLevelStore } from "../../../src/storage/leveldb/level-store.js";
 import { ContentSummary, decodeMark, encodeMark } from "../../../src/storage/leveldb/mark.js";
 import { storedRecords } from "../../support/stored-records.js";
+import { testMemory } from "../../support/test-memory.js";
 import { fill, openIn, withDirectory } from "./fixture.js";
 
 const count = 200;
@@ -92,7 +93,7 @@ describe("a compaction of LevelDB that fails", () => {
   it("is reported, although LevelDB does not report it", async () => {
     await withDirectory(async (directory) => {
       await mkdir(directory);
-      const ordered = await openLevelStore(directory, { create: true });
+      const ordered = await openLevelStore(directory, { create: true, shares: testMemory.shares });
       await ordered.batch([{ key: Uint8Array.of(1), value: new Uint8Array(9) }]);
       for (let number = 4; number < 12; number++)
         await mkdir(join(directory, `${String(number).padStart(6, "0")}.ldb`));

@@ -12,6 +12,7 @@ import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-s
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { runs } from "../../support/runs.js";
 import { storedRecords } from "../../support/stored-records.js";
+import { testMemory } from "../../support/test-memory.js";
 import { bytesOf, openOn, withDirectory } from "./fixture.js";
 
 type Step =
@@ -218,7 +219,11 @@ describe("any history of the revision store", () => {
       fc.array(step, { minLength: 10, maxLength: 30, size: "max" }),
       async (steps) => {
         await withDirectory((directory) =>
-          follow(() => openLevelStore(directory, { create: true }), steps, 100_000),
+          follow(
+            () => openLevelStore(directory, { create: true, shares: testMemory.shares }),
+            steps,
+            100_000,
+          ),
         );
       },
     );

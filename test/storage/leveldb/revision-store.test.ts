@@ -3,12 +3,12 @@ import { AssertionError } from "../../../src/base/assert.js";
 import { DamageError, isStoreError } from "../../../src/base/etcd/errors.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
-import { memoryShares } from "../../../src/memory/shares.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { storedRecords } from "../../support/stored-records.js";
+import { testMemory } from "../../support/test-memory.js";
 import { bytesOf, deps, fill, openOn, options } from "./fixture.js";
 
 const blockCount = (ordered: MemoryOrderedStore) => ordered.count(recordKinds.block);
@@ -80,7 +80,7 @@ describe("a flush", () => {
     ordered.beforeBatch = () => {
       batches++;
     };
-    await fill(store, 2, 1_001, (2.5 * memoryShares.storeBatchBytesMax) / 1_000);
+    await fill(store, 2, 1_001, (2.5 * testMemory.shares.storeBatchBytesMax) / 1_000);
     expect(batches).toBe(3);
     expect((await storedRecords(store)).length).toBe(1_000);
   });

@@ -5,9 +5,9 @@ import { limits } from "../../../src/base/limits.js";
 import { nextTurn, waitOver } from "../../../src/base/next-turn.js";
 import { pairFields, RangeEncoder } from "../../../src/core/mvcc/codec.js";
 import type { Fetch, FetchPurpose } from "../../../src/core/mvcc/contract.js";
-import { reusedMemory } from "../../../src/memory/buffer-pool.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { testMemory } from "../../support/test-memory.js";
 import { bytesOf, fill, openOn } from "./fixture.js";
 
 const usual = { ...limits };
@@ -92,11 +92,11 @@ describe("a long value", () => {
   it("that ends one answer does not give back that answer's buffer when another one sends it", async () => {
     const { store } = await coldStore();
     await waitOver(fetchOf(store, [10]));
-    const encoder = new RangeEncoder(undefined, pairFields.range);
+    const encoder = new RangeEncoder(undefined, pairFields.range, testMemory.pool);
     encoder.takeBorrowed(new Uint8Array(pairBytes));
     encoder.take(store.read(10, 0));
-    expect(reusedMemory.lentWith(encoder.takeParts().at(-1)!)).toBeDefined();
-    expect(reusedMemory.lentWith(store.read(10, 0))).toBeUndefined();
+    expect(testMemory.pool.lentWith(encoder.takeParts().at(-1)!)).toBeDefined();
+    expect(testMemory.pool.lentWith(store.read(10, 0))).toBeUndefined();
   });
 
   it.for([false, true])("that is damaged is never returned (scan: %s)", async (isScan) => {

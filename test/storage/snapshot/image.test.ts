@@ -11,6 +11,7 @@ import { receiveSnapshot } from "../../../src/storage/snapshot/receive-snapshot.
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { runs } from "../../support/runs.js";
 import { storedRecords } from "../../support/stored-records.js";
+import { testMemory } from "../../support/test-memory.js";
 import { bytesOf, fill, openIn, openOn, withDirectory } from "../leveldb/fixture.js";
 
 async function imageOf(store: LevelRevisionStore): Promise<Buffer> {
@@ -57,6 +58,7 @@ describe("a snapshot", () => {
         const received = await receiveSnapshot(
           directory,
           inChunks(await imageOf(await sender(700)), chunkBytes),
+          testMemory.shares,
         );
         expect(received.applied).toEqual({ index: 700, term: 1 });
         expect(old.read(3, 0).length).toBe(300);
@@ -79,7 +81,7 @@ describe("a snapshot", () => {
       sent.seal({ index: 2, term: 1 });
       await sent.flush();
       const snapshot = await sent.openSnapshot();
-      const received = await receiveSnapshot(directory, snapshot.chunks());
+      const received = await receiveSnapshot(directory, snapshot.chunks(), testMemory.shares);
       await snapshot.close();
       await received.install();
       const store = await openIn(directory);
@@ -94,6 +96,7 @@ describe("a snapshot", () => {
         const received = await receiveSnapshot(
           directory,
           (await (await sender(last, 20_000)).openSnapshot()).chunks(),
+          testMemory.shares,
         );
         await received.install();
         const store = await openIn(directory);
@@ -127,7 +130,7 @@ describe("a snapshot", () => {
           await store.compact(next, ({ main }) => main > 500);
         }
       }
-      const received = await receiveSnapshot(directory, meanwhile());
+      const received = await receiveSnapshot(directory, meanwhile(), testMemory.shares);
       await received.install();
       const copy = await openIn(directory);
       await expectContent(copy, 900);
@@ -157,7 +160,9 @@ describe("a snapshot", () => {
 describe("an incomplete or altered stream", () => {
   async function expectRefused(directory: string, stream: AsyncIterable<Uint8Array>): Promise<void> {
     const before = await readdir(directory).catch(() => []);
-    const refusal = await receiveSnapshot(directory, stream).catch((error: unknown) => error);
+    const refusal = await receiveSnapshot(directory, stream, testMemory.shares).catch(
+      (error: unknown) => error,
+    );
     expect(isStoreError(refusal, "Other")).toBe(true);
     expect((refusal as Error).message).toContain("snapshot refused");
     expect(await readdir(directory)).toEqual(before);
@@ -210,7 +215,9 @@ describe("an incomplete or altered stream", () => {
         yield bytes.subarray(0, 5_000);
         throw new Error("connection reset");
       }
-      await expect(receiveSnapshot(directory, broken())).rejects.toThrow("connection reset");
+      await expect(receiveSnapshot(directory, broken(), testMemory.shares)).rejects.toThrow(
+        "connection reset",
+      );
       expect(await readdir(directory)).toEqual([]);
     });
   });
@@ -239,7 +246,7 @@ describe("installing a snapshot", () => {
     old.setState("raft/confState", bytesOf(1, 1, 0));
     await fill(old, 2, 3);
     await old.close();
-    return receiveSnapshot(directory, inChunks(await imageOf(await sender(40)), 4_096));
+    return receiveSnapshot(directory, inChunks(await imageOf(await sender(40)), 4_096), testMemory.shares);
   }
 
   async function expectOpens(directory: string, last: number, name: string): Promise<void> {
@@ -284,7 +291,11 @@ describe("installing a snapshot", () => {
   it("keeps the later one if two were received", async () => {
     await withDirectory(async (directory) => {
       const first = await prepared(directory);
-      const second = await receiveSnapshot(directory, inChunks(await imageOf(await sender(60)), 4_096));
+      const second = await receiveSnapshot(
+        directory,
+        inChunks(await imageOf(await sender(60)), 4_096),
+        testMemory.shares,
+      );
       await first.install();
       await second.install();
       await expectOpens(directory, 60, "db-3");
@@ -294,7 +305,11 @@ describe("installing a snapshot", () => {
   it("creates the store of a member that has none", async () => {
     await withDirectory(async (directory) => {
       await mkdir(directory, { recursive: true });
-      const received = await receiveSnapshot(directory, inChunks(await imageOf(await sender(60)), 4_096));
+      const received = await receiveSnapshot(
+        directory,
+        inChunks(await imageOf(await sender(60)), 4_096),
+        testMemory.shares,
+      );
       await received.install();
       await expectOpens(directory, 60, "db-1");
     });
@@ -327,15 +342,17 @@ describe("the next snapshot for a member", () => {
   it("resumes where the last one broke off, although the store has changed meanwhile", async () => {
     await withDirectory(async (directory) => {
       const use = await openIn(directory);
-      const begun = new PartialSnapshots(directory, clock);
+      const begun = new PartialSnapshots(directory, clock, testMemory.shares);
       const from = await sender(101, large);
       const first = await sent(from, begun, use, 9_500_000);
-      await expect(receiveSnapshot(directory, first.chunks, begun)).rejects.toThrow("broke");
+      await expect(receiveSnapshot(directory, first.chunks, testMemory.shares, begun)).rejects.toThrow(
+        "broke",
+      );
       await first.close();
       await from.compact(101, ({ main }) => main > 5);
       await fill(from, 102, 103, large);
       const second = await sent(from, begun, use);
-      const received = await receiveSnapshot(directory, second.chunks, begun);
+      const received = await receiveSnapshot(directory, second.chunks, testMemory.shares, begun);
       await second.close();
       expect(second.count.bytes).toBeLessThan(3_000_000);
       await received.install();
@@ -355,13 +372,15 @@ describe("the next snapshot for a member", () => {
       const length = 10_000;
       const use = await openIn(directory);
       for (let main = 2; main <= 61; main += 4) await fill(use, main, main + 3, length);
-      const begun = new PartialSnapshots(directory, clock);
+      const begun = new PartialSnapshots(directory, clock, testMemory.shares);
       const from = await sender(301, length);
       const first = await sent(from, begun, use, 1_500_000);
-      await expect(receiveSnapshot(directory, first.chunks, begun)).rejects.toThrow("broke");
+      await expect(receiveSnapshot(directory, first.chunks, testMemory.shares, begun)).rejects.toThrow(
+        "broke",
+      );
       await first.close();
       const second = await sent(from, begun, use);
-      const received = await receiveSnapshot(directory, second.chunks, begun);
+      const received = await receiveSnapshot(directory, second.chunks, testMemory.shares, begun);
       await second.close();
       await received.install();
       await use.close();
@@ -374,13 +393,17 @@ describe("the next snapshot for a member", () => {
   it("has only what is new, if the member had one before", async () => {
     await withDirectory(async (directory) => {
       const from = await sender(51, large);
-      const whole = await receiveSnapshot(directory, inChunks(await imageOf(from), 100_000));
+      const whole = await receiveSnapshot(
+        directory,
+        inChunks(await imageOf(from), 100_000),
+        testMemory.shares,
+      );
       await whole.install();
       const use = await openIn(directory);
       await fill(from, 52, 53, large);
-      const begun = new PartialSnapshots(directory, clock);
+      const begun = new PartialSnapshots(directory, clock, testMemory.shares);
       const next = await sent(from, begun, use);
-      const received = await receiveSnapshot(directory, next.chunks, begun);
+      const received = await receiveSnapshot(directory, next.chunks, testMemory.shares, begun);
       await next.close();
       expect(next.count.bytes).toBeLessThan(300_000);
       // The store in use continues until then, and changes nothing in the next one.

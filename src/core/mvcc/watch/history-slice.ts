@@ -2,6 +2,7 @@
 
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
+import type { MemoryShares } from "../../../memory/port.js";
 import type { RevisionHistory, RevisionId, RevisionRecord } from "../contract.js";
 import { storedKey } from "../key-value.js";
 import type { MvccStore } from "../store.js";
@@ -17,6 +18,7 @@ export interface WatchSource {
   readonly readable: boolean;
   /** Memory that the events of one revision may take. The largest of them are read again while they are sent (long-events.ts). */
   readonly eventBytesMax: number;
+  readonly shares: Pick<MemoryShares, "fetchBytesMax">;
   /** The source as it is at a later time. */
   readonly later: () => WatchSource;
 }

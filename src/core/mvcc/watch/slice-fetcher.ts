@@ -3,7 +3,6 @@
 import type { Revision } from "../../../base/brand.js";
 import { limits } from "../../../base/limits.js";
 import type { Wait } from "../../../base/steps.js";
-import { memoryShares } from "../../../memory/shares.js";
 import type { Fetch } from "../contract.js";
 import { storedKey } from "../key-value.js";
 import { revisionBefore, type WatchSource } from "./history-slice.js";
@@ -51,7 +50,7 @@ export class SliceFetcher {
 
   private start(source: WatchSource, from: Revision, end: WalkEnd): void {
     if (this.isFetching) return;
-    const bytes = Math.max(memoryShares.fetchBytesMax, limits.watchSliceBytes);
+    const bytes = Math.max(source.shares.fetchBytesMax, limits.watchSliceBytes);
     this.fetch = source.history.fetchHistory(from, bytes);
     if (from <= this.missed) this.fetch ??= this.missingPrevious(source, from, bytes, end);
     this.fetch?.whenOver(this.fetched);

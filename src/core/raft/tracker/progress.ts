@@ -187,7 +187,7 @@ export class Progress {
 export interface InflightLimits {
   readonly messagesMax: number;
   /** Infinity for no limit. */
-  readonly bytesMax: number;
+  readonly shares: { readonly inflightBytesMax: number };
 }
 
 /**
@@ -217,7 +217,7 @@ export class Inflights {
   get full(): boolean {
     return (
       this.sent.length - this.receivedCount >= this.limits.messagesMax ||
-      this.usedBytes >= this.limits.bytesMax
+      this.usedBytes >= this.limits.shares.inflightBytesMax
     );
   }
 

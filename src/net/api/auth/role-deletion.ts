@@ -3,7 +3,6 @@
  * Apply cannot refuse. So a role with too many holders is first revoked from them, with one entry for each.
  */
 import { isStoreError } from "../../../base/etcd/errors.js";
-import { processMemory } from "../../../base/process-memory.js";
 import { RequestField } from "../../../core/apply/raft-request.js";
 import type { Caller } from "../../../core/auth/caller.js";
 import { AuthUserRevokeRoleRequest } from "../../../gen/etcdserver.js";
@@ -15,7 +14,7 @@ const parallelEntries = 256;
 
 /** Errors: those of `propose`. Then some users have lost the role, and a second deletion continues with the others. */
 export async function revokeFromMany(member: Member, role: string, caller: Caller): Promise<void> {
-  const bytesMax = atOncePart * processMemory.heapLimitBytes;
+  const bytesMax = atOncePart * member.memory.limits.heapLimitBytes;
   if (member.access.auth.memoryBytes <= bytesMax) return;
   // The call has several effects, so it must not start again at another member.
   const steps = { ...caller, oneStepCall: undefined };

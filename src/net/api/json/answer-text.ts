@@ -11,6 +11,7 @@ import { limits } from "../../../base/limits.js";
 import type { LongMessage } from "../../../base/long-message.js";
 import { wireBytes } from "../../../base/protowire.js";
 import type { Wait } from "../../../base/steps.js";
+import type { BufferPool } from "../../../memory/port.js";
 import { PartReader } from "./part-reader.js";
 import { enumNumber, numberCodecs } from "./scalars.js";
 import type { LongText } from "./text-sender.js";
@@ -59,8 +60,9 @@ export class AnswerText implements LongText {
     type: DescMessage,
     encoded: readonly Uint8Array[] | LongMessage,
     private readonly frame: Frame,
+    pool: BufferPool,
   ) {
-    this.reader = new PartReader(encoded);
+    this.reader = new PartReader(encoded, pool);
     this.text = frame.before;
     this.open(type, this.reader.length);
   }

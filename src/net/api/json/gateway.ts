@@ -24,6 +24,7 @@ import { cancelledStatus } from "../../../http2/served-call.js";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../../memory/budget.js";
 import { Pressure } from "../../../memory/gauge.js";
+import type { BufferPool } from "../../../memory/port.js";
 import type { CallRow } from "../call-row.js";
 import { JsonCall, refuse } from "./json-call.js";
 
@@ -40,7 +41,11 @@ export function rpcPaths(
 }
 
 /** Serves `paths`: those of `rpcPaths`, with the calls of `service`. */
-export function createGateway(paths: ReadonlyMap<string, MethodPath>, service: GrpcService): HttpHandler {
+export function createGateway(
+  paths: ReadonlyMap<string, MethodPath>,
+  service: GrpcService,
+  pool: BufferPool,
+): HttpHandler {
   // Twice the longest request, so that one that is a little too long gets the same error as without a WebSocket.
   const messageBytesMax = 2 * textBytesPerByte * service.options.receiveBytesMax;
   return (asked, answer) => {
@@ -58,7 +63,7 @@ export function createGateway(paths: ReadonlyMap<string, MethodPath>, service: G
     } else {
       const served = service.find(rpcPath);
       if (served === undefined) refuse(response, service.unknownMethod(rpcPath));
-      else void serve(served, service.options, { request, response }, accountOf(asked.socket));
+      else void serve(served, service.options, { request, response }, accountOf(asked.socket), pool);
     }
   };
 }
@@ -68,6 +73,7 @@ async function serve(
   { mapError, receiveBytesMax }: GrpcService["options"],
   { request, response }: { readonly request: HttpRequest; readonly response: HttpResponse },
   account: MemoryAccount,
+  pool: BufferPool,
 ): Promise<void> {
   const { AnswerText, messagesOf, readRequests } = await import("./conversion.js");
   const { input, output } = messagesOf(method.path);
@@ -77,7 +83,7 @@ async function serve(
       const parts = encoded instanceof Uint8Array ? [encoded] : encoded;
       call.countSent(parts instanceof LongMessage ? parts.bytes : partsBytes(parts));
       if (!(parts instanceof LongMessage)) account.note(partsBytes(parts));
-      return new AnswerText(output, parts, frame);
+      return new AnswerText(output, parts, frame, pool);
     },
     mapError,
     meter,
@@ -110,7 +116,7 @@ async function serve(
   // Its length is unknown, so it takes the turn of the longest request. A short one would hold up others for nothing.
   request.holdMessage = (bytes) =>
     bytes > limits.largeAccountBytes ? turnOfBody(bytes, receiveBytesMax) : undefined;
-  const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax, hold);
+  const requests = readRequests(request, input, textBytesPerByte * receiveBytesMax, hold, account);
   meter.started.add();
   try {
     call.begin();

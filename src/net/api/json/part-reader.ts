@@ -4,7 +4,7 @@ import { allocatePooledBytes, emptyBytes, partsBytes } from "../../../base/bytes
 import { LongMessage } from "../../../base/long-message.js";
 import { wireBytes, wireFixed64, wireVarint } from "../../../base/protowire.js";
 import type { Wait } from "../../../base/steps.js";
-import { reusedMemory } from "../../../memory/buffer-pool.js";
+import type { BufferPool } from "../../../memory/port.js";
 
 /** A varint of this many bytes has 49 bits, which a number holds. */
 const numberBytesMax = 7;
@@ -21,7 +21,10 @@ export class PartReader {
   private readonly message: LongMessage | undefined;
   private isClosed = false;
 
-  constructor(encoded: readonly Uint8Array[] | LongMessage) {
+  constructor(
+    encoded: readonly Uint8Array[] | LongMessage,
+    private readonly pool: BufferPool,
+  ) {
     const isLong = encoded instanceof LongMessage;
     this.message = isLong ? encoded : undefined;
     if (!isLong) this.parts = encoded;
@@ -93,8 +96,8 @@ export class PartReader {
 
   /** Frees the memory of the last part. */
   private free(): void {
-    const buffer = reusedMemory.lentWith(this.part);
-    if (buffer !== undefined) reusedMemory.giveBack(buffer);
+    const buffer = this.pool.lentWith(this.part);
+    if (buffer !== undefined) this.pool.giveBack(buffer);
     this.part = emptyBytes;
     this.offset = 0;
   }

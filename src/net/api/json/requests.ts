@@ -2,11 +2,11 @@
 import { isAscii, isUtf8 } from "node:buffer";
 import type { DescMessage } from "@bufbuild/protobuf";
 import { limits } from "../../../base/limits.js";
-import { noteGarbage } from "../../../base/memory-notes.js";
 import { nextShare } from "../../../base/next-turn.js";
 import { RpcStatus, StatusCode } from "../../../http2/rpc.js";
 import { cancelledStatus } from "../../../http2/served-call.js";
 import type { HttpRequest } from "../../../http2/server-contract.js";
+import { unlimitedAccount } from "../../../memory/budget.js";
 import { invalid } from "./json-tokens.js";
 import { readMessage } from "./read-message.js";
 
@@ -24,6 +24,7 @@ export async function* readRequests(
   type: DescMessage,
   textBytesMax: number,
   hold: (bytes: number) => Promise<void> | undefined = () => undefined,
+  account = unlimitedAccount,
 ): AsyncGenerator<Uint8Array> {
   const body = new RequestBody(textBytesMax);
   for await (const chunk of chunks(request)) {
@@ -35,7 +36,7 @@ export async function* readRequests(
       const reading = readMessage(type, text);
       for (let step = reading.next(); ; step = reading.next()) {
         if (step.done === true) yield step.value;
-        else noteGarbage(stepTextBytes);
+        else account.note(stepTextBytes);
         if (performance.now() > untilMs) {
           await nextShare();
           // A request that was yielded may have had its effect.

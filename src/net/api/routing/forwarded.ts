@@ -11,9 +11,7 @@ import { equalBytes, utf8Bytes } from "../../../base/bytes.js";
 import { failures } from "../../../base/etcd/errors.js";
 import { ProtoWriter } from "../../../base/protowire.js";
 import type { CallMetadata } from "../../../http2/client.js";
-import { clientMemory } from "../../../http2/client-memory.js";
 import { type CallContext, RpcStatus, StatusCode } from "../../../http2/rpc.js";
-import { type MemoryAccount, unlimitedAccount } from "../../../memory/budget.js";
 import { metadataOf } from "./relay.js";
 
 const prefix = "/forwarded";
@@ -77,9 +75,6 @@ export function rejectsToken(error: unknown): boolean {
   return error instanceof RpcStatus && error.message === failures.InvalidAuthToken[1];
 }
 
-/** For all calls that other members forward. Their connections have no account, and must stay open. */
-const forwardedAccount = clientMemory.openPermanent();
-
 /** The call as the client has made it. It never has the certificate of the forwarding member. */
 export class ForwardedCall implements CallContext {
   readonly peer: string;
@@ -90,6 +85,7 @@ export class ForwardedCall implements CallContext {
   constructor(
     private readonly call: CallContext,
     isTrusted: boolean,
+    readonly account = call.account,
   ) {
     this.peer = (isTrusted ? decoded(call.metadata(addressKey)) : undefined) ?? call.peer;
     this.certificateCommonName = isTrusted ? decoded(call.metadata(nameKey)) : undefined;
@@ -118,10 +114,6 @@ export class ForwardedCall implements CallContext {
 
   /** The connection belongs to the forwarding member. */
   sendAway(): void {}
-
-  get account(): MemoryAccount {
-    return this.call.account === unlimitedAccount ? forwardedAccount : this.call.account;
-  }
 
   turn(bytes: number): Promise<void> | undefined {
     return this.call.turn(bytes, this.account);

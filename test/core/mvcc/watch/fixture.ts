@@ -19,6 +19,7 @@ import { WatchOption } from "../../../../src/core/mvcc/watch/watch-options.js";
 import type { WatchOutlet, WatchStream } from "../../../../src/core/mvcc/watch/watch-stream.js";
 import { WatchResponse } from "../../../../src/gen/etcdserver.js";
 import { Event_EventType, type KeyValue } from "../../../../src/gen/kv.js";
+import { testMemory } from "../../../support/test-memory.js";
 import { MemoryLeases, MemoryLog, sliceOf } from "../fakes.js";
 import { StoreAtOnce } from "../store-at-once.js";
 
@@ -179,6 +180,7 @@ export class WatchBench {
         store: this.store,
         history: this.log,
         readable: this.readable,
+        shares: testMemory.shares,
         eventBytesMax: this.eventBytesMax,
       }),
       wake: () => {

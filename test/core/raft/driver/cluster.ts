@@ -14,6 +14,8 @@ import { isLocalTarget } from "../../../../src/core/raft/message.js";
 import type { RaftConfig, StepOutcome } from "../../../../src/core/raft/node.js";
 import { RaftNode } from "../../../../src/core/raft/node.js";
 import type { Entry, HardState, Snapshot } from "../../../../src/core/raft/types.js";
+import { testMemory } from "../../../support/test-memory.js";
+import { etcdShares } from "../etcd-shares.js";
 import { SyncStorage, workOf } from "../storage-work.js";
 import { ScriptError } from "./confchange.js";
 import { describeEntries, describeMessage, describeReady } from "./describe.js";
@@ -22,7 +24,7 @@ import { Output } from "./output.js";
 /** Sends followers the application's current state, not its state at the last compaction of the log. */
 class HistoryLog extends MemoryLog {
   constructor(readonly history: Snapshot[]) {
-    super();
+    super(testMemory.pool);
   }
 
   override snapshot(): Snapshot | undefined {
@@ -51,12 +53,10 @@ export const defaultConfig = {
   readOnlyOption: "safe",
   appendMessageBytesMax: Number.POSITIVE_INFINITY,
   committedBytesMax: Number.POSITIVE_INFINITY,
-  uncommittedBytesMax: Number.POSITIVE_INFINITY,
+  shares: etcdShares,
   inflightMessagesMax: 2 ** 31 - 1,
-  inflightBytesMax: Number.POSITIVE_INFINITY,
   bindForwardedProposals: false,
   quietNotices: false,
-  unsyncedBytesMax: 0,
   earlyCommit: false,
   disableConfChangeValidation: false,
 } as const satisfies MemberConfig;
@@ -96,7 +96,7 @@ export class Cluster {
   addMember(config: MemberConfig, snapshot: Snapshot, isBootstrap: boolean): void {
     const id = this.members.length + 1;
     const log = new HistoryLog([snapshot]);
-    const disk = new MemoryLog();
+    const disk = new MemoryLog(testMemory.pool);
     if (isBootstrap) {
       log.applySnapshot(snapshot);
       disk.applySnapshot(snapshot);

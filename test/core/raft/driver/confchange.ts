@@ -11,6 +11,7 @@ import { ConfChangeType } from "../../../../src/core/raft/changes/conf-change.js
 import { describeConfig } from "../../../../src/core/raft/changes/put-in-force.js";
 import type { TrackedConfig } from "../../../../src/core/raft/tracker/tracker.js";
 import { emptyConfState } from "../../../../src/core/raft/types.js";
+import { etcdShares } from "../etcd-shares.js";
 import { describeProgressMap } from "./describe.js";
 import type { Command } from "./script.js";
 
@@ -57,7 +58,7 @@ export class ConfChangeDriver {
   private change({ name, args, input }: Command): TrackedConfig {
     const context = {
       lastIndex: this.lastIndex,
-      inflightLimits: { messagesMax: 10, bytesMax: Number.POSITIVE_INFINITY },
+      inflightLimits: { messagesMax: 10, shares: etcdShares },
     };
     const changes = parseChanges(input);
     switch (name) {

@@ -5,9 +5,9 @@ import { LongMessage } from "../../../../src/base/long-message.js";
 import { newMessage } from "../../../../src/base/new-message.js";
 import { RangeResponse } from "../../../../src/gen/etcdserver.js";
 import { KeyValue } from "../../../../src/gen/kv.js";
-import { reusedMemory } from "../../../../src/memory/buffer-pool.js";
 import { AnswerText } from "../../../../src/net/api/json/answer-text.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
+import { testMemory } from "../../../support/test-memory.js";
 import { everyJsonPath } from "../every-method.js";
 import { sample } from "./sample.js";
 
@@ -16,7 +16,7 @@ const sampleDepth = 7;
 const { output: rangeResponse } = messagesOf("/etcdserverpb.KV/Range");
 
 function textOf(type: DescMessage, parts: readonly Uint8Array[]): string {
-  const text = new AnswerText(type, parts, { before: "", after: "" });
+  const text = new AnswerText(type, parts, { before: "", after: "" }, testMemory.pool);
   let all = "";
   while (!text.isOver) all += text.next();
   return Buffer.from(all, "latin1").toString("utf8");
@@ -54,7 +54,7 @@ describe("an answer in JSON", () => {
       }
       close() {}
     }
-    const text = new AnswerText(rangeResponse, new ColdAnswer(), { before: "", after: "" });
+    const text = new AnswerText(rangeResponse, new ColdAnswer(), { before: "", after: "" }, testMemory.pool);
     const first = text.next();
     expect([text.waitsFor, taken]).toEqual([wait, 1]);
     wait.isOver = true;
@@ -82,9 +82,9 @@ describe("an answer in JSON", () => {
     const kvs = [newMessage(KeyValue, { value: Buffer.from("in two buffers") })];
     const bytes = RangeResponse.encode(newMessage(RangeResponse, { kvs })).finish();
     const parts = [bytes.subarray(0, 8), bytes.subarray(8)].map((part) => {
-      const buffer = reusedMemory.take(part.length).subarray(0, part.length);
+      const buffer = testMemory.pool.take(part.length).subarray(0, part.length);
       buffer.set(part);
-      reusedMemory.lend(buffer, buffer);
+      testMemory.pool.lend(buffer, buffer);
       return buffer;
     });
     expect(textOf(rangeResponse, parts)).toBe(expectedText(rangeResponse, bytes));
@@ -117,7 +117,7 @@ describe("an answer in JSON", () => {
       ...Array.from({ length: 5_000 }, () => newMessage(KeyValue, { key: Buffer.from("a") })),
     ];
     const bytes = RangeResponse.encode(newMessage(RangeResponse, { kvs })).finish();
-    const text = new AnswerText(rangeResponse, [bytes], { before: "<", after: ">" });
+    const text = new AnswerText(rangeResponse, [bytes], { before: "<", after: ">" }, testMemory.pool);
     const pieces: string[] = [];
     while (!text.isOver) pieces.push(text.next());
     expect(pieces.join("")).toBe(`<${expectedText(rangeResponse, bytes)}>`);

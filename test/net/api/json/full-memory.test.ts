@@ -4,16 +4,18 @@ import { connect } from "node:net";
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { startServer } from "../../../../src/embedded/testing.js";
-import { clientMemory } from "../../../../src/http2/client-memory.js";
 import { MemoryUse } from "../../../../src/memory/budget.js";
 import { Pressure } from "../../../../src/memory/gauge.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { readRequests } from "../../../../src/net/api/json/requests.js";
+import { memoryOfProcess } from "../../../../src/server/process/process-memory.js";
+
+const { budget } = memoryOfProcess();
 
 test("a long body is refused although its connection held nothing before; short ones and deletes are served", async () => {
   const server = await startServer();
   onTestFinished(() => server.stop());
-  const full = vi.spyOn(clientMemory, "pressure", "get").mockReturnValue(Pressure.Full);
+  const full = vi.spyOn(budget, "pressure", "get").mockReturnValue(Pressure.Full);
   onTestFinished(() => full.mockRestore());
   const post = async (path: string, keyBytes: number): Promise<number> => {
     const body = JSON.stringify({ key: btoa("k".repeat(keyBytes)) });
@@ -35,8 +37,8 @@ test.each([false, true])(
   async (isTight) => {
     const server = await startServer();
     onTestFinished(() => server.stop());
-    vi.spyOn(clientMemory, "isCongested", "get").mockReturnValue(true);
-    vi.spyOn(clientMemory, "pressure", "get").mockReturnValue(isTight ? Pressure.Tight : Pressure.None);
+    vi.spyOn(budget, "isCongested", "get").mockReturnValue(true);
+    vi.spyOn(budget, "pressure", "get").mockReturnValue(isTight ? Pressure.Tight : Pressure.None);
     onTestFinished(() => void vi.restoreAllMocks());
     const body = `{"key":"aw==","unknown":[${Array(300_000).fill("{}")}]}`;
     const { hostname, port } = new URL(server.endpoint);
@@ -46,7 +48,7 @@ test.each([false, true])(
       `POST /v3/kv/deleterange HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body}`,
     );
     await once(socket, "close");
-    await expect.poll(() => clientMemory.bytesByUse[MemoryUse.Requests]).toBe(0);
+    await expect.poll(() => budget.bytesByUse[MemoryUse.Requests]).toBe(0);
     expect((await server.client().kv.get("k")).count).toBe(isTight ? 1n : 0n);
   },
 );

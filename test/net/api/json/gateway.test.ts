@@ -23,6 +23,7 @@ import {
 import { createGateway } from "../../../../src/net/api/json/gateway.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { jsonLines, openPost, postJson } from "../../../support/http-post.js";
+import { testMemory } from "../../../support/test-memory.js";
 import { everyJsonPath } from "../every-method.js";
 
 const receiveBytesMax = 100;
@@ -38,7 +39,7 @@ afterEach(() => {
 async function serve(...methods: readonly RpcMethod[]): Promise<string> {
   const mapError = (error: unknown): RpcStatus => new RpcStatus(StatusCode.Internal, String(error));
   const service = new GrpcService({ methods, mapError, receiveBytesMax }, { registry, withDurations: true });
-  const gateway = createGateway(everyJsonPath, service);
+  const gateway = createGateway(everyJsonPath, service, testMemory.pool);
   const opened = createServer(gateway);
   server = opened;
   await new Promise<void>((resolve) => opened.listen({ host: "127.0.0.1", port: 0 }, resolve));

@@ -15,6 +15,7 @@ import { createGateway } from "../../../../src/net/api/json/gateway.js";
 import { TextSender } from "../../../../src/net/api/json/text-sender.js";
 import { serviceOptions, startServer, type TestServer } from "../../../http2/support.js";
 import { httpChunks, jsonLines, openPost, postJson } from "../../../support/http-post.js";
+import { testMemory } from "../../../support/test-memory.js";
 import { TestWebSocket } from "../../../support/web-socket.js";
 import { everyJsonPath } from "../every-method.js";
 
@@ -81,7 +82,7 @@ beforeEach(async () => {
     return new RpcStatus(StatusCode.Internal, "");
   };
   const service = new GrpcService({ ...serviceOptions, methods, mapError }, undefined);
-  const gateway = createGateway(everyJsonPath, service);
+  const gateway = createGateway(everyJsonPath, service, testMemory.pool);
   server = await startServer({ http: gateway });
   url = `http://127.0.0.1:${server.port}/v3`;
   // The first request loads the descriptors.

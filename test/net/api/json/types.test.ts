@@ -19,6 +19,7 @@ import { AnswerText } from "../../../../src/net/api/json/answer-text.js";
 import { messagesOf } from "../../../../src/net/api/json/messages.js";
 import { readMessage } from "../../../../src/net/api/json/read-message.js";
 import { schema } from "../../../support/schema.js";
+import { testMemory } from "../../../support/test-memory.js";
 import { everyJsonPath } from "../every-method.js";
 import { sample } from "./sample.js";
 
@@ -50,7 +51,7 @@ describe.each([messageOfAll(), ...readable].map((type) => [type.typeName, type] 
       const json = toJsonString(type, fromBinary(type, bytes), { useProtoFieldName: true });
       const read = finish(readMessage(type, json));
       expect(toBinary(type, fromBinary(type, read))).toEqual(bytes);
-      const text = new AnswerText(type, [bytes], { before: "", after: "" });
+      const text = new AnswerText(type, [bytes], { before: "", after: "" }, testMemory.pool);
       let written = "";
       while (!text.isOver) written += text.next();
       expect(JSON.parse(Buffer.from(written, "latin1").toString("utf8"))).toEqual(JSON.parse(json));

@@ -1,4 +1,4 @@
-/** If this fails, a nearly full container dies of garbage that nobody has measured, or refuses clients to keep a cache. */
+/** If this fails, a nearly full container dies of garbage that nobody has measured, or each embedded member takes all of it. */
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {
@@ -10,22 +10,24 @@ import {
   utf8Bytes,
   utf8Text,
 } from "../../src/base/bytes.js";
-import { processMemory } from "../../src/base/process-memory.js";
-import { clientMemory } from "../../src/http2/client-memory.js";
+import { startServer } from "../../src/embedded/testing.js";
+import { divideMemory } from "../../src/memory/shares.js";
 import { messagesOf } from "../../src/net/api/json/messages.js";
 import { readRequests } from "../../src/net/api/json/requests.js";
+import { memoryOfProcess } from "../../src/server/process/process-memory.js";
 
 const mib = 2 ** 20;
+const { readings, budget, shares } = memoryOfProcess();
 
 /** Makes the process fill this part of a container of 256 MiB. */
 function fill(part: number) {
-  const { containerBytes } = processMemory;
   onTestFinished(() => {
-    Object.assign(processMemory, { containerBytes, emptyCache: undefined });
     vi.restoreAllMocks();
+    readings.refresh();
+    budget.look();
   });
-  processMemory.containerBytes = 256 * mib;
-  return vi.spyOn(processMemory, "residentBytes").mockReturnValue(part * 256 * mib);
+  Object.assign(readings, { availableBytes: 256 * mib });
+  return vi.spyOn(readings, "residentBytes").mockReturnValue(part * 256 * mib);
 }
 
 const key = new Uint8Array(1_400_000);
@@ -41,20 +43,10 @@ test.each([
   ["utf8Text", () => utf8Text(key)],
 ])("with little memory left, it is measured before %s copies a long key", (_name, copy) => {
   const measured = fill(0.8);
-  clientMemory.gauge.measure();
+  budget.gauge.measure();
   measured.mockClear();
   copy();
   expect(measured).toHaveBeenCalled();
-});
-
-test.each([
-  [0.8, 0],
-  [0.86, 1],
-])("a collection in a container that is filled to %d empties the cache %d times", (part, times) => {
-  fill(part);
-  processMemory.emptyCache = vi.fn();
-  clientMemory.gauge.source.collect(() => {});
-  expect(processMemory.emptyCache).toHaveBeenCalledTimes(times);
 });
 
 test("memory is measured while a long JSON list is read", async () => {
@@ -63,8 +55,22 @@ test("memory is measured while a long JSON list is read", async () => {
     objectMode: false,
   });
   const request = Object.assign(body, { headers: {}, socket: {} });
-  clientMemory.gauge.measure();
+  budget.gauge.measure();
   measured.mockClear();
-  await readRequests(request, messagesOf("/etcdserverpb.KV/Txn").input, mib).next();
+  await readRequests(
+    request,
+    messagesOf("/etcdserverpb.KV/Txn").input,
+    mib,
+    undefined,
+    budget.openPermanent(),
+  ).next();
   expect(measured.mock.calls.length).toBeGreaterThan(10);
+});
+
+test("an embedded member has its part of the container while it runs", async () => {
+  await using _first = await startServer();
+  await using second = await startServer();
+  expect(shares).toEqual(divideMemory(readings.plannedBytes, 2));
+  await second.stop();
+  expect(shares).toEqual(divideMemory(readings.plannedBytes, 1));
 });

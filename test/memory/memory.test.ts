@@ -1,0 +1,67 @@
+/** If this fails, the members of one program outgrow its container together, or a member outgrows a container that has shrunk. */
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { Pressure } from "../../src/memory/gauge.js";
+import { Memory } from "../../src/memory/memory.js";
+import { divideMemory } from "../../src/memory/shares.js";
+import { FakeReadings } from "../support/fake-memory.js";
+
+const mib = 2 ** 20;
+
+beforeEach(() => void vi.useFakeTimers());
+afterEach(() => void vi.useRealTimers());
+
+function container(sizeMib: number, members: number) {
+  const readings = new FakeReadings(sizeMib * mib);
+  const memory = new Memory(readings, () => {});
+  const { shares } = memory;
+  const tenants = Array.from({ length: members }, () => memory.join());
+  return { readings, memory, shares, tenants, [Symbol.dispose]: () => tenants.map(({ close }) => close()) };
+}
+
+test("members divide the container, and get the part of one that stops", () => {
+  using three = container(1_056, 3);
+  const { shares, tenants } = three;
+  const alone = divideMemory(1_056 * mib);
+  expect(shares.blockCacheBytesMax).toBe(alone.blockCacheBytesMax / 3);
+  expect(shares.reusedBytesMax).toBe(alone.reusedBytesMax);
+  tenants[0]!.close();
+  tenants[0]!.close();
+  expect(shares.blockCacheBytesMax).toBe(alone.blockCacheBytesMax / 2);
+  tenants[1]!.close();
+  expect(shares).toEqual(alone);
+  expect(vi.getTimerCount()).toBe(1);
+  tenants[2]!.close();
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+test("shares, budget and pressure of an idle member follow the limit down and up", () => {
+  using one = container(1_024, 1);
+  const { readings, memory, shares } = one;
+  readings.usedBytes = 205 * mib;
+  for (const [sizeMib, pressure] of [
+    [256, Pressure.Tight],
+    [512, Pressure.None],
+  ] as const) {
+    readings.limitBytes = sizeMib * mib;
+    vi.advanceTimersByTime(1_000);
+    expect(shares).toEqual(divideMemory(sizeMib * mib));
+    expect(memory.budget.passingBytesMax).toBe((sizeMib * mib) / 16);
+    expect(memory.budget.pressure).toBe(pressure);
+  }
+});
+
+test.each([
+  [0.8, []],
+  [0.86, [0, 2]],
+])(
+  "a collection in a container that is filled to %d empties the caches of the running members %j",
+  (part, expected) => {
+    using three = container(256, 3);
+    const emptied: number[] = [];
+    for (const [at, tenant] of three.tenants.entries()) tenant.onShortage(() => emptied.push(at));
+    three.tenants[1]!.close();
+    three.readings.usedBytes = part * 256 * mib;
+    three.memory.collect(() => {});
+    expect(emptied).toEqual(expected);
+  },
+);
