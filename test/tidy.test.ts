@@ -74,8 +74,7 @@ const needDate = ["src/client/tls-settings.ts"];
 
 /** Only these rename files or directories, each for its reason. All others write with `storage/replace-file.ts`. */
 const renamers: Readonly<Record<string, string>> = {
-  "src/extensions/audit/audit-file.ts": "gives a full log another name",
-  "src/server/log/log-rotation.ts": "gives a full log another name",
+  "src/base/rotated-files.ts": "gives a full log another name",
   "src/storage/directory.ts": "renames durably, for all",
   "src/storage/replace-file.ts": "renames durably, for callers that cannot wait",
 };

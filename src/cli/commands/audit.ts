@@ -1,15 +1,13 @@
 /** `audit`: answers who changed a key, from the files of the audit log. It asks no server. */
 
 import { createReadStream } from "node:fs";
-import { readdir } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
 import { argumentBytes } from "../../base/argument-bytes.js";
 import { bytesToLatin1 } from "../../base/bytes.js";
 import { fileErrorText } from "../../base/file-error.js";
 import { listFlag, switchFlag, textFlag } from "../../base/go/flags.js";
 import { parseDurationMs } from "../../base/go/values.js";
 import { keyAlone, prefixRange } from "../../base/key-interval.js";
-import { rotatedName, rotationStamp } from "../../base/rotated-files.js";
+import { rotatedFiles, stampOf } from "../../base/rotated-files.js";
 import type { AuditLine, KeysText, KeyText } from "../../extensions/audit/line.js";
 import { type AuditQuery, AuditSearch } from "../../extensions/audit/search.js";
 import type { CommandContext, CommandSpec } from "../command.js";
@@ -167,10 +165,8 @@ async function* textLines(file: string): AsyncGenerator<string> {
 }
 
 async function filesOf(path: string, sinceMs: number): Promise<readonly string[]> {
-  const [folder, name] = [dirname(path), basename(path)];
   // The name of a file has the time of its last line.
-  const oldest = sinceMs > 0 ? rotatedName(name, sinceMs) : "";
-  const names = await readdir(folder).catch(() => []);
-  const rotated = names.filter((other) => rotationStamp(name, other) !== undefined && other >= oldest);
-  return [...rotated.sort(), name].map((each) => join(folder, each));
+  const oldest = sinceMs > 0 ? stampOf(sinceMs) : "";
+  const rotated = await rotatedFiles(path, { withCompressed: false }).catch(() => []);
+  return [...rotated.filter(({ stamp }) => stamp >= oldest).map((file) => file.path), path];
 }

@@ -1,7 +1,6 @@
-/** The file of the audit log. It is rotated by size. Everything happens in the background, unlike with the log of the server. */
-import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
-import { nextRotatedName, rotationStamp } from "../../base/rotated-files.js";
+/** The file of the audit log. It is rotated by size, and written in the thread pool. */
+import { type FileHandle, open } from "node:fs/promises";
+import { removeOld, rotate, rotatedFiles } from "../../base/rotated-files.js";
 import { ConfigError } from "../../server/flags/config-error.js";
 
 export interface AuditFileOptions {
@@ -19,6 +18,8 @@ interface OpenedFile {
 
 const ownerOnly = 0o600;
 const newline = 0x0a;
+/** Files that a user has compressed are an archive, which is neither searched nor removed. */
+const ownFiles = { withCompressed: false };
 
 export class AuditFile implements AuditOutput {
   /** Undefined before the first write, and after a failure. */
@@ -57,27 +58,18 @@ export class AuditFile implements AuditOutput {
   }
 
   private async rotate(full: OpenedFile): Promise<void> {
-    const { path } = this.options;
-    const [folder, name] = [dirname(path), basename(path)];
-    const stamps = (await readdir(folder)).flatMap((other) => rotationStamp(name, other) ?? []);
-    await rename(path, join(folder, nextRotatedName(name, Date.now(), stamps)));
+    const { path, filesKept } = this.options;
+    await rotate(path, await rotatedFiles(path, ownFiles), Date.now());
     this.file = await openFile(path);
     await full.handle.close();
-    await this.removeOld();
-  }
-
-  private async removeOld(): Promise<void> {
-    const { path, filesKept } = this.options;
-    const [, ...rotated] = await auditFiles(path);
-    await Promise.all(rotated.slice(filesKept).map((old) => rm(old, { force: true })));
+    await removeOld(await rotatedFiles(path, ownFiles), filesKept);
   }
 }
 
 /** All files of the log at `path`, the newest first. Errors: those of the file system. */
 export async function auditFiles(path: string): Promise<readonly string[]> {
-  const [folder, name] = [dirname(path), basename(path)];
-  const rotated = (await readdir(folder)).filter((other) => rotationStamp(name, other) !== undefined);
-  return [name, ...rotated.sort().reverse()].map((each) => join(folder, each));
+  const rotated = await rotatedFiles(path, ownFiles);
+  return [path, ...rotated.map((file) => file.path).reverse()];
 }
 
 async function openFile(path: string): Promise<OpenedFile> {

@@ -133,6 +133,16 @@ describe("the file", () => {
     expect(readFileSync(join(directory.path, "rotated-notes.log"), "utf8")).toBe("a person's");
   });
 
+  test("neither removes nor counts the files that a user has compressed", async () => {
+    const archived = ["2001", "2999"].map((year) => `packed-${year}-01-01T00-00-00.000.log.gz`);
+    for (const name of archived) writeFileSync(join(directory.path, name), "");
+    const file = new AuditFile({ path: join(directory.path, "packed.log"), fileBytesMax: 1, filesKept: 1 });
+    for (const text of ["1\n", "2\n", "3\n"]) await file.append(lines(text));
+    await file.close();
+    const names = readdirSync(directory.path).filter((name) => name.startsWith("packed-"));
+    expect(names.sort()).toEqual([archived[0], expect.stringMatching(/\.log$/), archived[1]]);
+  });
+
   test("keeps its newest lines after a correction of the clock", async () => {
     const path = join(directory.path, "late.log");
     writeFileSync(join(directory.path, "late-2999-01-01T00-00-00.000.log"), "old\n");
