@@ -198,7 +198,7 @@ async function bundleEmbedded() {
   });
 }
 
-/** The page runs rules of the pure rooms, so that they are the same as in the commands. */
+/** The page runs rules of the pure layers, so that they are the same as in the commands. */
 const inBrowsers = {
   name: "in browsers",
   setup({ onResolve }) {

@@ -16,7 +16,7 @@ export interface Joining {
   /** All members that the cluster has with this one. */
   readonly members: readonly MemberPlan[];
   readonly state: "new" | "existing";
-  /** For --snapshot-count. Low, so that new members need an image of the store. */
+  /** For --snapshot-count. Low, so that new members need a snapshot. */
   readonly snapshotCount: number;
 }
 

@@ -30,7 +30,7 @@ type Approach =
   /** It needs a compaction. */
   | "compaction"
   | "defragmentation"
-  /** The member must be a follower that needs an image of the store. */
+  /** The member must be a follower that needs a snapshot. */
   | "image"
   /** Reached at the first start, when the initial members are added. */
   | "founding"

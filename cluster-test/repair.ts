@@ -32,7 +32,7 @@ export interface RepairReport {
 
 const noticeMsMax = 30_000;
 const repairMsMax = 120_000;
-/** For --snapshot-count. Low, so that the rebuilt member needs an image of the store. */
+/** For --snapshot-count. Low, so that the rebuilt member needs a snapshot. */
 const snapshotCount = "200";
 
 export async function runRepairs(binary: ServerBinary, options: RepairOptions): Promise<RepairReport> {
@@ -83,7 +83,7 @@ class Patient {
     let command = `member repair ${id}`;
     switch (ailment) {
       case "wrong data": {
-        // A member that has missed much gets an image of the store, and with it the right data.
+        // A member that has missed much gets a snapshot, and with it the right data.
         this.writers.pause();
         await victims.stop(at);
         await loseRevision(victims.member(at), this.writers.acknowledged[10]!.revision);

@@ -168,7 +168,7 @@ const standby: Scenario = {
 const standbyCrashes: Scenario = {
   name: "standby-crashes",
   about:
-    "a standby is killed at each step, from its first image of the store to the way back: it always ends with the same store",
+    "a standby is killed at each step, from its first snapshot to the failback: it always ends with the same store",
   run: ({ binary, rounds, log }) =>
     runStandbyCrashes(binary, { saves: Array.from({ length: rounds ?? 30 }, (_, at) => at + 1), log }),
 };
@@ -308,7 +308,7 @@ const takeoverLarge: Scenario = {
 const standbyFar: Scenario = {
   name: "standby-far",
   about:
-    "a standby at the end of a line of 80 ms: what it costs the first cluster, and how fast it takes over",
+    "a standby at the end of a link of 80 ms: what it costs the primary, and how fast it takes over",
   run: async ({ binary, log }) => {
     const report = await runStandbyFar(binary, log);
     if (report.promotionMs > 3_000) throw new Error(`the promotion took ${report.promotionMs} ms`);

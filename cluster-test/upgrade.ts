@@ -1,7 +1,7 @@
 /**
  * A cluster of an older version is upgraded member by member under load, on the same data directories. Meanwhile
  * members of both versions work together: old members lead new ones and the reverse, and they send each other
- * images of the store.
+ * snapshots.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerBinary } from "../test/support/server-binary.js";
@@ -19,7 +19,7 @@ export interface UpgradeOptions {
   /** Puts between two steps. The rest of the load goes on meanwhile. */
   readonly writesBetween: number;
   /**
-   * Whether members truncate their logs often, so that each restarted member needs an image of the store. Requires a
+   * Whether members truncate their logs often, so that each restarted member needs a snapshot. Requires a
    * `writesBetween` above 110.
    */
   readonly cutLogs: boolean;
@@ -32,11 +32,11 @@ export interface UpgradeReport extends LoadCounts {
   readonly revision: number;
   /** For each restart: the longest time in ms until a call was answered, repeated at other members. */
   readonly longestCallMs: readonly number[];
-  /** Restarts after which the member received an image of the store. */
+  /** Restarts after which the member received a snapshot. */
   readonly images: number;
 }
 
-/** A member that misses more than these 110 entries needs an image of the store. */
+/** A member that misses more than these 110 entries needs a snapshot. */
 const cutLogsArgs = ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"];
 /**
  * A leader keeps entries for a member that answered within the last election timeout
@@ -108,7 +108,7 @@ class UpgradeRun {
     await load.progress(options.writesBetween);
     await verifyEqualRoles(victims);
     await this.data.compact(victims);
-    // The old member then needs an image from the new leader.
+    // The old member then needs a snapshot from the new leader.
     if (options.leader === "first" && options.cutLogs) await this.restart(old, options.old);
   }
 

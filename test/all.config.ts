@@ -1,6 +1,6 @@
 /**
  * The tests of both levels; quick.config.ts and rest.config.ts select one. The files take turns in a few processes and share the loaded
- * sources, which saves a second of processor time for each file. test/support/each-file.ts keeps them independent.
+ * sources, which saves a second of CPU time for each file. test/support/each-file.ts keeps them independent.
  */
 import { defineConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";

@@ -1,4 +1,4 @@
-/** Proves that src/gen is what proto/ generates today: writes it anew beside and compares, file by file. */
+/** Proves that src/gen is what proto/ generates today: writes it again beside and compares, file by file. */
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

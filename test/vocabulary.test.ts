@@ -24,6 +24,8 @@ const retiredEverywhere: readonly Retired[] = [
   [/(?<![/"])\blog-ins?\b/, "login"],
   [/\bmend(?:s|ed)?\b/, "fix"],
   [/\bpure rooms?\b/, "layer"],
+  [/\bobstacles?\b/, "reason"],
+  [/\banew\b/, "again"],
 ];
 
 /** In the sources, these are also identifiers, parts of messages that clients match, or ordinary words. */

@@ -1,6 +1,6 @@
 /**
  * One day of a whole control plane of Kubernetes on three members. Deployments roll while members are restarted, killed and
- * upgraded. Then they roll without faults: half of them to warm the members, and the other half to measure their processor time.
+ * upgraded. Then they roll without faults: half of them to warm the members, and the other half to measure their CPU time.
  * At the end, the disk of the leader stalls.
  */
 import { setTimeout as delay } from "node:timers/promises";
@@ -34,7 +34,7 @@ export interface DayOptions {
 export interface Cost {
   /** Those that the API server sent to the store. */
   readonly requests: number;
-  /** Processor time of all three members together. */
+  /** CPU time of all three members together. */
   readonly cpuMsPerRequest: number;
 }
 
@@ -220,7 +220,7 @@ class Day {
     const requests = after.requests - before.requests;
     if (!(requests > 0)) throw new Error("the metrics of the API server count no requests to the store");
     const cpuMsPerRequest = Number(((after.cpuMs - before.cpuMs) / requests).toFixed(3));
-    this.log(`${what}: ${requests} requests, ${cpuMsPerRequest} ms of processor time for each`);
+    this.log(`${what}: ${requests} requests, ${cpuMsPerRequest} ms of CPU time for each`);
     return { requests, cpuMsPerRequest };
   }
 

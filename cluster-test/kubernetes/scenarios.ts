@@ -59,7 +59,7 @@ export const kubeDay: Scenario = {
     const ours = await day("quorate", old.binary, binary).finally(old.remove);
     const theirs = await day("etcd", etcd, etcd);
     log(
-      `processor time for a request: ${ours.cpuMsPerRequest} ms, etcd ${etcd.version} ${theirs.cpuMsPerRequest} ms`,
+      `CPU time for a request: ${ours.cpuMsPerRequest} ms, etcd ${etcd.version} ${theirs.cpuMsPerRequest} ms`,
     );
     for (const name of controllerNames) {
       const [here, there] = [ours.leads[name], theirs.leads[name]];

@@ -20,7 +20,7 @@ export interface TimedFault {
 /** Its faults are in the bouts, beside those of the cluster. */
 export interface StandbyPlan {
   readonly clockRate: number;
-  /** How it is promoted in the end: in a planned change, or after the loss of the first cluster. */
+  /** How it is promoted in the end: in a switchover, or after the loss of the primary. */
   readonly isPlanned: boolean;
 }
 
@@ -96,7 +96,7 @@ function drawStandby(dice: Dice): StandbyPlan {
   return { clockRate: dice.between(1 - driftMax, 1 + driftMax), isPlanned: dice.chance(0.5) };
 }
 
-/** In half of the bouts nothing stops the standby, so that it feels all that happens to the first cluster. */
+/** In half of the bouts nothing stops the standby, so that it feels all that happens to the primary. */
 function drawAtStandby(dice: Dice, options: PlanOptions, setting: Setting): readonly TimedFault[] {
   const field: DrawingField = { members: 1, free: [0], disksToLose: 1 };
   return Object.values(standbyKinds).flatMap((kinds) => {

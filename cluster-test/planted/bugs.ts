@@ -21,7 +21,7 @@ import type { Sabotage } from "../../test/sim/sabotage.js";
 
 /** What a bug can change in a real member: what it can in the simulator, and the state that all members replicate. */
 export interface ServerSabotage extends Sabotage {
-  /** Called at the start of the member `name`, and after each image of the store that it has installed. */
+  /** Called at the start of the member `name`, and after each snapshot that it has installed. */
   state(state: ReplicatedState, name: string): void;
 }
 

@@ -119,7 +119,7 @@ function FormEditor({ pair, draft, readOnly, onSaved, form, shown }: FormEditorP
         Save
       </button>
       <button type="button" onClick={() => setReviewing(false)}>
-        Go on writing
+        Keep editing
       </button>
     </>
   ) : (

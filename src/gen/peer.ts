@@ -153,7 +153,7 @@ export interface WaitingResponse {
 }
 
 export interface InitialState {
-  obstacle: string;
+  waitReason: string;
   backup: string;
   revisionBump: bigint;
 }
@@ -1548,13 +1548,13 @@ export const WaitingResponse: MessageFns<WaitingResponse> = {
 };
 
 function createBaseInitialState(): InitialState {
-  return { obstacle: "", backup: "", revisionBump: 0n };
+  return { waitReason: "", backup: "", revisionBump: 0n };
 }
 
 export const InitialState: MessageFns<InitialState> = {
   encode(message: InitialState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    if (message.obstacle !== "") {
-      writer.uint32(10).string(message.obstacle);
+    if (message.waitReason !== "") {
+      writer.uint32(10).string(message.waitReason);
     }
     if (message.backup !== "") {
       writer.uint32(18).string(message.backup);
@@ -1586,7 +1586,7 @@ export const InitialState: MessageFns<InitialState> = {
               break;
             }
 
-            message.obstacle = reader.string();
+            message.waitReason = reader.string();
             continue;
           }
           case 2: {

@@ -37,7 +37,7 @@ const dropUnreadTicks = 120;
 export interface StoreKeeperDeps
   extends PartContext<"core" | "driver" | "peers" | "logger" | "headroom" | "memory" | "fail"> {
   readonly backlog: Pick<LogBacklog, "whenDurable">;
-  readonly joining: Pick<Joining, "obstacle">;
+  readonly joining: Pick<Joining, "waitReason">;
   /** Builds the state in memory over a store that was just installed. */
   readonly rebuild: (store: RevisionStore) => Promise<ReplicatedState>;
 }
@@ -103,7 +103,7 @@ export class StoreKeeper {
 
   /** Why this member does not know the data of its cluster; undefined if it does. */
   get apart(): string | undefined {
-    return this.deps.joining.obstacle;
+    return this.deps.joining.waitReason;
   }
 
   /** Throws StoreError Unavailable if this member does not know the data of its cluster. */

@@ -5,7 +5,7 @@ import {
   type Comer,
   lateVoter,
   nextStep,
-  obstaclesTo,
+  reasonsAgainst,
   type Plan,
   versionToHold,
 } from "../../src/cli/takeover/next-step.js";
@@ -99,7 +99,7 @@ test("where the machines stay, each old member leaves before the new one comes, 
   for (const [members, step] of Object.entries(steps)) {
     expect([members, stepAfter(members, onTheSame)]).toEqual([members, step]);
     const survey = surveyOf(members);
-    expect(obstaclesTo(survey, { comers: onTheSame, isBack: false }, ending)).toEqual([]);
+    expect(reasonsAgainst(survey, { comers: onTheSame, isBack: false }, ending)).toEqual([]);
   }
 });
 
@@ -113,7 +113,7 @@ test("a command that is run again waits for a new member that got its vote a mom
   const found = (waitsForComers: boolean, silent: string): number => {
     const survey = surveyOf("m1* m2 m3 q1");
     const members = survey.members.map((one) => (one.name === silent ? { ...one, status: undefined } : one));
-    return obstaclesTo({ ...survey, members }, { comers, isBack: false }, { waitsForComers }).length;
+    return reasonsAgainst({ ...survey, members }, { comers, isBack: false }, { waitsForComers }).length;
   };
   expect([found(true, "q1"), found(false, "q1"), found(true, "m2")]).toEqual([0, 1, 1]);
 });
@@ -128,19 +128,19 @@ test("a voter that is far behind is named, because writes could wait for it afte
 });
 
 test("it does not begin where it would take votes away, or with a release that nobody tried", () => {
-  const obstacles = (text: string, named = comers, version?: string, more?: Partial<Plan>) =>
-    obstaclesTo(surveyOf(text, version), { comers: named, isBack: false, ...more }, ending);
-  expect(obstacles("m1* m2 m3 m4 m5")).toEqual([expect.stringContaining("5 members")]);
-  expect(obstacles("m1* m2 m3 m4")).toEqual([expect.stringContaining("4 members")]);
-  expect(obstacles("m1* m2 m3 (m4)", [])).toEqual([expect.stringContaining("m4 is a learner")]);
-  expect(obstacles("m1*", [], "3.8.0")).toEqual([expect.stringContaining("etcd 3.8.0")]);
-  expect(obstacles("m1* m2 m3 (q1?)")).toEqual([]);
+  const reasons = (text: string, named = comers, version?: string, more?: Partial<Plan>) =>
+    reasonsAgainst(surveyOf(text, version), { comers: named, isBack: false, ...more }, ending);
+  expect(reasons("m1* m2 m3 m4 m5")).toEqual([expect.stringContaining("5 members")]);
+  expect(reasons("m1* m2 m3 m4")).toEqual([expect.stringContaining("4 members")]);
+  expect(reasons("m1* m2 m3 (m4)", [])).toEqual([expect.stringContaining("m4 is a learner")]);
+  expect(reasons("m1*", [], "3.8.0")).toEqual([expect.stringContaining("etcd 3.8.0")]);
+  expect(reasons("m1* m2 m3 (q1?)")).toEqual([]);
   // The learner is no fourth member to be replaced.
-  expect(obstacles("m1* m2 m3 (m4)")).toEqual([expect.stringContaining("m4 is a learner")]);
-  expect(obstacles("m1*", onTheSame.slice(0, 1))).toEqual([expect.stringContaining("another port")]);
+  expect(reasons("m1* m2 m3 (m4)")).toEqual([expect.stringContaining("m4 is a learner")]);
+  expect(reasons("m1*", onTheSame.slice(0, 1))).toEqual([expect.stringContaining("another port")]);
   const back = { isBack: true, etcdRelease: "3.5" };
-  expect(obstacles("q1*", [], "3.7.1", back)).toEqual([expect.stringContaining("etcd 3.5 can not join")]);
-  expect(obstacles("q1*", [], "3.7.1", { ...back, etcdRelease: "3.7" })).toEqual([]);
+  expect(reasons("q1*", [], "3.7.1", back)).toEqual([expect.stringContaining("etcd 3.5 can not join")]);
+  expect(reasons("q1*", [], "3.7.1", { ...back, etcdRelease: "3.7" })).toEqual([]);
 });
 
 const etcd = await pinnedEtcdBinary();

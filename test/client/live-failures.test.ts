@@ -76,7 +76,7 @@ test.each([
   ["fewer revisions than the copy has seen", 0],
   ["as many revisions, but another history", 5],
   ["more revisions, and another history", 30],
-])("a store from a backup with %s is read anew, and the difference reported", async (_what, writes) => {
+])("a store from a backup with %s is read again, and the difference reported", async (_what, writes) => {
   const directory = await makeTempDir("live-restore");
   const [dataDir, backup] = ["data", "backup"].map((name) => join(directory.path, name));
   const first = await startServer({ dataDir: dataDir! });

@@ -45,7 +45,7 @@ export async function startEtcd(flags: readonly string[] = []): Promise<RealEtcd
       `--listen-peer-urls=${peerUrl}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
       `--initial-cluster=default=${peerUrl}`,
-      // Passwords of tests need no strong hash. With the default, a log-in takes 0.1 s of processor time.
+      // Passwords of tests need no strong hash. With the default, a login takes 0.1 s of CPU time.
       "--bcrypt-cost=4",
       ...flags,
     ],

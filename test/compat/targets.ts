@@ -146,7 +146,7 @@ export function describeTargets(
       const target: Target = { name, memberCount, withTls, binary };
       let cluster: RunningCluster | undefined;
       beforeAll(async () => {
-        // Passwords of tests need no strong hash. With the default, a log-in takes 0.1 s of processor time.
+        // Passwords of tests need no strong hash. With the default, a login takes 0.1 s of CPU time.
         const extraArgs = [...progressArgs(binary), "--bcrypt-cost=4"];
         cluster = await startCluster(binary, memberCount, { extraArgs, withTls, linkDelayMs });
       });

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { latin1ToBytes } from "../../src/base/bytes.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 
-test("a member can be asked about its log while it installs an image of the store", () => {
+test("a member can be asked about its log while it installs a snapshot", () => {
   const cluster = new CoreCluster(3);
   const [leader, { core, id }] = [cluster.members[0]!, cluster.members[1]!];
   cluster.elect(leader);

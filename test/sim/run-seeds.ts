@@ -15,7 +15,7 @@ export interface SeedRun extends SeedRange {
 export interface Summary {
   runs: number;
   simulatedMs: number;
-  /** Processor time, in ms. */
+  /** CPU time, in ms. */
   tookMs: number;
   answeredWrites: number;
   linearizableReads: number;

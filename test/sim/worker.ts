@@ -11,7 +11,7 @@ export interface Outcome {
   readonly failure: { readonly check: string; readonly text: string } | undefined;
   readonly traceHash: number;
   readonly simulatedMs: number;
-  /** Processor time, in ms. */
+  /** CPU time, in ms. */
   readonly tookMs: number;
   readonly events: number;
   readonly answeredWrites: number;

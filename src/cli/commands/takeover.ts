@@ -16,7 +16,7 @@ import {
   hasCome,
   lateVoter,
   nextStep,
-  obstaclesTo,
+  reasonsAgainst,
   type Plan,
   type Step,
   titleOf,
@@ -55,11 +55,11 @@ A new member can reuse the host and peer URL of an old one. The old one then lea
     const session = await open();
     const survey = await surveyCluster(session, session.endpoints);
     host.out(describe(survey));
-    const obstacles = obstaclesTo(survey, plan, { waitsForComers: !isCheck });
-    if (obstacles.length > 0)
+    const reasons = reasonsAgainst(survey, plan, { waitsForComers: !isCheck });
+    if (reasons.length > 0)
       throw new CliFailure(
         ExitCode.Error,
-        ["the cluster cannot be migrated now:", ...obstacles].join("\n  "),
+        ["the cluster cannot be migrated now:", ...reasons].join("\n  "),
       );
     const { isBack, etcdRelease } = plan;
     if (isCheck && isBack && etcdRelease === undefined) host.out(releaseAdvice(survey));
@@ -142,9 +142,9 @@ class Takeover {
         const survey = await surveyCluster(this.deps.session, this.endpoints);
         const voters = survey.members.filter(({ isLearner, status }) => !isLearner && status !== undefined);
         this.endpoints = voters.flatMap(({ clientURLs }) => clientURLs);
-        const [obstacle] = obstaclesTo(survey, this.plan, { waitsForComers: false });
-        if (obstacle !== undefined) {
-          this.say(`Waiting: ${obstacle}`);
+        const [reason] = reasonsAgainst(survey, this.plan, { waitsForComers: false });
+        if (reason !== undefined) {
+          this.say(`Waiting: ${reason}`);
           continue;
         }
         const step = nextStep(survey, this.plan);

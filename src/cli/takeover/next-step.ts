@@ -49,7 +49,7 @@ const lateEntriesMin = 1_000;
 /** With fewer, one member would have the only copy of the data while another one changes its program. */
 const votersToStayMin = 3;
 
-/** `obstaclesTo` must have found nothing. */
+/** `reasonsAgainst` must have found nothing. */
 export function nextStep({ members }: Survey, plan: Plan): Step {
   const { comers } = plan;
   const leavers = leaversOf(members, plan);
@@ -71,7 +71,7 @@ export function nextStep({ members }: Survey, plan: Plan): Step {
  * All reasons that forbid to begin or to continue; empty: none. With `waitsForComers`, a new member that does not answer is none: one of etcd
  * can take some seconds after it got its vote.
  */
-export function obstaclesTo(
+export function reasonsAgainst(
   { members, alarms, limits, clusterVersion }: Survey,
   plan: Plan,
   { waitsForComers }: { readonly waitsForComers: boolean },

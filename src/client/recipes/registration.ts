@@ -32,7 +32,7 @@ const retryPauseMs = 1_000;
 const revokeMsMax = 1_000;
 
 /** Who takes the entry again within so many ms is a program that registers the same address, and not a person. */
-const rivalMsMax = 10_000;
+const otherLeaseMsMax = 10_000;
 
 export interface RegisterOptions extends ServiceDetails {
   /** Seconds after which the entry disappears if this process dies or loses its connection. Default: 10. */
@@ -65,7 +65,7 @@ export class Registration implements AsyncDisposable {
   /** Ends the watches of the entry. */
   private following = new AbortController();
   /** By the lease that somebody moved the entry to: when this process noticed it, as `performance.now()`. */
-  private readonly rivals = new Map<bigint, number>();
+  private readonly otherLeases = new Map<bigint, number>();
   private reported: string | undefined;
   private work: Promise<void> = Promise.resolve();
   /** Ends `untilDue`. */
@@ -226,11 +226,11 @@ export class Registration implements AsyncDisposable {
           if (left !== undefined && left.TTL < 0n) return lease.isGone();
           break;
         }
-        const rival = kv.lease;
+        const otherLease = kv.lease;
         const nowMs = performance.now();
-        for (const [id, atMs] of this.rivals) if (nowMs - atMs >= rivalMsMax) this.rivals.delete(id);
-        if (this.rivals.has(rival)) continue;
-        if (rival !== 0n && rival !== lease.id) this.rivals.set(rival, nowMs);
+        for (const [id, atMs] of this.otherLeases) if (nowMs - atMs >= otherLeaseMsMax) this.otherLeases.delete(id);
+        if (this.otherLeases.has(otherLease)) continue;
+        if (otherLease !== 0n && otherLease !== lease.id) this.otherLeases.set(otherLease, nowMs);
         text = `somebody overwrote ${key}`;
         await pause(retryPauseMs);
         break;

@@ -125,7 +125,7 @@ export class LeaseCountdowns {
     return lease.ttlSeconds;
   }
 
-  /** A keep-alive waits for its answer. Unless it came too late, the full time of `lease` counts anew. */
+  /** A keep-alive waits for its answer. Unless it came too late, the full time of `lease` starts again. */
   hold(lease: Lease | undefined): void {
     const countdown = lease && this.current(lease);
     if (countdown === undefined || countdown.hasRunOut(this.nowMs)) return;

@@ -72,7 +72,7 @@ function renewal(kind: Kind, member: MemberRecord, cluster: ManagedCluster): Cha
       `${lastRebuild.name} was rebuilt less than an hour ago; look for the cause, then wait, or run ` +
         `"quorate member repair ${member.id.toString(16)}"`,
     );
-  // It joins anew. A repair could be refused for a voter that waits for this learner.
+  // It joins as a new member. A repair could be refused for a voter that waits for this learner.
   if (isAutomatic(member, cluster)) return changeOf(Kind.EVICT, member, cluster);
   if (member.isLearner && cluster.plans.get(member.id)?.replaces !== 0n)
     return wait("an operator has added this learner; remove it, and add it again");

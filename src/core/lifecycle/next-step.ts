@@ -130,10 +130,10 @@ function initialProcesses(own: OwnSituation, heard: readonly Heard[]): readonly 
 
 function towardsBootstrap(own: OwnSituation, all: readonly WaitingProcess[]): Step {
   if (own.agreed === undefined && !own.isStateFresh) return { kind: "readState" };
-  const hindered = [own.self, ...all].find(({ state }) => state?.obstacle);
-  if (hindered !== undefined)
+  const blocked = [own.self, ...all].find(({ state }) => state?.waitReason);
+  if (blocked !== undefined)
     return wait(
-      `all initial members are empty, but at ${hindered.name}, ${hindered.state!.obstacle}`,
+      `all initial members are empty, but at ${blocked.name}, ${blocked.state!.waitReason}`,
       "To restore, start all members with a readable backup location in --restore-from " +
         "(with the Helm chart: kubectl create secret generic STATEFULSET-restore --from-literal=from=LOCATION, " +
         "and --from-file=identity=KEY-FILE if they are encrypted). " +

@@ -15,16 +15,16 @@ export interface OldData {
 /** The state with which a process would begin a new cluster. */
 export interface InitialState {
   /** Why it must begin none; "" if it may. */
-  readonly obstacle: string;
+  readonly waitReason: string;
   /** Identifies the state to restore; "" for an empty store. */
   readonly backup: string;
   readonly revisionBump: number;
 }
 
-export const emptyState: InitialState = { obstacle: "", backup: "", revisionBump: 0 };
+export const emptyState: InitialState = { waitReason: "", backup: "", revisionBump: 0 };
 
 /** All that the initial members must have in common. The cluster id is its hash. */
-export interface Agreement extends Omit<InitialState, "obstacle"> {
+export interface Agreement extends Omit<InitialState, "waitReason"> {
   /** In the order of the initial members. */
   readonly dataIds: readonly string[];
 }

@@ -122,7 +122,7 @@ export class RangeCursor {
     return cursor;
   }
 
-  /** Frees the list. Call it after the last slice, and read no more. A cursor from `again` then lists the keys anew. */
+  /** Frees the list. Call it after the last slice, and read no more. A cursor from `again` then lists the keys again. */
   dropList(): void {
     assert(this.remaining === 0, "a list is dropped after its last item");
     this.listing = undefined;

@@ -22,7 +22,7 @@ export const programsIntervalMs = 500;
 
 export class MemberPrograms {
   /** Why an etcd member does not get the log yet; logged once. */
-  private obstacle: string | undefined;
+  private waitReason: string | undefined;
 
   constructor(
     private readonly options: Settings<"memberId">,
@@ -40,8 +40,8 @@ export class MemberPrograms {
     );
     const mayCome = arrives && core.raft.state.role === "leader";
     const needsIt = mayCome && !this.hasOwnQuorum();
-    this.obstacle = mayCome ? this.findObstacle(needsIt) : undefined;
-    const comes = mayCome && this.obstacle === undefined;
+    this.waitReason = mayCome ? this.findWaitReason(needsIt) : undefined;
+    const comes = mayCome && this.waitReason === undefined;
     if (!arrives) core.logCompaction.close();
     else if (comes && needsIt) core.logCompaction.openAfter(core.applied);
     core.forwarded.expectsEtcd = comes || core.logCompaction.isOpen;
@@ -65,7 +65,7 @@ export class MemberPrograms {
     return own.length > voters.length / 2;
   }
 
-  private findObstacle(needsIt: boolean): string | undefined {
+  private findWaitReason(needsIt: boolean): string | undefined {
     const { core, logger } = this.deps;
     const { usage, confState } = core.state;
     let text: string | undefined;
@@ -74,7 +74,7 @@ export class MemberPrograms {
     else if (needsIt && core.hasPrivateAhead)
       text =
         "the log has a change that etcd does not know, and that can not be committed without this member";
-    if (text !== undefined && text !== this.obstacle)
+    if (text !== undefined && text !== this.waitReason)
       logger.warn(caller, "an etcd member waits", { reason: text });
     return text;
   }

@@ -40,7 +40,7 @@ export interface PlacePorts extends SurveyPorts {
   readonly newDataId: () => string;
   /** Resolves when it is durable. Undefined deletes the record. */
   readonly store: (record: BootstrapRecord | undefined) => Promise<void>;
-  /** Reads the backups. Called only while all initial members are empty. A rejection is an obstacle. */
+  /** Reads the backups. Called only while all initial members are empty. A rejection is a reason to wait. */
   readonly readState: () => Promise<InitialState>;
   /** Creates the data directory with the agreed backup, or rejects and leaves none. */
   readonly restore: (agreement: Agreement, identity: Place["identity"]) => Promise<void>;
@@ -143,11 +143,11 @@ export class PlaceFinder {
   private async readState(): Promise<undefined> {
     const state = await this.ports.readState().catch((error: Error) => ({
       ...emptyState,
-      obstacle: `the backups cannot be used: ${error.message}`,
+      waitReason: `the backups cannot be used: ${error.message}`,
     }));
     const known = this.record.state;
     // The bump grows with the time, and others may have agreed on the known one.
-    if (known?.backup !== state.backup || known.obstacle !== state.obstacle)
+    if (known?.backup !== state.backup || known.waitReason !== state.waitReason)
       this.record = { ...this.record, state };
     this.stateReadMs = this.ports.clock.monotonicMs();
   }

@@ -15,7 +15,7 @@ export class Joining {
   ) {}
 
   /** Why this member serves no data; undefined if it does. */
-  get obstacle(): string | undefined {
+  get waitReason(): string | undefined {
     if (this.hasJoined) return undefined;
     const { core, acquaintances } = this;
     // The log of a restored member begins after the entries of the founders, one for each.

@@ -126,7 +126,7 @@ export class StandbyCommands {
     const known = { revision: member.header().revision, ageMs: 0 };
     await promoteByForce(this.deps, fence.nextTimelineId(), known, caller);
     roles.dispatch({ type: "verified" });
-    // A rival that does not know this cluster continues. On the list, it is reported until it follows.
+    // Another primary that does not know this cluster continues. On the list, it is reported until it follows.
     if (rivals.some((url) => !roles.sites.flat().includes(url))) await nameTimeline(this.deps, rivals);
     return { ...this.promoted({ wasPromoted: false }), timeMs: BigInt(Math.round(clock.nowMs())) };
   }

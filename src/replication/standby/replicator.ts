@@ -321,18 +321,18 @@ export class Replicator {
   private async passLeadOn(): Promise<void> {
     const { member, logger } = this.deps;
     const { cluster, memberId } = member;
-    const heir = cluster
+    const successor = cluster
       .members()
       .find(({ id, isLearner }) => id !== memberId && !isLearner && cluster.about(id).isActive);
-    if (heir === undefined) return;
+    if (successor === undefined) return;
     this.hasPassedOn = true;
     const advice = "give all members of a standby the same --standby flags";
     logger.warn(caller, "transfers its leadership, because this member cannot replicate the primary", {
-      to: heir.name,
+      to: successor.name,
       error: this.problem,
       advice,
     });
-    await cluster.moveLeader(heir.id, ownServer).catch(() => {});
+    await cluster.moveLeader(successor.id, ownServer).catch(() => {});
   }
 
   private noteSuccess(revision: Revision): void {

@@ -24,12 +24,12 @@ export function initialState(
   return {
     readState: async () => {
       const request = await readRestoreRequest(bootstrap);
-      if (request === undefined) return { ...emptyState, obstacle: await earlierData(config) };
+      if (request === undefined) return { ...emptyState, waitReason: await earlierData(config) };
       const { id, revision, timeMs } = await newest(request);
       const nowMs = clock.nowMs();
       // As after a failover: clients may have seen revisions that were not archived.
       const first = firstUnusedRevision({ revision, ageMs: Math.max(0, nowMs - timeMs) }, nowMs);
-      return { obstacle: "", backup: id, revisionBump: first - revision };
+      return { waitReason: "", backup: id, revisionBump: first - revision };
     },
     restore: async ({ backup, revisionBump }, { clusterId, dataId }) => {
       const request = await readRestoreRequest(bootstrap);

@@ -78,7 +78,7 @@ test.each<[string, OwnSituation, Heard[], string]>([
   [
     "one has backups",
     empty,
-    [b, waiting("c", { state: { ...emptyState, obstacle: "backups" } })],
+    [b, waiting("c", { state: { ...emptyState, waitReason: "backups" } })],
     "at c, backups",
   ],
   ["one has not looked for backups", empty, [b, waiting("c", { state: undefined })], "agreement of c"],
@@ -127,7 +127,7 @@ test.each<[string, OwnSituation, Heard[], string]>([
 });
 
 test("a restore takes the largest bump, so that a slow clock reuses no revision", () => {
-  const bump = (revisionBump: number) => ({ state: { obstacle: "", backup: "x", revisionBump } });
+  const bump = (revisionBump: number) => ({ state: { waitReason: "", backup: "x", revisionBump } });
   const own = { ...empty, self: processOf("a", bump(1)) };
   expect(nextStep(own, [waiting("b", bump(3)), waiting("c", bump(2))])).toEqual({
     kind: "agree",

@@ -27,7 +27,7 @@ async function startOnce(
   }
 }
 
-test("an empty member from the archive starts within a second of processor time", async () => {
+test("an empty member from the archive starts within a second of CPU time", async () => {
   const etcd = await pinnedEtcdBinary();
   if ("missing" in etcd) throw new Error(etcd.missing);
   const directory = await makeTempDir("start");
@@ -40,7 +40,7 @@ test("an empty member from the archive starts within a second of processor time"
     const middle = (name: string, value: "cpuMs" | "megabytes"): number =>
       Math.round(median(costs[name]!.map((cost) => cost[value])));
     for (const name of Object.keys(costs))
-      console.log(`${name}: ${middle(name, "cpuMs")} ms of processor time, ${middle(name, "megabytes")} MB`);
+      console.log(`${name}: ${middle(name, "cpuMs")} ms of CPU time, ${middle(name, "megabytes")} MB`);
     expect(middle("quorate", "cpuMs")).toBeLessThan(1_000);
   } finally {
     await directory.remove();

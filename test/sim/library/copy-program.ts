@@ -96,7 +96,7 @@ class CopyProgram {
   private checkCost(copy: LiveCopy<string>): void {
     const { journal, options } = this.ground;
     const stateBytes = [...copy].reduce((sum, [key, value]) => sum + key.length + value.length, 0);
-    // Without a proof of the timeline, each watch that begins anew costs a comparison.
+    // Without a proof of the timeline, each watch that begins again costs a comparison.
     const comparisons = options.faults.includes("etcd") ? 2 * this.meter.watches : 0;
     // After a restore, the first page is read several times, until it is clear that the member does not just lag.
     this.meter.check(journal.changedBytes + stateBytes * (1 + 2 * journal.breaks + comparisons));

@@ -212,7 +212,7 @@ export class SimulatedConnection implements Connection {
       if (process !== undefined) return { process, name };
       this.leaveEndpoint();
     }
-    if (endpoints.every((url) => this.wires.obstacle(this.seat, url) === "certificate"))
+    if (endpoints.every((url) => this.wires.faultTo(this.seat, url) === "certificate"))
       throw new TlsError(GrpcCode.Unavailable, "remote error: tls: expired certificate", "handshake", true);
     throw unsent(GrpcCode.Unavailable, `no connection to ${endpoints.join(", ")}`);
   }

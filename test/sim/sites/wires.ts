@@ -75,11 +75,11 @@ export class Wires {
       return Promise.resolve(standing.server.process);
     return new Promise((resolve) => {
       this.after(timeoutMs * 1_000, seat, () => resolve(undefined));
-      const obstacle = this.obstacle(seat, url);
-      if (to === undefined || obstacle === "dropped") return;
+      const fault = this.faultTo(seat, url);
+      if (to === undefined || fault === "dropped") return;
       const bytes = utf8Bytes(url).length;
       this.travel({ from: seat.site, to, bytes }, undefined, () => {
-        const server = obstacle === undefined ? serverAt(url) : undefined;
+        const server = fault === undefined ? serverAt(url) : undefined;
         this.travel({ from: to, to: seat.site, bytes }, seat.process, () => {
           if (server !== undefined) known.set(url, { server, epoch: link.epoch });
           resolve(server?.process);
@@ -89,7 +89,7 @@ export class Wires {
   }
 
   /** Why a member cannot open a connection to `url`, although the link works. */
-  obstacle({ site, process }: Seat, url: string): OneWay["how"] | undefined {
+  faultTo({ site, process }: Seat, url: string): OneWay["how"] | undefined {
     const { link, siteOf } = this.deps;
     const isBlocked = process !== undefined && link.oneWay?.blocked === site && siteOf(url) !== site;
     return isBlocked ? link.oneWay?.how : undefined;

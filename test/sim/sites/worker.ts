@@ -17,7 +17,7 @@ export interface SitesOutcome {
   readonly violation: string | undefined;
   readonly findings: readonly { readonly promise: Promised; readonly text: string }[];
   readonly simulatedMs: number;
-  /** Processor time, in ms. */
+  /** CPU time, in ms. */
   readonly tookMs: number;
   readonly answered: number;
 }

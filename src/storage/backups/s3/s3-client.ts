@@ -12,7 +12,7 @@ const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 const { env } = process;
 
-/** Reads all files anew. Makes no request. */
+/** Reads all files again. Makes no request. */
 export async function makeClient(): Promise<S3Client> {
   // The SDK asks the instance metadata service in several places, and only this variable stops them all.
   env.AWS_EC2_METADATA_DISABLED = String(booleanIn("AWS_EC2_METADATA_DISABLED") ?? true);
