@@ -34,11 +34,11 @@ export function Audit() {
           <input name="user" aria-label="User" placeholder="Any user" autocomplete="off" />
           <label class="row">
             <input type="checkbox" name="prefix" defaultChecked />
-            All keys that begin so
+            All keys with this prefix
           </label>
           <label class="row">
             <input type="checkbox" name="all" />
-            Also what failed
+            Include failed calls
           </label>
           <button type="submit" class="primary">
             Search

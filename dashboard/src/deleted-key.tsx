@@ -40,7 +40,7 @@ export function DeletedKey({ of: key, readOnly, onChanged }: DeletedKeyProps) {
             {problem && <Notice kind="bad">{problem}</Notice>}
             {!readOnly && (
               <button type="button" onClick={() => restore(pair)}>
-                Bring back
+                Restore
               </button>
             )}
           </>

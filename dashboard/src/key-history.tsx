@@ -40,7 +40,7 @@ export function KeyHistory({ pair, readOnly, onRestored }: KeyHistoryProps) {
                 <OldValue {...{ old, before: values[at + 1] }} />
                 {at > 0 && !readOnly && (
                   <button type="button" onClick={() => restore(old)}>
-                    Bring back
+                    Restore
                   </button>
                 )}
               </li>

@@ -116,7 +116,7 @@ function LimitForm({ onChanged, onClose }: { readonly onChanged: () => void; rea
       <p>Requests above a limit fail. This replaces an earlier limit of the same name.</p>
       <div class="form">
         <Choice
-          label="For whom"
+          label="Applies to"
           options={{ prefix: "Everybody, below a prefix", user: "One user" }}
           value={kind}
           onChange={setKind}

@@ -56,7 +56,7 @@ const charts: readonly Chart[] = [
     unit: 1_000,
   },
   bytes("Memory", ({ memoryBytes }) => memoryBytes),
-  bytes("Free on the disk", ({ diskFreeBytes }) => diskFreeBytes),
+  bytes("Free disk space", ({ diskFreeBytes }) => diskFreeBytes),
   {
     title: "Age of the last backup",
     of: ({ backupAgeSeconds }) => backupAgeSeconds,

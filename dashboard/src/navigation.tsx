@@ -20,7 +20,7 @@ export function Navigation({ current, onShortcuts }: NavigationProps) {
         class="skip"
         onClick={() => document.querySelector<HTMLElement>("main h1")?.focus()}
       >
-        To the content
+        Skip to content
       </button>
       {groups.map(({ title, panels }) => (
         <section key={title} aria-label={title}>

@@ -52,7 +52,7 @@ function Rules({ settings, onChange }: RulesProps) {
         />
       </label>
       <NumberField
-        label="Report a machine that stays away for longer than so many minutes"
+        label="Time until a machine is overdue, in minutes"
         value={settings.overdueMs / minuteMs}
         onChange={(minutes) => onChange({ ...settings, overdueMs: minutes * minuteMs })}
       />
@@ -62,7 +62,7 @@ function Rules({ settings, onChange }: RulesProps) {
           checked={settings.freeOverdue}
           onChange={({ currentTarget }) => onChange({ ...settings, freeOverdue: currentTarget.checked })}
         />
-        Give its slot to the next one then
+        Free the slot of an overdue machine
       </label>
       {problem && <Notice kind="warn">{problem}</Notice>}
     </div>

@@ -236,7 +236,7 @@ test("an old value is brought back, and a key is renamed, copied and deleted", a
   const page = await dashboard.open("keys");
   await page.getByRole("button", { name: "a", exact: true }).click();
   await page.getByRole("button", { name: "History" }).click();
-  await page.getByRole("button", { name: "Bring back" }).click();
+  await page.getByRole("button", { name: "Restore" }).click();
   await page.getByText("Version 3").waitFor();
   expect(await textAt(client, "a")).toBe("old");
 
@@ -264,7 +264,7 @@ test("an old value is brought back, and a key is renamed, copied and deleted", a
   const { kvs } = await client.kv.get("", { prefix: true });
   expect(kvs.map(({ key, value }) => `${key}=${value}`)).toEqual(["b=old"]);
   await page.goBack();
-  await page.getByRole("button", { name: "Bring back" }).click();
+  await page.getByRole("button", { name: "Restore" }).click();
   await page.getByText("Version 1").waitFor();
   expect(await textAt(client, "c")).toBe("old");
 });
