@@ -97,7 +97,7 @@ export async function runFailpointLoop(
   const writers = new Writers(victims.access, { count: 4, valueBytes: 200 });
   let revision = 0;
   try {
-    if (founding.length > 0) await reviveFounders(victims);
+    if (founding.length > 0) await reviveInitialMembers(victims);
     died.push(...founding);
     await victims.allHealthy();
     for (const name of names) {
@@ -119,7 +119,7 @@ export async function runFailpointLoop(
 }
 
 /** All members crash while they add the initial members. The next start must continue from what was written. */
-async function reviveFounders(victims: Victims): Promise<void> {
+async function reviveInitialMembers(victims: Victims): Promise<void> {
   for (let at = 0; at < victims.count; at++) {
     await victims.died(at, deathTimeoutMs);
     victims.restart(at);

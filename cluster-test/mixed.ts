@@ -82,11 +82,11 @@ class MixedRun {
     private readonly cluster: MixedCluster,
     /** There if `faults` have cuts. */
     private readonly links: Links | undefined,
-    founders: Kind,
+    initialKind: Kind,
     private readonly options: MixedOptions,
   ) {
     this.members = cluster.members.slice(0, size);
-    this.kinds = new Map(this.members.map((member) => [member, founders]));
+    this.kinds = new Map(this.members.map((member) => [member, initialKind]));
   }
 
   /** Writes what no hash covers. */

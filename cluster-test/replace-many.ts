@@ -65,8 +65,8 @@ class ReplaceManyRun {
     private readonly options: ReplaceManyOptions,
   ) {
     this.spare = plan.members.at(-1)!;
-    const founders = plan.members.slice(0, -1);
-    for (const member of founders) this.running.push(this.start(member, founders, "new"));
+    const initialMembers = plan.members.slice(0, -1);
+    for (const member of initialMembers) this.running.push(this.start(member, initialMembers, "new"));
     this.writers = new Writers(
       { endpoints: plan.members.map(clientEndpoint) },
       { count: options.writers, valueBytes: 256 },

@@ -307,8 +307,7 @@ const takeoverLarge: Scenario = {
 
 const standbyFar: Scenario = {
   name: "standby-far",
-  about:
-    "a standby at the end of a link of 80 ms: what it costs the primary, and how fast it takes over",
+  about: "a standby at the end of a link of 80 ms: what it costs the primary, and how fast it takes over",
   run: async ({ binary, log }) => {
     const report = await runStandbyFar(binary, log);
     if (report.promotionMs > 3_000) throw new Error(`the promotion took ${report.promotionMs} ms`);

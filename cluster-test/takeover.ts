@@ -93,9 +93,9 @@ export async function runTakeover(
       take(cluster, [old, comers], { ...to, memberFlags: flags }, options),
     );
   try {
-    const founders = group(0).map((member) => cluster.clientOf(member));
-    await fill(founders, options);
-    if (withTls) await addUsers(founders[0]!, loadPrefix);
+    const initialMembers = group(0).map((member) => cluster.clientOf(member));
+    await fill(initialMembers, options);
+    if (withTls) await addUsers(initialMembers[0]!, loadPrefix);
     log(`${options.keys} keys are written`);
     const reports: TakeoverReport[] = [];
     for (const [at, program] of route.entries()) {

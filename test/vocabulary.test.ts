@@ -26,6 +26,8 @@ const retiredEverywhere: readonly Retired[] = [
   [/\bpure rooms?\b/, "layer"],
   [/\bobstacles?\b/, "reason"],
   [/\banew\b/, "again"],
+  [/\bfounders?\b/, "initial member"],
+  [/\bacquaintances?\b/, "known peers"],
 ];
 
 /** In the sources, these are also identifiers, parts of messages that clients match, or ordinary words. */

@@ -69,7 +69,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const sessions = new SessionTable({ ttlMs: options.sessionTtlMs, nowMs: clock.monotonicMs() });
   const rebuild = stateBuilder(options, ports, sessions);
   const loaded = await load(options, ports, rebuild);
-  const { log, identity: ids, acquaintances } = loaded;
+  const { log, identity: ids, knownPeers } = loaded;
   const own = { ...options, ...ids };
 
   const applyPause = new ApplyPause();
@@ -87,7 +87,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const context = { ...ports, ...observer, core, driver, log, peers };
 
   // The store and the log.
-  const joining = new Joining(core, acquaintances);
+  const joining = new Joining(core, knownPeers);
   const backlog = new LogBacklog();
   const keeper = new StoreKeeper(ports.store, { ...context, backlog, joining, rebuild });
   const snapshots = new ArrivedSnapshots({ ...context, keeper });
@@ -107,7 +107,7 @@ export async function assembleMember<Peers extends MemberPeers>(
 
   // The members of the cluster.
   const cluster = new ClusterControl(own, { ...context, leaders });
-  const identity = new ClusterIdentity(own, { ...context, acquaintances, requests });
+  const identity = new ClusterIdentity(own, { ...context, knownPeers, requests });
   const leaveStalledDisk = (): Promise<void> => monitor.leaveStalledDisk();
   const decisions = new ChangeDecisions(own, { ...context, cluster, requests, keeper, leaveStalledDisk });
   const changes = new MemberChanges(own, { ...context, decisions, leaders });
@@ -167,18 +167,18 @@ function stateBuilder(
 
 function connect<Peers extends MemberPeers>(
   timers: AssembleOptions,
-  { identity, acquaintances }: Pick<OpenedLog, "identity" | "acquaintances">,
+  { identity, knownPeers }: Pick<OpenedLog, "identity" | "knownPeers">,
   ports: MemberPorts<Peers>,
   { core, driver, removed }: PartContext<"core" | "driver"> & Pick<PeerEvents, "removed">,
 ): Peers {
-  const followLog = (): void => acquaintances.follow(core.raft.state.log);
+  const followLog = (): void => knownPeers.follow(core.raft.state.log);
   followLog();
   driver.on("note", followLog);
   const peers = ports.peers(identity, {
     timers,
     isRemoved: (id) => core.state.membership.isRemoved(id),
     member: (id) => core.state.membership.member(id),
-    acquaintances,
+    knownPeers,
     logFeatureVersion: () => core.logFeatureVersion,
     hasQuorum: () => core.raft.state.leader !== noMember,
     feedsEtcd: (id) =>
@@ -212,11 +212,11 @@ function followMembers(
 }
 
 function openBackups(
-  { identity, acquaintances }: Pick<OpenedLog, "identity" | "acquaintances">,
+  { identity, knownPeers }: Pick<OpenedLog, "identity" | "knownPeers">,
   ports: Pick<MemberPorts, "backups">,
-  parts: Omit<SavedMember, keyof MemberIdentity | "acquaintances"> & PartContext<"driver">,
+  parts: Omit<SavedMember, keyof MemberIdentity | "knownPeers"> & PartContext<"driver">,
 ): MemberBackups {
-  const backups = ports.backups({ ...identity, ...parts, acquaintances });
+  const backups = ports.backups({ ...identity, ...parts, knownPeers });
   parts.driver.on("note", ({ applied }) => {
     if (applied.length > 0) backups.applied();
   });

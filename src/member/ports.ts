@@ -2,7 +2,7 @@
 
 import type { MemberId } from "../base/brand.js";
 import type { RouteTimers } from "../core/health/peer-route.js";
-import type { Acquaintances } from "../core/identity/lineage.js";
+import type { KnownPeers } from "../core/identity/lineage.js";
 import type { Effects } from "../core/member/events.js";
 import type { ReplicatedState } from "../core/member/replicated-state.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
@@ -14,7 +14,7 @@ import type { RevisionStore } from "../core/ports/revision-store.js";
 import type { MemberPeers, Meters, Surroundings } from "./context.js";
 import type { MemberParts } from "./member.js";
 import type { MemberIdentity } from "./settings.js";
-import type { Founder } from "./start/bootstrap.js";
+import type { InitialMember } from "./start/bootstrap.js";
 
 /** The Raft log after it was opened, with what it held. */
 export interface OpenedLog {
@@ -22,7 +22,7 @@ export interface OpenedLog {
   readonly recovered: RecoveredLog;
   readonly identity: MemberIdentity;
   /** Whose data this member has met. */
-  readonly acquaintances: Acquaintances;
+  readonly knownPeers: KnownPeers;
 }
 
 /** What the links report to this member, and what they ask it. */
@@ -32,7 +32,7 @@ export interface PeerDeps {
   readonly isRemoved: (member: MemberId) => boolean;
   /** What the log says about a member. */
   readonly member: (member: MemberId) => MemberRecord | undefined;
-  readonly acquaintances: Acquaintances;
+  readonly knownPeers: KnownPeers;
   /** The feature version that a peer needs (apply/own-requests.ts). */
   readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */
@@ -49,7 +49,7 @@ export interface SavedMember
       "core" | "keeper" | "requests" | "cluster" | "peers" | "health" | "timelines" | "hashes"
     >,
     Pick<Surroundings, "random">,
-    Pick<OpenedLog, "acquaintances"> {}
+    Pick<OpenedLog, "knownPeers"> {}
 
 /** Sees what a member does and changes nothing: metrics of a server, checks of the simulator. */
 export interface MemberObserver extends Meters {
@@ -70,7 +70,7 @@ export interface MemberPorts<Peers extends MemberPeers = MemberPeers> extends Su
   /** Called once, before the member does anything. */
   readonly backups: (member: SavedMember) => MemberBackups;
   /** Asked if the log and the store are empty. Undefined: the member joins a cluster that exists. */
-  readonly founders: (identity: MemberIdentity) => Promise<readonly Founder[] | undefined>;
+  readonly initialMembers: (identity: MemberIdentity) => Promise<readonly InitialMember[] | undefined>;
   readonly peers: (identity: MemberIdentity, deps: PeerDeps) => Peers;
   /** Only with --initial-cluster-state=auto. */
   readonly lifecycle?: LifecyclePort | undefined;

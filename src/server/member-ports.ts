@@ -29,7 +29,7 @@ export interface MemberPortsDeps {
   readonly requestTimes: RequestTimes;
   readonly applyObserver: ApplyObserver;
   readonly instances: readonly ExtensionInstance[];
-  readonly bootstrap: Pick<Bootstrap, "founders" | "describeAt">;
+  readonly bootstrap: Pick<Bootstrap, "initialMembers" | "describeAt">;
   readonly dialers: PeerDialers;
   readonly removed: () => void;
   readonly fail: (error: unknown) => void;
@@ -48,7 +48,7 @@ export function memberPorts(
     memory,
     memoryShortage: (kind) => heap?.shortage(kind),
     describeAt: (url) => bootstrap.describeAt(url),
-    founders: (own) => bootstrap.founders(own),
+    initialMembers: (own) => bootstrap.initialMembers(own),
     peers: (identity, { feedsEtcd, timers, ...asked }) =>
       new PeerLinks(
         {

@@ -5,8 +5,8 @@ import {
   type Comer,
   lateVoter,
   nextStep,
-  reasonsAgainst,
   type Plan,
+  reasonsAgainst,
   versionToHold,
 } from "../../src/cli/takeover/next-step.js";
 import type { Survey, SurveyedMember } from "../../src/cli/takeover/survey.js";

@@ -47,8 +47,8 @@ async function leaderLogged(members: readonly RunningMember[], text: string): Pr
 test("the wrong member is named, also while it leads, and all work again when it is repaired", async () => {
   const binary = requireOurBinary();
   const plan = await planCluster(3);
-  const founders = plan.members;
-  const [good, other, bad] = founders as [MemberPlan, MemberPlan, MemberPlan];
+  const initialMembers = plan.members;
+  const [good, other, bad] = initialMembers as [MemberPlan, MemberPlan, MemberPlan];
   const started: RunningMember[] = [];
   const start = (
     member: MemberPlan,
@@ -61,7 +61,7 @@ test("the wrong member is named, also while it leads, and all work again when it
     return running;
   };
   try {
-    const first = founders.map((member) => start(member, founders));
+    const first = initialMembers.map((member) => start(member, initialMembers));
     await Promise.all(first.map((member) => member.healthy()));
     await using client = connect({ endpoints: [good, other].map(clientEndpoint) });
     for (const key of ["a", "b", "c"]) await client.kv.put(key, "1");
@@ -71,7 +71,7 @@ test("the wrong member is named, also while it leads, and all work again when it
     const lead = async (next: MemberPlan): Promise<void> => {
       const { leader } = await client.maintenance.status();
       if (leader === idOf(next)) return;
-      const now = founders.find((member) => idOf(member) === leader)!;
+      const now = initialMembers.find((member) => idOf(member) === leader)!;
       await using atLeader = connect({ endpoints: [clientEndpoint(now)] });
       await atLeader.maintenance.moveLeader(idOf(next));
     };
@@ -83,11 +83,11 @@ test("the wrong member is named, also while it leads, and all work again when it
     }
     await first[2]!.stop();
     await loseRevision(bad, 3);
-    const refused = start(bad, founders, "--feature-gates=InitialCorruptCheck=true");
+    const refused = start(bad, initialMembers, "--feature-gates=InitialCorruptCheck=true");
     expect(await refused.process.exited).toMatchObject({ code: 1 });
     expect(refused.process.stderr.tail(3)).toMatch(/found data inconsistency with peers.*member repair/);
 
-    const wrong = start(bad, founders, "--corrupt-check-time=500ms");
+    const wrong = start(bad, initialMembers, "--corrupt-check-time=500ms");
     await wrong.healthy();
     await lead(bad);
     await advised(wrong, badId);

@@ -56,11 +56,11 @@ async function run(command: PageCommand): Promise<string> {
 
 test("the page brings a cluster back that has lost two of three members", async () => {
   const { members } = plan;
-  const founders = members.map((member) =>
+  const initialMembers = members.map((member) =>
     startMember(requireOurBinary(), member, { members, extraArgs: [] }),
   );
-  for (const [machine, { process }] of founders.entries()) running.set(machine, process);
-  await Promise.all(founders.map((member) => member.healthy()));
+  for (const [machine, { process }] of initialMembers.entries()) running.set(machine, process);
+  await Promise.all(initialMembers.map((member) => member.healthy()));
   for (let count = 0; count < 20; count++) await client.kv.put(`key/${count}`, "v");
   const before = await client.cluster.memberList();
   const lost = [1, 2].map((machine) => running.get(machine)!.kill());

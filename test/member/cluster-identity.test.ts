@@ -2,7 +2,7 @@
 import { expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
 import { nextTurn } from "../../src/base/next-turn.js";
-import { Acquaintances, type LineageRecord } from "../../src/core/identity/lineage.js";
+import { KnownPeers, type LineageRecord } from "../../src/core/identity/lineage.js";
 import type { MemberRecord } from "../../src/core/membership/member-record.js";
 import type { ClusterDirectory } from "../../src/core/ports/peer-rpcs.js";
 import { withoutLink } from "../../src/core/ports/peer-transport.js";
@@ -45,7 +45,7 @@ async function firstMember({ answers, record, third = awaited, caughtUp = third,
     member: (id: bigint) => members[Number(id) - 1],
     isRemoved: () => false,
   };
-  const acquaintances = new Acquaintances(
+  const knownPeers = new KnownPeers(
     { dataId: "a", backupId: "", inLog: true, known: { 2: "b" }, sinceMs: 5, ...record },
     () => {},
   );
@@ -59,14 +59,14 @@ async function firstMember({ answers, record, third = awaited, caughtUp = third,
       if (!(url in answers)) throw new Error("no answer");
       return { clusterId: 9n, members: [m1, m2, m3], ...answers[url] };
     },
-    ...{ acquaintances, removed, logger: silentLogger },
+    ...{ knownPeers, removed, logger: silentLogger },
   } as unknown as ConstructorParameters<typeof ClusterIdentity>[1];
   const identity = new ClusterIdentity(
     { memberId: 1n, clusterId: 9n, electionTicks: 10, heartbeatMs: 100 },
     deps,
   );
   await nextTurn();
-  return { identity, acquaintances, removed };
+  return { identity, knownPeers, removed };
 }
 
 const answers = { p3: { origin: earlier } };
@@ -93,11 +93,11 @@ test.each<[string, Scenario]>([
 });
 
 test("a peer that tells no origin is believed about a removal, unless it was seen with other data", async () => {
-  const { identity, acquaintances, removed } = await firstMember({ answers: { p2: {} } });
-  acquaintances.meet(2n, { dataId: "y", backupId: "" }, m2);
+  const { identity, knownPeers, removed } = await firstMember({ answers: { p2: {} } });
+  knownPeers.meet(2n, { dataId: "y", backupId: "" }, m2);
   await identity.hearRemoval(2n, "p2");
   expect(removed).not.toHaveBeenCalled();
-  acquaintances.meet(2n, { dataId: "b", backupId: "" }, m2);
+  knownPeers.meet(2n, { dataId: "b", backupId: "" }, m2);
   await identity.hearRemoval(2n, "p2");
   expect(removed).toHaveBeenCalled();
 });

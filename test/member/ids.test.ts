@@ -3,13 +3,13 @@ import { clusterIdOf, formatId, memberIdOf } from "../../src/member/ids.js";
 
 /** The expected ids are from the log of an etcd 3.7.1 with the same flags. */
 describe("members of both programs compute the same ids from the same flags", () => {
-  test("a single founder", () => {
+  test("a single initial member", () => {
     const id = memberIdOf(["http://127.0.0.1:28380"], "etcd-cluster", undefined);
     expect(formatId(id)).toBe("474f8fd6da73ef6f");
     expect(formatId(clusterIdOf([id]))).toBe("453f7fb4630f4889");
   });
 
-  test("three founders with their own token, one of them with two URLs in any order", () => {
+  test("three initial members with their own token, one of them with two URLs in any order", () => {
     const a = memberIdOf(["http://127.0.0.1:28480"], "tok-1", undefined);
     const b = memberIdOf(["http://127.0.0.1:28481"], "tok-1", undefined);
     const c = memberIdOf(["http://localhost:28483", "http://127.0.0.1:28482"], "tok-1", undefined);

@@ -13,7 +13,7 @@ let cluster: MixedCluster;
 const titles = {
   founded: "a new cluster of our members and etcd members works, with equal data",
   voter: "an etcd member that is added with a vote to a lone member of ours gets all data",
-  refused: "while a founder is missing, our member refuses the same transactions as etcd 3.7",
+  refused: "while an initial member is missing, our member refuses the same transactions as etcd 3.7",
   tooOld: "an etcd member that comes late to a new cluster and is too old for it is named, with what helps",
 };
 
@@ -78,8 +78,8 @@ else {
   test(titles.tooOld, async () => {
     cluster = await MixedCluster.plan(3);
     const { members } = cluster;
-    const [late, ...founders] = members as [MemberPlan, ...MemberPlan[]];
-    const [one] = founders.map((member) => cluster.start(requireOurBinary(), member, members, []));
+    const [late, ...initialMembers] = members as [MemberPlan, ...MemberPlan[]];
+    const [one] = initialMembers.map((member) => cluster.start(requireOurBinary(), member, members, []));
     await eventually("cluster version", async () =>
       expect((await one!.get("/version")).body).toContain('"etcdcluster":"3.7.0"'),
     );

@@ -40,16 +40,16 @@ export class MixedCluster {
 
   private constructor(private readonly plan: ClusterPlan) {}
 
-  /** Plans `count` members and starts the first `founders` of them with `binary`. */
+  /** Plans `count` members and starts the first `initialCount` of them with `binary`. */
   static async found(
     binary: ServerBinary,
-    founders: number,
+    initialCount: number,
     count: number,
     extraArgs: readonly string[] = [],
     { withTls = false, relays }: MixedOptions = {},
   ): Promise<MixedCluster> {
     const cluster = await MixedCluster.plan(count, { withTls, behindRelays: relays !== undefined });
-    const members = cluster.members.slice(0, founders);
+    const members = cluster.members.slice(0, initialCount);
     try {
       cluster.relays = await relays?.(cluster);
       const started = members.map((member) => cluster.start(binary, member, members, extraArgs));

@@ -103,14 +103,14 @@ async function expectLateStart(
   const [theirs, ours, late] = members as [MemberPlan, MemberPlan, MemberPlan];
   const [etcd, flags] = [await binaryOf(release), shortLogFlags(release)];
   const waits = (who: typeof first) => (who === first ? [] : lateElectionFlags);
-  const founders = [
+  const initialMembers = [
     cluster.start(etcd, theirs, members, [...flags, ...waits("etcd")]),
     cluster.start(requireOurBinary(), ours, members, [...shortLogFlags("3.7"), ...waits("ours")]),
   ];
-  await Promise.all(founders.map((member) => member.healthy()));
+  await Promise.all(initialMembers.map((member) => member.healthy()));
   if (first === "etcd")
     await eventually("a version", async () =>
-      expect((await founders[1]!.get("/version")).body).not.toContain("not_decided"),
+      expect((await initialMembers[1]!.get("/version")).body).not.toContain("not_decided"),
     );
   const client = cluster.clientOf(ours);
   await lead(ours, [client, cluster.clientOf(theirs)]);

@@ -32,7 +32,7 @@ describe("a member with damaged data", () => {
     const member = plan.members[0]!;
     const options = { members: plan.members, extraArgs: [] };
     const first = startMember(binary, member, options);
-    // One of several has no leader and never serves, but its log names all founders.
+    // One of several has no leader and never serves, but its log names all initial members.
     const message = count === 1 ? "ready to serve client requests" : "started member";
     await first.process.stderr.waitFor(message, (line) => line.includes(message));
     await first.stop();

@@ -32,7 +32,7 @@ export interface AdminDeps {
   readonly machines: Machines;
 }
 
-/** Members that may be added beyond the number of founders. */
+/** Members that may be added beyond the number of initial members. */
 const extraMembersMax = 1;
 /** A change with an unknown outcome may still be applied during this time. */
 const unknownOutcomeUs = 4_000_000;

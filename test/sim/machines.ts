@@ -7,7 +7,7 @@ import { DamageError } from "../../src/base/etcd/errors.js";
 import { failpoints } from "../../src/base/etcd/failpoint.js";
 import type { Effects } from "../../src/core/member/events.js";
 import type { ConfState } from "../../src/core/raft/types.js";
-import type { Founder } from "../../src/member/start/bootstrap.js";
+import type { InitialMember } from "../../src/member/start/bootstrap.js";
 import { type Branch, type Coverage, simulatedFailpoints } from "./coverage.js";
 import { Dice } from "./dice.js";
 import { SimulatedDisk } from "./disk.js";
@@ -36,7 +36,7 @@ export interface MachinesDeps {
   readonly raftChecks: RaftChecks;
   readonly stateChecks: ProcessDeps["checks"];
   readonly leaseChecks: Pick<LeaseChecks, "sent">;
-  readonly founders: readonly Founder[];
+  readonly initialMembers: readonly InitialMember[];
   /** Called when a process serves clients, in an event of that process. */
   readonly started: (process: MemberProcess) => void;
   readonly backups?: ProcessDeps["backups"];
@@ -70,9 +70,9 @@ export class Machines {
   private healed = false;
 
   constructor(private readonly deps: MachinesDeps) {
-    const { options, founders } = deps;
+    const { options, initialMembers } = deps;
     this.dice = Dice.of(options.seed, "machines");
-    for (const { id } of founders) this.add(id, founders);
+    for (const { id } of initialMembers) this.add(id, initialMembers);
   }
 
   /** Watches all failpoints, because a process may crash there. Call the result to stop this. */
@@ -94,7 +94,7 @@ export class Machines {
   }
 
   /** Adds a machine. Call `start` to start a process on it. */
-  add(id: MemberId, founders: readonly Founder[] | undefined): Place {
+  add(id: MemberId, initialMembers: readonly InitialMember[] | undefined): Place {
     const { options, coverage } = this.deps;
     const name = id.toString(16);
     const book = new LogBook(name, this.deps.raftChecks);
@@ -103,7 +103,7 @@ export class Machines {
     const rate = options.faults.has("clock") ? this.dice.between(0.95, 1.05) : 1;
     const clock = new MachineClock(rate, wallMs);
     const disk = new SimulatedDisk(Dice.of(options.seed, `disk ${name}`), coverage);
-    const machine: Machine = { id, name, disk, clock, book, founders };
+    const machine: Machine = { id, name, disk, clock, book, initialMembers };
     const place: Place = { machine, process: undefined, state: "down", lives: 0, armed: undefined };
     this.places.set(id, place);
     return place;
@@ -369,7 +369,7 @@ const installing: ReadonlySet<string> = new Set([
 ]);
 
 /** The first one has the id `firstId`, and the others follow. */
-export function foundersOf(count: number, firstId: MemberId): readonly Founder[] {
+export function initialMembersOf(count: number, firstId: MemberId): readonly InitialMember[] {
   return Array.from({ length: count }, (_, at) => {
     const id = firstId + BigInt(at);
     return { id, name: `m${id}`, peerUrls: [`http://m${id}:2380`] };

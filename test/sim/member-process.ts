@@ -8,7 +8,7 @@ import { Histogram, MetricRegistry } from "../../src/base/etcd/metrics.js";
 import { limits } from "../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../src/base/logger.js";
 import { RequestTimes } from "../../src/core/apply/request-times.js";
-import { Acquaintances } from "../../src/core/identity/lineage.js";
+import { KnownPeers } from "../../src/core/identity/lineage.js";
 import { leaseMetrics } from "../../src/core/lease/lease-metrics.js";
 import type { Effects } from "../../src/core/member/events.js";
 import type { MemberBackups } from "../../src/core/ports/backups.js";
@@ -222,7 +222,7 @@ export class MemberProcess implements Process {
       memoryShortage: () => undefined,
       // All machines have the data of one cluster.
       describeAt: () => Promise.reject(new Error("not simulated")),
-      founders: async () => machine.founders,
+      initialMembers: async () => machine.initialMembers,
       peers: () => deps.links(this),
       clock,
       random: Dice.of(deps.options.seed, `member ${this.name} ${this.life}`).random,
@@ -277,7 +277,7 @@ export class MemberProcess implements Process {
     const { disk, book } = this.machine;
     const { coverage, options, sabotage } = this.deps;
     const dataId = this.machine.id.toString(16);
-    const acquaintances = new Acquaintances({ dataId, backupId: "", inLog: true, known: {} }, () => {});
+    const knownPeers = new KnownPeers({ dataId, backupId: "", inLog: true, known: {} }, () => {});
     const logOptions = {
       metadata: logMetadataOf(this.machine),
       segmentBytes: options.segmentBytes,
@@ -309,7 +309,7 @@ export class MemberProcess implements Process {
         coverage.hit("log/entries applied again at start");
     }
     const identity = decodeIdentity(recovered.metadata);
-    return { log: sabotage.log(log), recovered: sabotage.recovered(recovered), identity, acquaintances };
+    return { log: sabotage.log(log), recovered: sabotage.recovered(recovered), identity, knownPeers };
   }
 }
 

@@ -3,7 +3,7 @@ import type { MemberId } from "../../src/base/brand.js";
 import type { PeerRoute } from "../../src/core/health/peer-route.js";
 import type { MemberPeers } from "../../src/member/context.js";
 import type { MemberParts, RunningMember } from "../../src/member/member.js";
-import type { Founder } from "../../src/member/start/bootstrap.js";
+import type { InitialMember } from "../../src/member/start/bootstrap.js";
 import type { LevelRevisionStore } from "../../src/storage/leveldb/revision-store.js";
 import type { Branch } from "./coverage.js";
 import type { SimulatedDisk } from "./disk.js";
@@ -27,7 +27,7 @@ export interface Machine {
   readonly clock: MachineClock;
   readonly book: LogBook;
   /** The founding members of the cluster. Undefined if this member joins a running cluster. */
-  readonly founders: readonly Founder[] | undefined;
+  readonly initialMembers: readonly InitialMember[] | undefined;
   /** Absent where there is only one cluster. */
   clusterId?: bigint;
   /** True if the next start has --force-new-cluster. */

@@ -22,7 +22,7 @@ import { LeaseChecks } from "./lease-checks.js";
 import { LeaseClient } from "./lease-clients.js";
 import { clockRates } from "./local-clock.js";
 import type { LogBook } from "./log-book.js";
-import { foundersOf, Machines } from "./machines.js";
+import { initialMembersOf, Machines } from "./machines.js";
 import { MemberProcess } from "./member-process.js";
 import { Nemesis } from "./nemesis.js";
 import { Network } from "./network.js";
@@ -110,7 +110,7 @@ class Simulation {
         users: this.userChecks,
       }),
       leaseChecks,
-      founders: foundersOf(options.members, 1n),
+      initialMembers: initialMembersOf(options.members, 1n),
       started: () => {},
       books,
       violated: (error) => this.violated(error),

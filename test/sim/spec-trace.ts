@@ -140,13 +140,13 @@ class MemberTrace {
       learners: state.tracker.config.learners.map(String),
     };
     if (isFirst) {
-      // The founders' entries: each adds one voter.
+      // The initial members' entries: each adds one voter.
       const voters: string[] = [];
       prop.boot = [];
       for (let index = log.firstIndex(); index <= log.lastIndex(); index++) {
         const change = changeOf(log.entry(index));
         if (change === undefined)
-          this.recorder.end("a new member has other entries than those of the founders");
+          this.recorder.end("a new member has other entries than those of the initial members");
         voters.push(...(change?.changes ?? []).map(({ nodeId }) => String(nodeId)));
         (prop.boot as unknown[]).push([...voters]);
       }

@@ -16,8 +16,8 @@ import {
   hasCome,
   lateVoter,
   nextStep,
-  reasonsAgainst,
   type Plan,
+  reasonsAgainst,
   type Step,
   titleOf,
   versionToHold,
@@ -57,10 +57,7 @@ A new member can reuse the host and peer URL of an old one. The old one then lea
     host.out(describe(survey));
     const reasons = reasonsAgainst(survey, plan, { waitsForComers: !isCheck });
     if (reasons.length > 0)
-      throw new CliFailure(
-        ExitCode.Error,
-        ["the cluster cannot be migrated now:", ...reasons].join("\n  "),
-      );
+      throw new CliFailure(ExitCode.Error, ["the cluster cannot be migrated now:", ...reasons].join("\n  "));
     const { isBack, etcdRelease } = plan;
     if (isCheck && isBack && etcdRelease === undefined) host.out(releaseAdvice(survey));
     if (isCheck) host.out("Nothing blocks a migration.\n");

@@ -228,7 +228,8 @@ export class Registration implements AsyncDisposable {
         }
         const otherLease = kv.lease;
         const nowMs = performance.now();
-        for (const [id, atMs] of this.otherLeases) if (nowMs - atMs >= otherLeaseMsMax) this.otherLeases.delete(id);
+        for (const [id, atMs] of this.otherLeases)
+          if (nowMs - atMs >= otherLeaseMsMax) this.otherLeases.delete(id);
         if (this.otherLeases.has(otherLease)) continue;
         if (otherLease !== 0n && otherLease !== lease.id) this.otherLeases.set(otherLease, nowMs);
         text = `somebody overwrote ${key}`;

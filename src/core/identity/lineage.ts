@@ -63,7 +63,7 @@ interface LoggedMembers {
   isRemoved(id: MemberId): boolean;
 }
 
-export class Acquaintances implements Lineage {
+export class KnownPeers implements Lineage {
   /** Why another member refused this one last. */
   refusal: string | undefined;
   private readonly withOtherData = new Set<MemberId>();

@@ -13,7 +13,7 @@ import { StoreError } from "../../base/etcd/errors.js";
 import { LoggedReasons } from "../../base/logged-reasons.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { type Conflict, foreignConflict, survivorConflict } from "../../core/identity/conflicts.js";
-import type { Acquaintances, OwnData } from "../../core/identity/lineage.js";
+import type { KnownPeers, OwnData } from "../../core/identity/lineage.js";
 import {
   hasCluster,
   hasJoined,
@@ -34,7 +34,7 @@ import type { Settings, Timers } from "../settings.js";
 const caller = "member/identity";
 
 interface IdentityDeps extends PartContext<"core" | "driver" | "peers" | "describeAt" | "logger" | "fail"> {
-  readonly acquaintances: Acquaintances;
+  readonly knownPeers: KnownPeers;
   readonly requests: Pick<MemberRequests, "linearize" | "withdraw">;
   readonly removed: () => void;
 }
@@ -61,7 +61,7 @@ export class ClusterIdentity implements IdentityChecks {
   }
 
   get origin(): MemberOrigin {
-    return this.deps.acquaintances.origin(this.options.memberId, this.membership);
+    return this.deps.knownPeers.origin(this.options.memberId, this.membership);
   }
 
   get data(): OwnData {
@@ -71,7 +71,7 @@ export class ClusterIdentity implements IdentityChecks {
 
   get stopReason(): string | undefined {
     // Each request of a client comes here.
-    if (!this.deps.acquaintances.knowsSurvivors) return undefined;
+    if (!this.deps.knownPeers.knowsSurvivors) return undefined;
     const [survivor] = this.survivors;
     return survivor && `${survivor.name} has the data of an earlier cluster; see "quorate why"`;
   }
@@ -174,7 +174,7 @@ export class ClusterIdentity implements IdentityChecks {
     else this.foreign.delete(id);
     if (answer === undefined) return;
     if (kinship === "own") {
-      this.deps.acquaintances.noteOwn(id);
+      this.deps.knownPeers.noteOwn(id);
       for (const survivor of answer.origin!.survivors) this.stopFor(survivor);
     } else if (this.maySurvive(member, answer) && (kinship === "foreign" || (await this.hasOtherLog(answer))))
       this.stopFor(id);
@@ -205,14 +205,14 @@ export class ClusterIdentity implements IdentityChecks {
   private kinshipOf(peer: MemberId, { clusterId, origin }: ClusterDirectory): Kinship {
     if (clusterId !== this.options.clusterId) return "foreign";
     const kinship = kinshipOf(origin, this.origin);
-    return kinship === "unknown" && this.deps.acquaintances.hasOtherData(peer) ? "foreign" : kinship;
+    return kinship === "unknown" && this.deps.knownPeers.hasOtherData(peer) ? "foreign" : kinship;
   }
 
   private stopFor(id: MemberId): void {
-    const { acquaintances, requests, logger } = this.deps;
+    const { knownPeers, requests, logger } = this.deps;
     const member = this.membership.member(id);
     if (this.isClosed || id === this.options.memberId || member === undefined || !isAwaited(member)) return;
-    if (!acquaintances.noteSurvivor(id)) return;
+    if (!knownPeers.noteSurvivor(id)) return;
     logger.warn(caller, "stopped serving", { "remote-peer-id": formatId(id), reason: this.stopReason });
     requests.withdraw(({ way }) => way === "grpc" || way === "json", this.stopError());
     this.announce();
@@ -238,7 +238,7 @@ export class ClusterIdentity implements IdentityChecks {
       });
     this.foreign.set(peer, answer);
     // A new member lets the peer refuse it, because that one knows the remedy.
-    if (!this.isNew) this.deps.acquaintances.noteForeign(peer, answer.origin?.dataId);
+    if (!this.isNew) this.deps.knownPeers.noteForeign(peer, answer.origin?.dataId);
   }
 
   private async describe(urls: readonly string[]): Promise<ClusterDirectory | undefined> {

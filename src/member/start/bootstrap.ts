@@ -1,6 +1,6 @@
 /**
- * The first entries of a new cluster's log: one configuration change for each founder, as if a leader of term 1 had
- * committed them. Every founder writes the same entries, so their logs agree. etcd does the same.
+ * The first entries of a new cluster's log: one configuration change for each initial member, as if a leader of term 1 had
+ * committed them. Every initial member writes the same entries, so their logs agree. etcd does the same.
  */
 import type { MemberId } from "../../base/brand.js";
 import { encodeChangeContext } from "../../core/membership/member-record.js";
@@ -9,7 +9,7 @@ import { ConfChangeType } from "../../core/raft/changes/conf-change.js";
 import { encodeConfChange } from "../../core/raft/codec.js";
 import { type Entry, EntryType, type HardState } from "../../core/raft/types.js";
 
-export interface Founder {
+export interface InitialMember {
   readonly id: MemberId;
   readonly name: string;
   /** Sorted. */
@@ -23,10 +23,10 @@ export interface FoundingLog extends LogAppend {
 
 export const foundingTerm = 1;
 
-export function foundingLog(founders: readonly Founder[]): FoundingLog {
-  const sorted = [...founders].sort((a, b) => (a.id < b.id ? -1 : 1));
-  const entries = sorted.map((founder, at): Entry => {
-    const { peerUrls, name } = founder;
+export function foundingLog(initialMembers: readonly InitialMember[]): FoundingLog {
+  const sorted = [...initialMembers].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const entries = sorted.map((member, at): Entry => {
+    const { peerUrls, name } = member;
     const context = { peerUrls, isLearner: false, name, isPromote: false, plan: undefined };
     return {
       term: foundingTerm,
@@ -36,8 +36,8 @@ export function foundingLog(founders: readonly Founder[]): FoundingLog {
         version: 1,
         id: 0n,
         type: ConfChangeType.AddNode,
-        nodeId: founder.id,
-        context: encodeChangeContext(founder.id, context),
+        nodeId: member.id,
+        context: encodeChangeContext(member.id, context),
       }),
     };
   });

@@ -79,8 +79,10 @@ export class PlaceFinder {
 
   /** What this process answers at its peer URLs. */
   get process(): WaitingProcess {
-    const { name, token, founders, oldData } = this.options;
-    const initialCluster = founders.flatMap((one) => one.peerUrls.map((url) => `${one.name}=${url}`)).join();
+    const { name, token, initialMembers, oldData } = this.options;
+    const initialCluster = initialMembers
+      .flatMap((one) => one.peerUrls.map((url) => `${one.name}=${url}`))
+      .join();
     return { name, token, initialCluster, hasData: oldData !== undefined, ...this.record };
   }
 
@@ -92,7 +94,7 @@ export class PlaceFinder {
   /** Rejects with the reason of the stop signal, and with the errors of `store`. */
   async find(): Promise<Place> {
     const { options, ports } = this;
-    const initialNames = options.founders.map(({ name }) => name);
+    const initialNames = options.initialMembers.map(({ name }) => name);
     while (true) {
       const isStateFresh = ports.clock.monotonicMs() - this.stateReadMs < stateFreshMs;
       const heard = await this.unlessStopped(survey(options, ports));
@@ -135,7 +137,7 @@ export class PlaceFinder {
 
   private get agreedIdentity(): Place["identity"] | undefined {
     const { agreement, dataId } = this.record;
-    const own = this.options.founders.find(({ name }) => name === this.options.name);
+    const own = this.options.initialMembers.find(({ name }) => name === this.options.name);
     if (agreement === undefined || own === undefined) return undefined;
     return { clusterId: agreedClusterId(agreementText(agreement)), memberId: own.id, dataId };
   }

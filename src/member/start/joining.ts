@@ -3,7 +3,7 @@
  * leader. The others may have gone on without it since the backup. So it serves no data until then.
  */
 
-import type { Acquaintances } from "../../core/identity/lineage.js";
+import type { KnownPeers } from "../../core/identity/lineage.js";
 import type { MemberCore } from "../../core/member/core.js";
 
 export class Joining {
@@ -11,18 +11,18 @@ export class Joining {
 
   constructor(
     private readonly core: Pick<MemberCore, "applied" | "state">,
-    private readonly acquaintances: Pick<Acquaintances, "backupId" | "refusal">,
+    private readonly knownPeers: Pick<KnownPeers, "backupId" | "refusal">,
   ) {}
 
   /** Why this member serves no data; undefined if it does. */
   get waitReason(): string | undefined {
     if (this.hasJoined) return undefined;
-    const { core, acquaintances } = this;
-    // The log of a restored member begins after the entries of the founders, one for each.
-    const founders = core.state.membership.members().length;
-    if (core.applied > founders) this.hasJoined = true;
-    const { backupId, refusal } = acquaintances;
-    if (this.hasJoined || founders < 2) return undefined;
+    const { core, knownPeers } = this;
+    // The log of a restored member begins after the entries of the initial members, one for each.
+    const initialCount = core.state.membership.members().length;
+    if (core.applied > initialCount) this.hasJoined = true;
+    const { backupId, refusal } = knownPeers;
+    if (this.hasJoined || initialCount < 2) return undefined;
     if (refusal !== undefined) return `the other members refuse its data: ${refusal}`;
     return backupId
       ? "it was restored from a backup, and has not met a majority of the members yet"

@@ -50,7 +50,7 @@ export async function load(
     if (forceNewCluster && memoryLog.lastIndex() > 0) {
       const applied = store.durableApplied.index;
       const nextId = unpromotedId(randomId(ports.random));
-      opened.acquaintances.noteForced(nextId);
+      opened.knownPeers.noteForced(nextId);
       const timeline = { hasId: state.replication.timelines.length > 0, nextId };
       const lone = loneLog(memoryLog, { ...opened.identity, applied, confState, timeline });
       await opened.log.append([lone], { mustSync: true });
@@ -73,9 +73,9 @@ async function foundIfEmpty(
   const { hardState, entries, snapshotRecord } = recovered;
   const isEmpty = hardState.commit === 0 && entries.length === 0 && snapshotRecord.index === 0;
   if (!isEmpty || ports.store.durableApplied.index > 0) return recovered;
-  const founders = await ports.founders(identity);
-  if (founders === undefined) return recovered;
-  const founding = foundingLog(founders);
+  const initialMembers = await ports.initialMembers(identity);
+  if (initialMembers === undefined) return recovered;
+  const founding = foundingLog(initialMembers);
   await log.append([founding], { mustSync: true });
   return { ...recovered, entries: founding.entries, hardState: founding.hardState };
 }

@@ -33,7 +33,7 @@ export async function replayLog(core: MemberCore, requests: Pick<Requests, "line
   }
 }
 
-/** For a crash before the first flush of the store: true if `id` is the only founder, and has led since. Founders are in the first term. */
+/** For a crash before the first flush of the store: true if `id` is the only initial member, and has led since. Initial members are in the first term. */
 function foundedAlone(log: RaftLog, id: MemberId): boolean {
   if (log.firstIndex() !== 1 || log.lastIndex() < 2 || log.term(2) === log.term(1)) return false;
   const founding = entryConfChange(log.entry(1));

@@ -18,7 +18,7 @@ export async function watchSoleVoter(
 ): Promise<void> {
   const isAlone = () =>
     member.cluster.members().every(({ id, isLearner }) => isLearner || id === member.memberId);
-  while (options.founders.length > 1 && isAlone()) {
+  while (options.initialMembers.length > 1 && isAlone()) {
     const heard = await survey(options, ports);
     // A learner may have applied its promotion before this member.
     await member.ready();

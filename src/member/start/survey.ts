@@ -3,11 +3,11 @@ import type { Heard, PeerAddress, PeerAnswer } from "../../core/lifecycle/waitin
 import type { Clock } from "../../core/ports/clock.js";
 import type { RunningMember } from "../member.js";
 import { stretched, type Timers } from "../settings.js";
-import type { Founder } from "./bootstrap.js";
+import type { InitialMember } from "./bootstrap.js";
 
 export interface SurveyOptions extends Timers {
   /** The initial members, sorted by name. */
-  readonly founders: readonly Founder[];
+  readonly initialMembers: readonly InitialMember[];
   readonly serviceUrls: readonly string[];
 }
 
@@ -26,7 +26,7 @@ export async function survey(options: SurveyOptions, ports: SurveyPorts): Promis
     Promise.any(ways.map(async (at) => ({ ...(await ports.ask(at)), at, name }))).catch(
       ({ errors }: AggregateError) => silence(name, ways[0]!, errors[0]),
     );
-  const initial = options.founders.map(({ name, peerUrls }) =>
+  const initial = options.initialMembers.map(({ name, peerUrls }) =>
     hear(
       name,
       peerUrls.map((url) => ({ url })),

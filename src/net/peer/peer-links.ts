@@ -10,7 +10,7 @@ import type { MemberId } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
 import type { Logger } from "../../base/logger.js";
 import type { RouteTimers } from "../../core/health/peer-route.js";
-import type { Acquaintances, Lineage } from "../../core/identity/lineage.js";
+import type { KnownPeers, Lineage } from "../../core/identity/lineage.js";
 import type { MemberRecord } from "../../core/membership/member-record.js";
 import type { Clock } from "../../core/ports/clock.js";
 import type { AnswerOf, MemberOrigin, PeerAsker, PeerRpc, RequestOf } from "../../core/ports/peer-rpcs.js";
@@ -58,7 +58,7 @@ export interface PeerLinksDeps<Other extends Link> {
   /** True if the log says that the member was removed. */
   readonly isRemoved: (id: MemberId) => boolean;
   readonly member: (id: MemberId) => MemberRecord | undefined;
-  readonly acquaintances: Acquaintances;
+  readonly knownPeers: KnownPeers;
   /** The feature version that a peer needs (core/apply/own-requests.ts). */
   readonly logFeatureVersion: () => number;
   /** True while this member follows or is a leader. */
@@ -83,7 +83,7 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     this.stopProbes = deps.clock.every(limits.peerProbeMs, () => {
       for (const link of this.links.values()) void link.probe();
     });
-    deps.acquaintances.onDiverged((peer) => this.reopen(peer));
+    deps.knownPeers.onDiverged((peer) => this.reopen(peer));
   }
 
   setPeers(peers: readonly Peer[]): void {
@@ -250,11 +250,11 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
   }
 
   get lineage(): Lineage {
-    return this.deps.acquaintances;
+    return this.deps.knownPeers;
   }
 
   get origin(): MemberOrigin {
-    return this.deps.acquaintances.origin(this.options.memberId, this.deps);
+    return this.deps.knownPeers.origin(this.options.memberId, this.deps);
   }
 
   /** Returns why this member must not speak with `peer`. */
@@ -263,8 +263,8 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
     if (lineage !== undefined) this.featureVersions.set(peer, featureVersion);
     if (lineage !== undefined && featureVersion < this.deps.logFeatureVersion())
       return `member ${peer.toString(16)} has a release that does not know everything in the log of this cluster; update it`;
-    const { acquaintances, member, hasQuorum } = this.deps;
-    return acquaintances.meet(peer, lineage, member(peer), hasQuorum());
+    const { knownPeers, member, hasQuorum } = this.deps;
+    return knownPeers.meet(peer, lineage, member(peer), hasQuorum());
   }
 
   /** Opens a link to a visitor. Undefined if it gets none. */
@@ -312,9 +312,9 @@ export class PeerLinks<Other extends Link = Link> implements PeerTransport, Peer
       relaying: this,
       meet: (lineage, featureVersion, origin) =>
         this.meet(peer.id, lineage, featureVersion) ??
-        (origin && this.deps.acquaintances.compare(peer.id, origin, this.origin)),
+        (origin && this.deps.knownPeers.compare(peer.id, origin, this.origin)),
       refused: (reason) => {
-        this.deps.acquaintances.refusal = reason;
+        this.deps.knownPeers.refusal = reason;
       },
       events: {
         ...events,

@@ -15,7 +15,7 @@ export function openBackups(
   context: Pick<BackupsDeps, "clock" | "logger" | "archive" | "timers">,
 ): MemberBackups {
   const { clock, logger, archive, timers } = context;
-  const { cluster, peers, random, timelines, acquaintances } = member;
+  const { cluster, peers, random, timelines, knownPeers } = member;
   const role: BackupsDeps["role"] = () => member.core.state.standby;
   const log = archivedLog(member);
   const upkeep = { openStore: () => member.keeper.openView() };
@@ -30,7 +30,7 @@ export function openBackups(
     ...{ clock, logger, upkeep, cluster, peers, role, stalledMs, archive, log, timers, random },
     writer: writerOf(archive, clock),
     hashKeys: () => member.hashes.keysAt(0),
-    dataId: acquaintances.dataId,
+    dataId: knownPeers.dataId,
     nameTimeline: () => timelines.tryToName(),
   });
 }

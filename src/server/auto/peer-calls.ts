@@ -27,9 +27,9 @@ export function surveyOptions({ bootstrap, member }: ServerConfig): SurveyOption
       "--initial-cluster-state=auto needs --initial-cluster, and works without discovery",
     );
   verifyUnique(cluster, "initial");
-  const { founders } = foundingOf(cluster, bootstrap.token);
+  const { initialMembers } = foundingOf(cluster, bootstrap.token);
   const { heartbeatMs, electionTicks } = member;
-  return { founders, serviceUrls: urlTexts(bootstrap.serviceUrls), heartbeatMs, electionTicks };
+  return { initialMembers, serviceUrls: urlTexts(bootstrap.serviceUrls), heartbeatMs, electionTicks };
 }
 
 export function peerCalls(

@@ -45,7 +45,7 @@ export async function startManaged(
   known: Unusable | undefined,
 ): Promise<RunningServer> {
   const options = surveyOptions(config);
-  if (options.founders.length % 2 === 0)
+  if (options.initialMembers.length % 2 === 0)
     logger.warn(caller, "--initial-cluster has an even size, which tolerates no more failures than one less");
   const outcome = known ?? (await startServer(config, host, logger).catch(asUnusable));
   const isUnusable = typeof outcome === "string" || outcome instanceof DamageError;

@@ -8,7 +8,7 @@ import type { Logger } from "../../base/logger.js";
 import type { ClusterDirectory } from "../../core/ports/peer-rpcs.js";
 import { formatId } from "../../member/ids.js";
 import { type MemberIdentity, stretched } from "../../member/settings.js";
-import type { Founder } from "../../member/start/bootstrap.js";
+import type { InitialMember } from "../../member/start/bootstrap.js";
 import { describeByHttp } from "../../net/etcd-peer/etcd-rpcs.js";
 import { askAt } from "../../net/peer/ask.js";
 import { speaksOtherProtocol } from "../../net/peer/refusal-status.js";
@@ -28,7 +28,7 @@ export interface BootstrapDeps extends Omit<PeerDialers, "connectAt"> {
 }
 
 interface Founding extends MemberIdentity {
-  readonly founders: readonly Founder[];
+  readonly initialMembers: readonly InitialMember[];
   /** Peer URLs of the others. */
   readonly otherUrls: readonly string[];
 }
@@ -96,17 +96,17 @@ export class Bootstrap {
    * The founding members, if `own` is one of them. Undefined if it joined later: its log comes from the others. The flags may then
    * be wrong, because this is not the first start.
    */
-  async founders(own: MemberIdentity): Promise<readonly Founder[] | undefined> {
+  async initialMembers(own: MemberIdentity): Promise<readonly InitialMember[] | undefined> {
     const { state, initialCluster, token } = this.config.bootstrap;
     if (state === "existing") return undefined;
     if (state === "auto") {
       // The cluster id is random, but only initial members have ids that derive from the flags.
-      const { founders } = foundingOf(parseInitialCluster(initialCluster), token);
-      return founders.some(({ id }) => id === own.memberId) ? founders : undefined;
+      const { initialMembers } = foundingOf(parseInitialCluster(initialCluster), token);
+      return initialMembers.some(({ id }) => id === own.memberId) ? initialMembers : undefined;
     }
     try {
-      const { clusterId, memberId, founders } = await this.found();
-      return clusterId === own.clusterId && memberId === own.memberId ? founders : undefined;
+      const { clusterId, memberId, initialMembers } = await this.found();
+      return clusterId === own.clusterId && memberId === own.memberId ? initialMembers : undefined;
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
       const fields = { "cluster-id": formatId(own.clusterId), error: error.message };
@@ -126,16 +126,16 @@ export class Bootstrap {
 
   /** Asks once only: a second answer of DNS could differ. */
   private found(): Promise<Founding> {
-    this.founding ??= this.findFounders();
+    this.founding ??= this.findInitialMembers();
     return this.founding;
   }
 
-  private async findFounders(): Promise<Founding> {
+  private async findInitialMembers(): Promise<Founding> {
     const { name, bootstrap } = this.config;
     const { cluster } = await this.initialCluster();
-    const { founders, clusterId } = foundingOf(cluster, bootstrap.token);
-    const memberId = founders.find((founder) => founder.name === name)!.id;
-    return { memberId, clusterId, founders, otherUrls: otherUrls(name, cluster) };
+    const { initialMembers, clusterId } = foundingOf(cluster, bootstrap.token);
+    const memberId = initialMembers.find((member) => member.name === name)!.id;
+    return { memberId, clusterId, initialMembers, otherUrls: otherUrls(name, cluster) };
   }
 
   private async initialCluster() {

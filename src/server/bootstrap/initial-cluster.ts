@@ -5,7 +5,7 @@
 
 import { splitOnce } from "../../base/go/values.js";
 import { clusterIdOf, memberIdOf } from "../../member/ids.js";
-import type { Founder } from "../../member/start/bootstrap.js";
+import type { InitialMember } from "../../member/start/bootstrap.js";
 import { ConfigError } from "../flags/config-error.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { isOneOf, isUnix, normalText, parseServerUrls, type ServerUrl, urlTexts } from "../flags/urls.js";
@@ -31,11 +31,11 @@ export function parseInitialCluster(text: string): InitialCluster {
 
 /** The members of a new cluster, and its id, as etcd computes them. */
 export function foundingOf(cluster: InitialCluster, token: string) {
-  const founders = [...cluster].map(([name, urls]): Founder => {
+  const initialMembers = [...cluster].map(([name, urls]): InitialMember => {
     const peerUrls = [...urlTexts(urls)].sort();
     return { id: memberIdOf(peerUrls, token), name, peerUrls };
   });
-  return { founders, clusterId: clusterIdOf(founders.map(({ id }) => id)) };
+  return { initialMembers, clusterId: clusterIdOf(initialMembers.map(({ id }) => id)) };
 }
 
 /** Formats the cluster as "name=url,name=url", sorted. */

@@ -60,7 +60,7 @@ export async function joinCluster(
 }
 
 /** A member without data, as its flags describe it. */
-export interface InitialMember {
+export interface EmptyMember {
   readonly name: string;
   readonly own: MemberIdentity;
   readonly peerUrls: readonly ServerUrl[];
@@ -70,7 +70,7 @@ export interface InitialMember {
  * Who an empty member with the state `new` is, given the answers of the listed peers. Throws ConfigError if one of them has a cluster that
  * does not wait for this member: it would bootstrap a second one, or vote twice in a term.
  */
-export function identityOfEmpty(member: InitialMember, answers: readonly ClusterDirectory[]): MemberIdentity {
+export function identityOfEmpty(member: EmptyMember, answers: readonly ClusterDirectory[]): MemberIdentity {
   const { own } = member;
   // After `member repair` the disk may be new, and the flags still those of the first start.
   const successor = findSuccessor({ ...member, data: "empty", isDamaged: false }, answers);
@@ -90,7 +90,7 @@ export function identityOfEmpty(member: InitialMember, answers: readonly Cluster
 }
 
 function secondCluster(
-  { name, own, peerUrls }: InitialMember,
+  { name, own, peerUrls }: EmptyMember,
   { clusterId, members }: ClusterDirectory,
 ): ConfigError {
   const isOwn = isOneOf(peerUrls);
@@ -129,7 +129,7 @@ export function otherUrls(name: string, cluster: InitialCluster): readonly strin
   return others.flatMap(([, urls]) => urlTexts(urls)).sort();
 }
 
-/** A member that has published its client URLs has had a log. Founders have a name before that. */
+/** A member that has published its client URLs has had a log. Initial members have a name before that. */
 function refuseKnown({ id, clientUrls }: MemberRecord): void {
   if (clientUrls.length === 0) return;
   throw new ConfigError(

@@ -6,7 +6,7 @@ import { crc32c } from "../../base/crc32c.js";
 import { DamageError } from "../../base/etcd/errors.js";
 import type { Logger } from "../../base/logger.js";
 import { oneAtATime } from "../../base/one-at-a-time.js";
-import { Acquaintances, type LineageRecord } from "../../core/identity/lineage.js";
+import { KnownPeers, type LineageRecord } from "../../core/identity/lineage.js";
 import { makeDirectory } from "../../storage/directory.js";
 import { replaceFile, replaceFileNow } from "../../storage/replace-file.js";
 import { ConfigError } from "../flags/config-error.js";
@@ -57,7 +57,7 @@ export class LineageFile implements MemberLocation {
 }
 
 /** The lineage of a member without a log, which is about to get one. A start that was interrupted has written it already. */
-export function newLineage(location: LineageFile, nowMs: number, dataId = newDataId()): Acquaintances {
+export function newLineage(location: LineageFile, nowMs: number, dataId = newDataId()): KnownPeers {
   const record = readLineage(location) ?? {
     dataId,
     backupId: undefined,
@@ -77,7 +77,7 @@ export function newLineage(location: LineageFile, nowMs: number, dataId = newDat
 export function existingLineage(
   location: LineageFile,
   { walDir, loggedId }: { readonly walDir: string; readonly loggedId: string | undefined },
-): Acquaintances {
+): KnownPeers {
   let record = readLineage(location);
   if (record === undefined) {
     const dataId = loggedId ?? newDataId();
@@ -93,8 +93,8 @@ export function existingLineage(
   return keeping(location, record);
 }
 
-function keeping(file: LineageFile, record: LineageRecord): Acquaintances {
-  return new Acquaintances(record, (changed) => file.keep(changed));
+function keeping(file: LineageFile, record: LineageRecord): KnownPeers {
+  return new KnownPeers(record, (changed) => file.keep(changed));
 }
 
 /** Undefined if the file is missing or damaged. */

@@ -116,8 +116,8 @@ async function openOrCreateLog(
   if (exists) {
     const opened = await openWal(config.walDir, { fromIndex, segmentBytes }, wal);
     const { dataId: loggedId, ...identity } = decodeIdentity(opened.recovered.metadata);
-    const acquaintances = existingLineage(lineage, { walDir: config.walDir, loggedId });
-    return { ...opened, identity, acquaintances };
+    const knownPeers = existingLineage(lineage, { walDir: config.walDir, loggedId });
+    return { ...opened, identity, knownPeers };
   }
   const usualWalDir = join(config.dataDir, "member", "wal");
   // The store of a young member is still empty.
@@ -128,9 +128,9 @@ async function openOrCreateLog(
     );
   }
   const { dataId, ...identity } = await bootstrap.identity();
-  const acquaintances = newLineage(lineage, clock.nowMs(), dataId);
-  const metadata = encodeIdentity(identity, acquaintances.dataId);
-  return { ...(await createWal(config.walDir, { metadata, segmentBytes }, wal)), identity, acquaintances };
+  const knownPeers = newLineage(lineage, clock.nowMs(), dataId);
+  const metadata = encodeIdentity(identity, knownPeers.dataId);
+  return { ...(await createWal(config.walDir, { metadata, segmentBytes }, wal)), identity, knownPeers };
 }
 
 /**

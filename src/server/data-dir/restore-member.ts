@@ -120,8 +120,8 @@ async function clusterOf(flags: RestoreFlags): Promise<RestoredCluster> {
   const cluster = parseInitialCluster(initialCluster);
   const bootstrap = { initialCluster, state: "new" } as const;
   await verifyCluster({ name, advertisePeerUrls, bootstrap }, cluster, resolveHost);
-  const { founders, clusterId } = foundingOf(cluster, initialClusterToken);
-  const members = founders.map((founder) => ({ ...founder, clientUrls: [], isLearner: false }));
+  const { initialMembers, clusterId } = foundingOf(cluster, initialClusterToken);
+  const members = initialMembers.map((member) => ({ ...member, clientUrls: [], isLearner: false }));
   const memberId = members.find((member) => member.name === name)!.id;
   return { memberId, clusterId: flags.clusterId ?? clusterId, members };
 }

@@ -6,14 +6,20 @@ import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import { createGzip } from "node:zlib";
 import { oneAtATime } from "../../base/one-at-a-time.js";
-import { compressedEnding, type RotatedFile, removeOld, rotate, rotatedFiles, timeOf } from "../../base/rotated-files.js";
+import {
+  compressedEnding,
+  type RotatedFile,
+  removeOld,
+  rotate,
+  rotatedFiles,
+  timeOf,
+} from "../../base/rotated-files.js";
 import type { LogRotation } from "../flags/config-parts.js";
 
 const dayMs = 86_400_000;
 
 export class LogRotator {
   readonly sizeBytesMax: number;
-  
 
   /** Failures are ignored until the next rotation: the log is more important than its old files, and the disk may be full. */
   private readonly tidy = oneAtATime(async () => {

@@ -100,15 +100,15 @@ const cases: readonly ProcessCase[] = [
   },
   {
     title: "members get new addresses one after the other, and start again with them in all flags",
-    run: withRestarts(3, async (restarts, founders) => {
-      for (const member of founders) await restarts.start(member, founders);
+    run: withRestarts(3, async (restarts, initialMembers) => {
+      for (const member of initialMembers) await restarts.start(member, initialMembers);
       await restarts.healthy();
-      await write(founders[0]!);
-      let members = founders;
-      for (const member of founders) {
+      await write(initialMembers[0]!);
+      let members = initialMembers;
+      for (const member of initialMembers) {
         const moved = await atNewAddress(member);
         // For the last one, only the flags change.
-        if (member !== founders.at(-1)) await register(moved);
+        if (member !== initialMembers.at(-1)) await register(moved);
         members = members.map((each) => (each === member ? moved : each));
         await restarts.start(moved, members);
         await restarts.healthy();

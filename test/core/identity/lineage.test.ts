@@ -1,7 +1,7 @@
 /** If these fail, members with different data form one cluster, and acknowledged keys are missing on some of them. */
 
 import { describe, expect, test } from "vitest";
-import { Acquaintances, type LineageRecord } from "../../../src/core/identity/lineage.js";
+import { KnownPeers, type LineageRecord } from "../../../src/core/identity/lineage.js";
 import { kinshipOf } from "../../../src/core/identity/origin.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 
@@ -10,11 +10,11 @@ const m2: MemberRecord = { id: second, name: "m2", peerUrls: [], clientUrls: ["h
 
 function memberWith(lineage: Partial<LineageRecord>): {
   readonly kept: LineageRecord[];
-  readonly own: Acquaintances;
+  readonly own: KnownPeers;
 } {
   const kept: LineageRecord[] = [];
   const record = { dataId: "1", backupId: "", inLog: true, known: {}, ...lineage };
-  return { kept, own: new Acquaintances(record, (changed) => kept.push(changed)) };
+  return { kept, own: new KnownPeers(record, (changed) => kept.push(changed)) };
 }
 
 test("a member is known by its data, also after a restart", () => {
@@ -22,14 +22,14 @@ test("a member is known by its data, also after a restart", () => {
   expect(own.meet(second, { dataId: "a", backupId: "" }, m2)).toBeUndefined();
   expect(own.meet(second, { dataId: "a", backupId: "" }, m2)).toBeUndefined();
   expect(kept).toHaveLength(1);
-  const restarted = new Acquaintances(kept[0]!, () => {});
+  const restarted = new KnownPeers(kept[0]!, () => {});
   expect(restarted.meet(second, { dataId: "a", backupId: "" }, m2)).toBeUndefined();
   expect(restarted.meet(second, { dataId: "b", backupId: "" }, m2)).toContain(
     'member 2 (m2) has other data than before: they were lost, or restored from a backup; run "etcdctl member repair 2"',
   );
 });
 
-test("a founder that was wiped before it served anybody may begin again", () => {
+test("an initial member that was wiped before it served anybody may begin again", () => {
   const { own } = memberWith({ known: { 2: "a" } });
   const unborn = { ...m2, clientUrls: [] };
   expect(own.meet(second, { dataId: "b", backupId: "" }, unborn)).toBeUndefined();
@@ -58,9 +58,9 @@ describe("after a restore", () => {
     expect(joining.own.backupId).toBe("beef");
   });
 
-  test("founders of a new cluster do not take over the backup of a member that was restored", () => {
-    const founder = memberWith({ backupId: undefined });
-    expect(founder.own.meet(second, { dataId: "a", backupId: "beef" }, m2)).toContain("same backup");
+  test("initial members of a new cluster do not take over the backup of a member that was restored", () => {
+    const initialMember = memberWith({ backupId: undefined });
+    expect(initialMember.own.meet(second, { dataId: "a", backupId: "beef" }, m2)).toContain("same backup");
   });
 });
 

@@ -7,7 +7,7 @@ import { storeError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
 import { type Logger, silentLogger } from "../../../src/base/logger.js";
-import { Acquaintances, type Lineage } from "../../../src/core/identity/lineage.js";
+import { KnownPeers, type Lineage } from "../../../src/core/identity/lineage.js";
 import type { MemberRecord } from "../../../src/core/membership/member-record.js";
 import { firstFeatureVersion } from "../../../src/core/membership/membership.js";
 import type { Clock } from "../../../src/core/ports/clock.js";
@@ -140,11 +140,11 @@ export class Member {
     const metrics = new PeerMetrics(this.id, this.registry);
     const isRemoved = (id: MemberId): boolean => this.removed.has(id);
     const lineage = { dataId: options.dataId ?? this.id.toString(16), backupId: "", inLog: true, known: {} };
-    const acquaintances = new Acquaintances(lineage, () => {});
+    const knownPeers = new KnownPeers(lineage, () => {});
     const common = {
       clusterId: cluster,
       memberId: this.id,
-      lineage: acquaintances,
+      lineage: knownPeers,
       meet: (peer: MemberId, theirs: Lineage | undefined, featureVersion: number) =>
         this.links.meet(peer, theirs, featureVersion),
       refusals: new RefusalLog(this.logger),
@@ -205,7 +205,7 @@ export class Member {
           pool: memoryOfProcess().pool,
           ...common,
           links: {
-            origin: acquaintances.origin(this.id, { member: () => undefined, isRemoved: () => false }),
+            origin: knownPeers.origin(this.id, { member: () => undefined, isRemoved: () => false }),
             attach: (peer, lane, call) => this.links.attach(peer, lane, call),
             detach: (peer, lane, call) => this.links.detach(peer, lane, call),
             attachRelayed: (peer, relay, call) => this.links.attachRelayed(peer, relay, call),
@@ -250,7 +250,7 @@ export class Member {
         metrics,
         isRemoved,
         member: (id) => (members.has(id) ? served(id) : undefined),
-        acquaintances,
+        knownPeers,
         logFeatureVersion: () => options.logFeatureVersion ?? firstFeatureVersion,
         hasQuorum: () => false,
         events: {

@@ -103,7 +103,7 @@ describe("a member forms a cluster only if its flags agree", () => {
   });
 });
 
-describe("founders from DNS", () => {
+describe("initial members from DNS", () => {
   const lookups = (records: Readonly<Record<string, readonly string[]>>) => ({
     resolveHost,
     resolveSrv: async (name: string) => {

@@ -13,7 +13,7 @@ import type { Coverage } from "../coverage.js";
 import { Dice } from "../dice.js";
 import { History } from "../history.js";
 import type { LogBook } from "../log-book.js";
-import { foundersOf, Machines, type Place } from "../machines.js";
+import { initialMembersOf, Machines, type Place } from "../machines.js";
 import type { MemberProcess } from "../member-process.js";
 import { Nemesis } from "../nemesis.js";
 import { Network } from "../network.js";
@@ -80,7 +80,7 @@ export class SimulatedCluster {
       raftChecks: this.raftChecks,
       stateChecks: this.agreement.checks,
       leaseChecks: { sent: () => {} },
-      founders: foundersOf(options.members, firstIds[name]),
+      initialMembers: initialMembersOf(options.members, firstIds[name]),
       started: (process) => this.serve(process),
       backups: deps.faults.includes("backups")
         ? (process, member) => this.backups(process, member)

@@ -63,7 +63,7 @@ export async function restoreCluster(
 async function restoreMember(world: World, machine: Machine, { file, bump }: Restore) {
   const { disk, book } = machine;
   const sleep = (delayUs: number): Promise<void> => world.pause(delayUs);
-  const members = machine.founders!.map((member) => ({ ...member, clientUrls: [], isLearner: false }));
+  const members = machine.initialMembers!.map((member) => ({ ...member, clientUrls: [], isLearner: false }));
   const filled = await openStore(world, disk.store.openFor(sleep));
   const { content, ...snapshotRecord } = await restoreStore(file, filled, members);
   await filled.close();
