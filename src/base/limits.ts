@@ -127,7 +127,7 @@ export const limits = {
   blockFileBytes: 64 * mib,
   /**
    * In a small store, a file is full earlier: at a sixteenth of all files, and at least at this size. Space comes back only
-   * with a whole file, and a compaction on a full disk has little room for what it must move out of it first.
+   * with a whole file, and a full disk has little room for what must move out of it first.
    */
   blockFileBytesMin: 4 * mib,
   /**
@@ -233,6 +233,10 @@ export const limits = {
   streamFirstChunkKeys: 10,
   /** A sliced job also yields after this many bytes. */
   sliceBytesMax: 2 * mib,
+  /** Flushes wait for a slice of a compaction, so it ends when it has read so many bytes. */
+  compactionSliceBytes: 2 * mib,
+  /** It also ends after so many blocks, and so does a batch that drops blocks. */
+  sliceBlocksMax: 4_096,
   /** Values that all fetches together wait for: 16 whole slices. Each takes about 400 bytes of the heap until it is read. */
   fetchedValuesMax: 16_000,
   /** Bytes that one fetch of a long range reads while the memory for read-ahead is used up. */

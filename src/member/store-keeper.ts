@@ -340,6 +340,7 @@ function stopOnDamage(snapshot: StoreSnapshot, fail: (error: unknown) => void): 
   return {
     applied: snapshot.applied,
     memory: snapshot.memory,
+    compactedRevision: snapshot.compactedRevision,
     get sizeBytes() {
       return snapshot.sizeBytes;
     },

@@ -58,9 +58,9 @@ export function divideMemory(containerBytes: number, members = 1) {
     blockCacheBytesMax: share(7 / 64, 512),
     /** What one fetch reads from disk (storage/leveldb/value-fetch.ts). A long range has two of them under way. */
     fetchBytesMax: share(1 / 256, 2),
-    /** Blocks that a compaction copies in one batch. Each batch syncs the disk twice, and the log's next sync may wait for it. */
-    compactionCopyBytesMax: share(1 / 128, 8),
-    /** Blocks that are moved out of sparse files with each heartbeat of 100 ms: up to 20 MB/s, which frees at least as much. */
+    /** Blocks of sparse files that are read with each heartbeat of 100 ms. */
+    reclaimReadBytesMax: share(1 / 128, 8),
+    /** Their live records that are copied with each heartbeat: up to 20 MB/s. */
     reclaimStepBytes: share(1 / 256, 2),
     /** Revisions that the key index sorts in one run at start, while the block cache is still empty. */
     restoreRunBytes: share(1 / 16, 256),

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { bytesToLatin1 } from "../../src/base/bytes.js";
 import { silentLogger } from "../../src/base/logger.js";
+import { encodeNumber, revisionKey } from "../../src/core/member/replicated-state.js";
 import { encodeKeyValue } from "../../src/core/mvcc/key-value.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import { withClosedStore } from "../../src/server/data-dir/closed-store.js";
@@ -33,7 +34,7 @@ async function contentOf(opened: RevisionStore): Promise<readonly string[]> {
 }
 
 test("the space of deleted values returns to the file system, and the others stay", async () => {
-  // Larger ones have a file each. The newest file of others is rewritten only for more than 1 MiB.
+  // Larger ones have a file each.
   const valueBytes = 120_000;
   const kept = await withClosedStore(store(), silentLogger, async (opened) => {
     for (let main = 1; main <= 40; main++) {
@@ -51,6 +52,7 @@ test("the space of deleted values returns to the file system, and the others sta
         encodeKeyValue({ ...pair, value: new Uint8Array(valueBytes).fill(main) }),
       );
     }
+    opened.setState(revisionKey, encodeNumber(40));
     opened.seal({ index: 9, term: 1 });
     await opened.flush();
     // A quarter is garbage: a compaction leaves that in place.

@@ -13,6 +13,7 @@ import { runUpgrade } from "../../cluster-test/upgrade.js";
 import { loopback, Victims } from "../../cluster-test/victims.js";
 import { connect } from "../../src/client/index.js";
 import { clientEndpoint, clientUrl, type MemberPlan, planCluster, startMember } from "../support/cluster.js";
+import { keysAndHash, leaveDeadSecret } from "../support/dead-secret.js";
 import { postJson } from "../support/http-post.js";
 import { leaveOut } from "../support/leave-out.js";
 import { requireOurBinary, type ServerBinary } from "../support/server-binary.js";
@@ -64,6 +65,39 @@ testsWith(lastReleaseCommit, {
     });
     expect(report.operations).toBeGreaterThan(100);
   },
+  "deleted keys whose dead puts are on disk stay deleted in a snapshot for the last release, and after a rollback":
+    async (old) => {
+      const extraArgs = ["--snapshot-count=10", "--snapshot-catchup-entries=1"];
+      const victims = await Victims.start(requireOurBinary(), { count: 3, extraArgs, ground: loopback });
+      const stateOf = async (at: number) => {
+        await victims.healthy(at);
+        await using client = victims.connectTo(at);
+        return await keysAndHash(client);
+      };
+      try {
+        await victims.stop(2);
+        await victims.healthy(0);
+        await using client = victims.connectTo(0);
+        await leaveDeadSecret(client);
+        for (let entry = 0; entry < 30; entry++) await client.kv.put("later", "");
+        const expected = await stateOf(0);
+        for (const [at, binary] of [
+          [2, old],
+          [1, old],
+          [1, requireOurBinary()],
+        ] as const) {
+          if (at === 1) await victims.stop(at);
+          victims.replaceBinary(at, binary);
+          victims.restart(at);
+          expect(await stateOf(at)).toEqual(expected);
+          if (at === 2) await victims.logged(at, "applied snapshot");
+          if (binary === old) await victims.logged(at, "finished scheduled compaction");
+        }
+        expect(victims.errorLines()).toEqual([]);
+      } finally {
+        await victims.destroy();
+      }
+    },
   "with TLS, a member that was down during the whole upgrade comes back, leads the others, and is upgraded too":
     async (old) => {
       const victims = await Victims.start(old, { count: 3, extraArgs: [], ground: loopback, withTls: true });

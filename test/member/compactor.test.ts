@@ -5,11 +5,7 @@ import { storeError } from "../../src/base/etcd/errors.js";
 import { limits } from "../../src/base/limits.js";
 import { silentLogger } from "../../src/base/logger.js";
 import { nextTurn } from "../../src/base/next-turn.js";
-import {
-  encodeNumber,
-  finishedCompactionKey,
-  type ReplicatedState,
-} from "../../src/core/member/replicated-state.js";
+import type { ReplicatedState } from "../../src/core/member/replicated-state.js";
 import { HeldRevisions } from "../../src/core/mvcc/held-revisions.js";
 import type { Clock } from "../../src/core/ports/clock.js";
 import { ampleRoom } from "../../src/core/ports/disk-headroom.js";
@@ -28,14 +24,13 @@ import { fakeDriver, type Parts } from "./fakes.js";
 test("a compaction that is decided while an older one runs frees nothing before its decision is durable", async () => {
   const { store: mvcc, log } = freshStore();
   for (const value of ["2", "3", "4", "5"]) mvcc.put(put("k", value));
-  const finished = new Map<string, Uint8Array>();
   const steps: string[] = [];
   const kept = (): Revision[] => log.records.map(({ main }) => main);
   let appliedIndex = 1;
   const store = {
     sizeBytes: 0,
     sizeInUseBytes: 0,
-    setState: (key: string, value: Uint8Array) => finished.set(key, value),
+    compactedRevision: -1,
     compact: async (upTo: Revision, alive: RevisionAlive) => {
       if (appliedIndex === 1) {
         mvcc.compact(5);
@@ -44,6 +39,7 @@ test("a compaction that is decided while an older one runs frees nothing before 
       }
       await Promise.resolve();
       log.compact((record) => record.main > upTo || alive(record));
+      store.compactedRevision = upTo;
       steps.push(`freed up to ${upTo}, left ${kept()}`);
     },
   };
@@ -72,10 +68,7 @@ test("a compaction that is decided while an older one runs frees nothing before 
       throw error;
     },
   });
-  const state = {
-    mvcc,
-    records: { getState: (key: string) => finished.get(key) },
-  } as unknown as ReplicatedState;
+  const state = { mvcc } as unknown as ReplicatedState;
   mvcc.compact(3);
   await compactor.finished();
   await compactor.finished();
@@ -85,7 +78,6 @@ test("a compaction that is decided while an older one runs frees nothing before 
     "durable to 2, left 3,4,5",
     "freed up to 5, left 5",
   ]);
-  expect(finished.get(finishedCompactionKey)).toEqual(encodeNumber(5));
 });
 
 /** A compactor over a store of which only compactions matter. They free nothing. */
@@ -94,12 +86,16 @@ function compactorOf(
   clock: Clock = nodeClock,
   memoryShortage = (): string | undefined => undefined,
 ) {
-  const finished = new Map<string, Uint8Array>();
   const mvcc = { compactedRevision: 3, pruneSlice: () => false, held: new HeldRevisions() };
-  const store = { compact, setState: (key: string, value: Uint8Array) => finished.set(key, value) };
+  const store = {
+    compactedRevision: -1,
+    async compact(upTo: Revision) {
+      await compact(upTo);
+      this.compactedRevision = upTo;
+    },
+  };
   const keeper = { busy: false, store, flushTo: async () => {} } as unknown as StoreKeeper;
-  const records = { getState: (key: string) => finished.get(key) };
-  const state = { mvcc, records } as unknown as ReplicatedState;
+  const state = { mvcc } as unknown as ReplicatedState;
   const failures: unknown[] = [];
   const fail = (error: unknown): void => {
     failures.push(error);

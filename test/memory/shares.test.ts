@@ -19,7 +19,7 @@ const copies: Record<keyof ReturnType<typeof divideMemory>, number> = {
   storeWriteBufferBytes: 2,
   blockCacheBytesMax: 1 + limits.readAheadCachePart,
   fetchBytesMax: 0,
-  compactionCopyBytesMax: 0,
+  reclaimReadBytesMax: 0,
   reclaimStepBytes: 0,
   restoreRunBytes: 0,
   // They stay in the heap, and count as data there.
@@ -54,8 +54,8 @@ test.each([16, 128, ...sizesMib])("in %i MiB, each share holds those that lie wi
   expect(shares.restoreRunBytes).toBeLessThanOrEqual(shares.blockCacheBytesMax);
   expect(2 * shares.fetchBytesMax).toBeLessThanOrEqual(shares.blockCacheBytesMax * limits.readAheadCachePart);
   // A compaction and a flush take turns.
-  expect(shares.compactionCopyBytesMax).toBeLessThanOrEqual(shares.storeBatchBytesMax);
-  expect(shares.reclaimStepBytes).toBeLessThanOrEqual(shares.compactionCopyBytesMax);
+  expect(shares.reclaimReadBytesMax).toBeLessThanOrEqual(shares.storeBatchBytesMax);
+  expect(shares.reclaimStepBytes).toBeLessThanOrEqual(shares.reclaimReadBytesMax);
   expect(4 * shares.proposedBytesMax).toBeLessThanOrEqual(shares.uncommittedBytesMax);
   expect(shares.storeBatchBytesMax).toBeLessThan(shares.pendingRevisionBytesMax);
   // Otherwise apply would wait for a flush that is not due, and Raft could send nothing.

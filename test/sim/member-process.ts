@@ -77,7 +77,7 @@ export interface ProcessDeps {
 
 /** Short, so that some requests are still under way when the member stops. */
 const drainUs = 5_000;
-/** A compaction has no room to spare, so it empties files after each. */
+/** Files are emptied early, and only with the reserve. */
 const tightRoom: DiskHeadroom = {
   ...ampleRoom,
   isTight: true,

@@ -103,6 +103,18 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
     foundBy: ["process"],
     overrides: { members: 3, faultEveryMs: 400, faults: new Set(["kill", "compaction"]) },
   },
+  "tombstone-dropped-before-put": {
+    seeds: 30,
+    foundBy: ["reads"],
+    overrides: {
+      members: 1,
+      keys: 60,
+      watchers: 0,
+      leaseClients: 0,
+      faultEveryMs: 400,
+      faults: new Set(["kill", "compaction"]),
+    },
+  },
   "apply-before-committed-elsewhere": { seeds: 3, foundBy: ["committed is durable"] },
   "half-applied-entry-seen": {
     seeds: 5,

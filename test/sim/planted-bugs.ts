@@ -15,6 +15,7 @@ import type { WatchSource } from "../../src/core/mvcc/watch/history-slice.js";
 import type { Watch } from "../../src/core/mvcc/watch/watch.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
 import type { BlockAppend } from "../../src/storage/leveldb/block-disk.js";
+import type { DurableContent } from "../../src/storage/leveldb/durable-content.js";
 import type { PendingUnits } from "../../src/storage/leveldb/pending-units.js";
 import type { ValueMemory } from "../../src/storage/leveldb/revision-columns.js";
 import { availabilitySabotages, plantedAvailabilityBugs } from "./planted-availability-bugs.js";
@@ -35,6 +36,7 @@ export const plantedBugs = [
   "snapshot-ahead-of-data",
   "block-named-before-it-is-durable",
   "block-file-removed-early",
+  "tombstone-dropped-before-put",
   "apply-before-committed-elsewhere",
   "half-applied-entry-seen",
   "proposed-again-too-early",
@@ -211,6 +213,16 @@ const sabotages: Readonly<Record<PlantedBug, Partial<Sabotage>>> = {
         await release(blocks);
         for (const [{ file }] of blocks) await ordered.blockDisk.remove(file);
       };
+      return store;
+    },
+  },
+
+  /** A dead tombstone leaves the disk while an older dead put of its key stays. After a start or a snapshot, the key is back. */
+  "tombstone-dropped-before-put": {
+    openedStore: (store) => {
+      const { index } = inside<{ content: DurableContent }>(store).content.blocks;
+      const mark = index.mark.bind(index);
+      index.mark = (block, dead) => mark(block, dead && { ...dead, pinsFrom: Number.POSITIVE_INFINITY });
       return store;
     },
   },

@@ -11,7 +11,7 @@ import { type AppliedRequest, type Applier, LongEntry } from "../../src/core/app
 import { decodeRaftRequest } from "../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";
 import { MemberCore } from "../../src/core/member/core.js";
-import { finishedCompactionKey, type ReplicatedState } from "../../src/core/member/replicated-state.js";
+import type { ReplicatedState } from "../../src/core/member/replicated-state.js";
 import { encodeDeleted, storedKey } from "../../src/core/mvcc/key-value.js";
 import type { ResponseOp, TxnResult } from "../../src/core/mvcc/results.js";
 import type { RevisionStore } from "../../src/core/ports/revision-store.js";
@@ -121,10 +121,10 @@ export class StateChecks {
   }
 
   private countCompactions(store: RevisionStore): void {
-    const setState = store.setState.bind(store);
-    store.setState = (key, value) => {
-      if (key === finishedCompactionKey) this.deps.coverage.hit("compaction/finished");
-      setState(key, value);
+    const compact = store.compact.bind(store);
+    store.compact = async (...args) => {
+      await compact(...args);
+      this.deps.coverage.hit("compaction/finished");
     };
   }
 

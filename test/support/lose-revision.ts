@@ -24,5 +24,6 @@ export async function loseRevision({ dataDir }: Pick<MemberPlan, "dataDir">, mai
     },
   );
   await store.compact(main, (record) => record.main !== main);
+  await store.defragment();
   await store.close();
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { RefusalError, StoreError } from "../../base/etcd/errors.js";
 import { requiredFlag } from "../../base/go/flags.js";
 import { type Logger, silentLogger } from "../../base/logger.js";
-import { withClosedStore } from "../../server/data-dir/closed-store.js";
+import { defragmentClosedStore } from "../../server/data-dir/closed-store.js";
 import type { CommandSpec } from "../command.js";
 import { CliFailure, ExitCode } from "../failure.js";
 import { log } from "../global-flags.js";
@@ -20,7 +20,7 @@ export const defragDataCommand: CommandSpec = {
     try {
       // Opening it would create an empty store.
       statSync(directory);
-      await withClosedStore(directory, loggerOf(host), (store) => store.defragment());
+      await defragmentClosedStore(directory, loggerOf(host));
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       const isExpected = error instanceof StoreError || error instanceof RefusalError || "syscall" in error;

@@ -26,7 +26,10 @@ export const confStateKey = "raft/confState";
 export const revisionKey = "mvcc/revision";
 /** The newest compaction that was decided. Its space is freed later. */
 export const scheduledCompactionKey = "mvcc/scheduledCompaction";
-/** The newest compaction whose space is freed. */
+/**
+ * A compaction that has left no dead revision on disk. It comes from etcd's file or from an earlier release. Our compactions do not raise
+ * it, so an earlier release that gets this store removes the dead revisions at its start.
+ */
 export const finishedCompactionKey = "mvcc/finishedCompaction";
 
 /** What the core needs of the durable store: see ports/revision-store.ts. */

@@ -10,7 +10,7 @@ import { isLongKey } from "../../base/heap-pages.js";
 import { limits } from "../../base/limits.js";
 import { finish, type Steps } from "../../base/steps.js";
 import { memoryShares } from "../../memory/shares.js";
-import type { RevisionSlice } from "./contract.js";
+import type { RevisionLog, RevisionSlice } from "./contract.js";
 import type { KeyIndex } from "./key-index.js";
 import { KeyValueHead } from "./key-value.js";
 import type { LeasedKeys } from "./leased-keys.js";
@@ -39,6 +39,7 @@ export class Restore {
   constructor(
     private readonly index: KeyIndex,
     private readonly leased: LeasedKeys,
+    private readonly log: Pick<RevisionLog, "noteDead">,
     /**
      * A compaction whose revisions are still on disk. The last process had dropped them from its index, and may have filled their
      * memory with other keys.
@@ -117,6 +118,6 @@ export class Restore {
     const { unfinished } = this;
     if (unfinished === undefined) return;
     for (let from: string | undefined = ""; from !== undefined; yield)
-      from = index.prune(from, unfinished, keysPerStep);
+      from = index.prune(from, unfinished, keysPerStep, (main, sub) => this.log.noteDead(main, sub));
   }
 }

@@ -239,7 +239,7 @@ export class MvccStore {
 
   /**
    * Makes `revision` the oldest readable revision, with immediate effect. Afterwards the caller prunes the
-   * index with `pruneSlice`, and the owner of the log drops the records for which `isAlive` returns false.
+   * index with `pruneSlice`, and the owner of the log marks the records for which `isAlive` returns false.
    * Errors: Compacted (an earlier compaction was at or above `revision`), FutureRev.
    */
   compact(revision: Revision): void {
@@ -276,11 +276,11 @@ export class MvccStore {
 
   /**
    * Adds stored records to a new store. The caller passes all records in ascending order, in one or more calls. `unfinished`: a durable
-   * compaction that has not freed all its records.
+   * compaction whose dead records may be among them. The log is told of each.
    */
   restoreSlice(slice: RevisionSlice, unfinished?: Revision): void {
     assert(this.currentRevision === 1, "only a new store is restored");
-    this.restore ??= new Restore(this.index, this.leased, unfinished);
+    this.restore ??= new Restore(this.index, this.leased, this.log, unfinished);
     this.restore.take(slice);
   }
 

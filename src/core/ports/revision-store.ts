@@ -13,7 +13,7 @@ export interface AppliedPosition {
   readonly term: Term;
 }
 
-/** True if a compaction must keep this revision. Called once for each revision at or below the compacted one, in ascending order. */
+/** True if a compaction must keep this revision. Called once for each unmarked revision at or below the compacted one, in ascending order. */
 export type RevisionAlive = (record: RevisionRecord) => boolean;
 
 /** Everything that was durable at one moment, for any number of passes. Later changes do not show. */
@@ -21,8 +21,10 @@ export interface StoreView {
   /** That of its store. */
   readonly memory: MemoryPort;
   readonly applied: AppliedPosition;
+  /** As that of the store. */
+  readonly compactedRevision: Revision;
   /**
-   * All revisions in order, in slices of about one block. `borrows`: a slice is needed only until the next one is asked for, so its
+   * All live revisions in order, in slices of about one block. `borrows`: a slice is needed only until the next one is asked for, so its
    * memory is used again. Errors: DamageError.
    */
   revisions(options?: { readonly borrows: boolean }): AsyncIterable<RevisionSlice>;
@@ -63,7 +65,7 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   readonly pendingBytes: number;
   /** The disk space that a flush needs now. A tombstone counts once, as in tombstone-bytes.ts. */
   readonly flushBytes: number;
-  /** Bytes on disk, and the part of them in live blocks and state records. */
+  /** Bytes on disk, and the part of them in live revisions and state records. */
   readonly sizeBytes: number;
   readonly sizeInUseBytes: number;
   /** Bytes of memory that the cache of blocks takes. */
@@ -99,23 +101,27 @@ export interface RevisionStore extends RevisionLog, RevisionHistory {
   flush(logHas?: (index: Index) => Promise<void> | undefined): Promise<void>;
 
   /**
-   * All durable revisions in order, without long values: their pairs are heads (mvcc/key-value.ts). For the key index and for
+   * All live durable revisions in order, without long values: their pairs are heads (mvcc/key-value.ts). For the key index and for
    * hashes. Errors: DamageError.
    */
   heads(): AsyncIterable<RevisionSlice>;
 
   /**
-   * Rewrites the blocks that start at or below `upTo`: removes records for which `alive` is false, merges small
-   * neighbouring blocks and deletes empty ones. Works in slices and yields between them. A crash between slices loses
-   * no data. Files then take at most twice the space in use, and `check` gives back more.
+   * Marks the revisions up to `upTo` for which `alive` is false as dead: views, walks and the size in use leave them out. Drops the blocks
+   * that are all dead, and copies nothing; `check` gives back the rest of the space. Works in slices and yields between them.
    *
-   * With `skipped`, it does not read a block again that was all alive at an earlier such call, unless `noteDead` has named one of its
+   * With `skipped`, it does not read a block again that an earlier such call has read, unless `noteDead` has named one of its
    * revisions since. It calls `skipped` for the block, in place of `alive` for each revision.
    */
   compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void>;
 
+  /** Marks are not durable. This makes them again after the store was opened, once `noteDead` has named all dead revisions. Writes nothing. */
+  restoreMarks(upTo: Revision, alive: RevisionAlive): Promise<void>;
+  /** The last compaction whose dead revisions are all marked; −1 for none since the store was opened. */
+  readonly compactedRevision: Revision;
+
   /**
-   * Gives the space of removed and replaced records back to the file system. The content stays the same, even if this fails.
+   * Removes the bytes of all dead and replaced records from the disk. The content stays the same, even if this fails.
    * Reads, writes and flushes continue meanwhile.
    */
   defragment(): Promise<void>;

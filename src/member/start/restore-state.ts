@@ -12,6 +12,7 @@ import {
   revisionKey,
   scheduledCompactionKey,
 } from "../../core/member/replicated-state.js";
+import type { LeaseBook } from "../../core/mvcc/contract.js";
 import { MvccStore } from "../../core/mvcc/store.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { PartContext } from "../context.js";
@@ -28,8 +29,18 @@ export async function restoreState(
   flags: AppliedFlags,
   deps: PartContext<"clock" | "logger" | "leaseMetrics"> & { readonly sessions: Sessions },
 ): Promise<ReplicatedState> {
-  const { clock, logger } = deps;
   const leases = new LeaseTable({ records: store, metrics: deps.leaseMetrics });
+  const mvcc = await restoreKeys(store, leases, deps);
+  const auth = new AuthStore({ records: store, sessions: deps.sessions, shares: store.memory.shares });
+  return new ReplicatedState(flags, { records: store, mvcc, leases, auth });
+}
+
+/** Builds the key index, and marks the dead revisions in the store. Errors: DamageError. */
+export async function restoreKeys(
+  store: RevisionStore,
+  leases: LeaseBook,
+  { clock, logger }: PartContext<"clock" | "logger">,
+): Promise<MvccStore> {
   const mvcc = new MvccStore({ log: store, leases });
   const startedMs = clock.monotonicMs();
   let saidMs = startedMs;
@@ -53,6 +64,7 @@ export async function restoreState(
       compactedRevision,
     }),
   );
+  await store.restoreMarks(compactedRevision, (record) => mvcc.isAlive(record, compactedRevision));
   logger.info(caller, "restored the key index", {
     revisions: count,
     keys: mvcc.keyCount,
@@ -60,6 +72,5 @@ export async function restoreState(
     "applied-index": store.durableApplied.index,
     took: `${(clock.monotonicMs() - startedMs).toFixed(3)}ms`,
   });
-  const auth = new AuthStore({ records: store, sessions: deps.sessions, shares: store.memory.shares });
-  return new ReplicatedState(flags, { records: store, mvcc, leases, auth });
+  return mvcc;
 }

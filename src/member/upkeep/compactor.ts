@@ -1,6 +1,6 @@
 /**
- * Frees the revisions that a compaction made unreadable: first in the index in memory, then on disk, in slices with
- * other work in between. The decision is stored, so after a crash the work is done again.
+ * Frees the revisions that a compaction made unreadable: first in the index in memory, then in the store, in slices with
+ * other work in between. The decision is stored, and each start derives from it what is dead.
  *
  * A compaction that is decided while an older one is carried out waits for it. Until the new decision is durable its
  * revisions must stay: after a crash they can be read again.
@@ -10,12 +10,6 @@ import { isStoreError } from "../../base/etcd/errors.js";
 import { sleepAt } from "../../base/etcd/failpoint.js";
 import { limits } from "../../base/limits.js";
 import { nextTurn } from "../../base/next-turn.js";
-import {
-  decodeNumber,
-  encodeNumber,
-  finishedCompactionKey,
-  type ReplicatedState,
-} from "../../core/member/replicated-state.js";
 import { CompactionHash } from "../../core/mvcc/compaction-hash.js";
 import type { HeldRevisions } from "../../core/mvcc/held-revisions.js";
 import type { PartContext } from "../context.js";
@@ -47,9 +41,8 @@ export class Compactor {
   /** Starts the work where a compaction was decided and is not finished. */
   start(): void {
     if (this.running !== undefined || this.stopped || this.deps.keeper.busy) return;
-    const { state } = this.deps.core;
-    const { mvcc } = state;
-    if (mvcc.compactedRevision <= finishedRevision(state)) return;
+    const { mvcc } = this.deps.core.state;
+    if (mvcc.compactedRevision <= this.deps.keeper.store.compactedRevision) return;
     this.running = this.run(mvcc.compactedRevision)
       .catch((error: unknown) => {
         // The store was closed, for good or to be replaced: a new one comes with `compactionDue`.
@@ -91,7 +84,7 @@ export class Compactor {
   }
 
   private async run(revision: Revision): Promise<void> {
-    const { keeper, clock, logger, headroom } = this.deps;
+    const { keeper, clock, logger } = this.deps;
     const state = this.deps.core.state;
     const startedMs = clock.monotonicMs();
     const { compactedBefore } = state.mvcc;
@@ -102,7 +95,7 @@ export class Compactor {
         : new CompactionHash({
             revision,
             compactedBefore,
-            isBeforeFinished: compactedBefore === finishedRevision(state),
+            isBeforeFinished: compactedBefore === keeper.store.compactedRevision,
           });
     await sleepAt("compactBeforeCommitScheduledCompact");
     // The decision must be durable before the first block goes, or a crash would show keys without their past.
@@ -112,22 +105,19 @@ export class Compactor {
     while (!this.stopped && state.mvcc.pruneSlice(revision)) await nextTurn();
     const { store } = keeper;
     if (this.stopped || state !== this.deps.core.state) return;
-    await headroom.lend(() =>
-      store.compact(
-        revision,
-        (record) => {
-          const isAlive = state.mvcc.isAlive(record, revision);
-          hash?.take(record, isAlive);
-          return isAlive;
-        },
-        (run) => hash?.takeRun(run),
-      ),
+    await store.compact(
+      revision,
+      (record) => {
+        const isAlive = state.mvcc.isAlive(record, revision);
+        hash?.take(record, isAlive);
+        return isAlive;
+      },
+      (run) => hash?.takeRun(run),
     );
     if (this.stopped || state !== this.deps.core.state) return;
     const hashed = hash?.result();
     if (hashed !== undefined) state.mvcc.compactionHashes.keep(hashed);
     await sleepAt("compactBeforeSetFinishedCompact");
-    store.setState(finishedCompactionKey, encodeNumber(revision));
     await sleepAt("compactAfterSetFinishedCompact");
     logger.info(caller, "finished scheduled compaction", {
       "compact-revision": revision,
@@ -136,9 +126,4 @@ export class Compactor {
       "current-db-size-in-use-bytes": store.sizeInUseBytes,
     });
   }
-}
-
-/** The last compaction that has freed its revisions; −1 for none. */
-function finishedRevision({ records }: ReplicatedState): Revision {
-  return decodeNumber(records.getState(finishedCompactionKey), -1);
 }

@@ -94,12 +94,11 @@ export class LocalUpkeep implements Upkeep {
   }
 
   private async defragmentNow(): Promise<void> {
-    const { keeper, compactor, headroom } = this.deps;
+    const { keeper, compactor } = this.deps;
     await compactor.finished();
     // As in etcd, a member that is receiving another store defragments that one.
     await keeper.installed();
-    const { store } = keeper;
-    await headroom.lend(() => store.defragment());
+    await keeper.store.defragment();
   }
 
   private async timed<Result>(what: Hashed, hash: () => Promise<Result>): Promise<Result> {

@@ -1,9 +1,13 @@
 /** The store of a member that is not running. */
+import { MetricRegistry } from "../../base/etcd/metrics.js";
 import { limits } from "../../base/limits.js";
-import type { Logger } from "../../base/logger.js";
+import { type Logger, silentLogger } from "../../base/logger.js";
 import { nextTurn } from "../../base/next-turn.js";
+import { leaseMetrics } from "../../core/lease/lease-metrics.js";
+import { LeaseTable } from "../../core/lease/lease-table.js";
 import { ampleRoom } from "../../core/ports/disk-headroom.js";
 import type { RevisionStore } from "../../core/ports/revision-store.js";
+import { restoreKeys } from "../../member/start/restore-state.js";
 import { openRevisionStore } from "../../storage/leveldb/open-revision-store.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
 import { nodeClock } from "../process/node-clock.js";
@@ -34,4 +38,13 @@ export async function withClosedStore<Result>(
   } finally {
     await store.close();
   }
+}
+
+/** Only the key index can tell which revisions are dead. */
+export function defragmentClosedStore(directory: string, logger: Logger): Promise<void> {
+  return withClosedStore(directory, logger, async (store) => {
+    const leases = new LeaseTable({ records: store, metrics: leaseMetrics(new MetricRegistry()) });
+    await restoreKeys(store, leases, { clock: nodeClock, logger: silentLogger });
+    await store.defragment();
+  });
 }

@@ -1,6 +1,7 @@
 /** The place of each state record of a store in etcd's file. */
 
 import { AssertionError } from "../../base/assert.js";
+import type { Revision } from "../../base/brand.js";
 import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { alarmPrefix } from "../../core/apply/alarms.js";
 import { usageLimitsKey } from "../../core/apply/usage-limits.js";
@@ -100,9 +101,10 @@ export function pairOfState(key: string, value: Uint8Array): BucketPair | undefi
     case confStateKey:
       return metaPair(metaKeys.confState, encodeConfStateJson(decodeConfState(value)));
     case scheduledCompactionKey:
-      return metaPair(metaKeys.scheduledCompaction, compactionValue(value));
+      return compactionPair(metaKeys.scheduledCompaction, decodeNumber(value, 0));
     case finishedCompactionKey:
-      return metaPair(metaKeys.finishedCompaction, compactionValue(value));
+      // A view may leave out the dead revisions of a later compaction (snapshot.ts).
+      return undefined;
     case featureVersionKey:
     case lifecycleKey:
       // A restored cluster has members and a log of its own.
@@ -121,8 +123,8 @@ export function metaPair(key: string, value: Uint8Array): BucketPair {
   return { bucket: "meta", key: utf8Bytes(key), value };
 }
 
-function compactionValue(value: Uint8Array): Uint8Array {
+export function compactionPair(name: string, revision: Revision): BucketPair {
   const key = revisionKeyMemory();
-  writeRevisionKey(key, decodeNumber(value, 0), 0);
-  return key.subarray(0, revisionKeyBytes);
+  writeRevisionKey(key, revision, 0);
+  return metaPair(name, key.subarray(0, revisionKeyBytes));
 }

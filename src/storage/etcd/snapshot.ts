@@ -10,7 +10,12 @@ import { bytesToLatin1, emptyBytes, utf8Bytes } from "../../base/bytes.js";
 import { storageVersion } from "../../base/etcd/version.js";
 import { limits } from "../../base/limits.js";
 import { inSteps, nextTurn } from "../../base/next-turn.js";
-import { decodeNumber, revisionKey, scheduledCompactionKey } from "../../core/member/replicated-state.js";
+import {
+  decodeNumber,
+  finishedCompactionKey,
+  revisionKey,
+  scheduledCompactionKey,
+} from "../../core/member/replicated-state.js";
 import { isVersionAbove } from "../../core/membership/cluster-version.js";
 import type { RevisionSlice } from "../../core/mvcc/contract.js";
 import { sumInHead } from "../../core/mvcc/key-value.js";
@@ -27,7 +32,7 @@ import {
   etcdBuckets,
   metaKeys,
 } from "./etcd-schema.js";
-import { type BucketPair, metaPair, pairOfState } from "./save-state.js";
+import { type BucketPair, compactionPair, metaPair, pairOfState } from "./save-state.js";
 import { WaitingPairs } from "./waiting-pairs.js";
 
 export interface Snapshot {
@@ -98,10 +103,12 @@ async function* fill(
   const settings: BucketPair[] = [];
   let revision = 1;
   let compacted = 1;
+  let finished = view.compactedRevision;
   for await (const slice of view.state()) {
     for (const [key, value] of slice) {
       if (key === revisionKey) revision = decodeNumber(value, 1);
       if (key === scheduledCompactionKey) compacted = decodeNumber(value, 1);
+      if (key === finishedCompactionKey) finished = Math.max(finished, decodeNumber(value, -1));
       const pair = pairOfState(key, value);
       if (pair?.bucket === "auth" || pair?.bucket === "cluster") settings.push(pair);
       if (pair?.bucket === "lease") leases.add(pair.key, pair.value);
@@ -110,6 +117,7 @@ async function* fill(
     yield;
     await nextTurn();
   }
+  if (finished >= 0) rest.add(compactionPair(metaKeys.finishedCompaction, finished));
   for (const pair of missingPairs(settings, versionIfNone)) rest.add(pair);
   yield* fillSorted(database, view, rest);
   const newest = yield* fillKeys(database, revisions);

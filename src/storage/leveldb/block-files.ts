@@ -8,7 +8,7 @@
  * - A file is removed after the batch that deletes the key of its last block, and not while a view is open that may still
  *   read it. After a crash between the two, the next start removes the file.
  * - A block of limits.loneBlockBytesMin has a file to itself, so its space comes back with it.
- * - A file of smaller blocks that is mostly garbage gives its space back when its blocks are moved (store-rewriter.ts).
+ * - A file of smaller blocks that is mostly garbage gives its space back when its blocks are moved (reclaimer.ts).
  */
 import { assert } from "../../base/assert.js";
 import { emptyBytes } from "../../base/bytes.js";
@@ -26,11 +26,6 @@ const filePart = 1 / 16;
 interface FileUse {
   sizeBytes: number;
   liveBytes: number;
-}
-
-interface SparseFile {
-  readonly file: number;
-  readonly liveBytes: number;
 }
 
 export class BlockFiles {
@@ -61,11 +56,6 @@ export class BlockFiles {
       files.newest = file;
     }
     return files;
-  }
-
-  /** True while no file can be removed. */
-  get isHeld(): boolean {
-    return this.views > 0;
   }
 
   /** The size from which on a file takes no more blocks. */
@@ -187,29 +177,29 @@ export class BlockFiles {
     };
   }
 
-  /** The files with blocks of which less than `livePart` is in use, the emptiest first. */
-  sparse(livePart: number): readonly SparseFile[] {
-    const sparse: SparseFile[] = [];
-    for (const [file, use] of this.uses)
-      if (use.liveBytes > 0 && this.isSparse(file, use, livePart))
-        sparse.push({ file, liveBytes: use.liveBytes });
-    return sparse.sort((a, b) => a.liveBytes - b.liveBytes);
+  sizeOf(file: number): number {
+    return this.uses.get(file)!.sizeBytes;
   }
 
-  /** The same, and they take no new blocks from now on. */
-  closeSparse(livePart: number): readonly SparseFile[] {
+  /** True if the file takes the new blocks, and has too little garbage to be emptied early. */
+  isStillFilling(file: number, garbageBytes: number): boolean {
+    return (
+      file === this.newest && !this.newestIsFull && garbageBytes <= limits.blockFileBytes / newestGarbagePart
+    );
+  }
+
+  /** The file takes no new blocks from now on. No batch may be running. */
+  seal(file: number): void {
+    if (file !== this.newest) return;
+    this.newestIsFull = true;
+    if (this.uses.get(file)?.liveBytes === 0) this.unused.add(file);
+  }
+
+  /** Removes all files without blocks, also the newest. No batch may be running. */
+  removeEmpty(): Promise<void> {
     this.mayRemove = true;
-    for (const [file, use] of this.uses) {
-      if (!this.isSparse(file, use, livePart)) continue;
-      if (file === this.newest) this.newestIsFull = true;
-      if (use.liveBytes === 0) this.unused.add(file);
-    }
-    return this.sparse(livePart);
-  }
-
-  private isSparse(file: number, { liveBytes, sizeBytes }: FileUse, livePart: number): boolean {
-    const garbageMin = file === this.newest ? limits.blockFileBytes / newestGarbagePart : 0;
-    return liveBytes < sizeBytes * livePart && sizeBytes - liveBytes > garbageMin;
+    if (this.uses.get(this.newest)?.liveBytes === 0) this.seal(this.newest);
+    return this.removeUnused();
   }
 
   close(): Promise<void> {
@@ -217,8 +207,8 @@ export class BlockFiles {
   }
 
   /** Removes the files without blocks. Call only when the batch that deleted the key of their last block is durable. */
-  async removeUnused(): Promise<void> {
-    if (this.isHeld || !this.mayRemove) return;
+  private async removeUnused(): Promise<void> {
+    if (this.views > 0 || !this.mayRemove) return;
     for (const file of this.unused) {
       const use = this.uses.get(file);
       assert(use?.liveBytes === 0, "only files without blocks are removed");

@@ -1,9 +1,10 @@
-/** The durable blocks in order. Blocks are appended at the end; a flush or a compaction replaces a run of them. */
+/** The durable blocks in order. Blocks are appended at the end; a flush or a rewrite replaces a run of them. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type { RevisionId } from "../../core/mvcc/contract.js";
 import type { Block } from "./block-codec.js";
+import type { DeadRecords } from "./dead-records.js";
 import type { BlockKey, BlockLocation, StoredBlockKey } from "./keys.js";
 import type { PairDirectory } from "./pair-directory.js";
 
@@ -14,7 +15,11 @@ export interface IndexedBlock extends StoredBlockKey {
   cachedPairs: CachedPair[] | undefined;
   /** Known from the first time that the heads of the block are written or read. */
   directory: PairDirectory | undefined;
-  /** Set while all its revisions are known to be alive, so that a compaction skips it. */
+  /** Set by `BlockIndex.mark`. */
+  dead: DeadRecords | undefined;
+  /** True if the key index has dropped one of its revisions that is not marked yet. */
+  hasNotedDead: boolean;
+  /** Its live revisions, once a compaction has examined all of them. Later ones skip the block. */
   liveRun: LiveRun | undefined;
   /** True if it was read since the cache has last looked. */
   wasRead: boolean;
@@ -25,10 +30,13 @@ export interface CachedPair extends RevisionId {
 }
 
 export class BlockIndex {
+  /** The last compaction whose dead revisions are all marked; −1 for none. */
+  compactedRevision: Revision = -1;
   private readonly blocks: IndexedBlock[] = [];
   /** Their main revisions side by side, where a search finds them faster. */
   private readonly mains: Revision[] = [];
   private bytes = 0;
+  private deadBytes = 0;
 
   get length(): number {
     return this.blocks.length;
@@ -36,6 +44,21 @@ export class BlockIndex {
 
   get sizeBytes(): number {
     return this.bytes;
+  }
+
+  get liveBytes(): number {
+    return this.bytes - this.deadBytes;
+  }
+
+  /** `block` is in the index. */
+  mark(block: IndexedBlock, dead: DeadRecords | undefined): void {
+    this.deadBytes += (dead?.bytes ?? 0) - (block.dead?.bytes ?? 0);
+    block.dead = dead;
+  }
+
+  /** The present marks of all blocks, by position. */
+  marks(): readonly (DeadRecords | undefined)[] {
+    return this.blocks.map(({ dead }) => dead);
   }
 
   at(position: number): IndexedBlock {
@@ -75,7 +98,10 @@ export class BlockIndex {
     const removed = this.blocks.splice(from, to - from, ...added);
     this.mains.splice(from, to - from, ...added.map(({ main }) => main));
     for (const { sizeBytes } of added) this.bytes += sizeBytes;
-    for (const { sizeBytes } of removed) this.bytes -= sizeBytes;
+    for (const { sizeBytes, dead } of removed) {
+      this.bytes -= sizeBytes;
+      this.deadBytes -= dead?.bytes ?? 0;
+    }
     for (let at = Math.max(from, 1); at <= Math.min(from + added.length, this.length - 1); at++) {
       const [before, block] = [this.blocks[at - 1]!, this.blocks[at]!];
       assert((block.main - before.main || block.sub - before.sub) > 0, "blocks are in ascending order");
@@ -97,6 +123,8 @@ export function indexedBlock(
     directory,
     cached: undefined,
     cachedPairs: undefined,
+    dead: undefined,
+    hasNotedDead: false,
     liveRun: undefined,
     wasRead: false,
   };

@@ -11,6 +11,7 @@ import { Block, decodeAt, decodeBlock } from "./block-codec.js";
 import type { BlockFiles } from "./block-files.js";
 import { BlockIndex, type IndexedBlock, indexedBlock } from "./block-index.js";
 import { damagedStore } from "./damage.js";
+import { type DeadRecords, isDead } from "./dead-records.js";
 import type { FilePart } from "./file-runs.js";
 import { type BlockKey, type BlockLocation, encodeBlockKey, type StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
@@ -21,6 +22,8 @@ export interface BlockSplice {
   readonly from: number;
   readonly to: number;
   readonly blocks: readonly Block[];
+  /** The marks of each of `blocks`. */
+  readonly dead?: readonly (DeadRecords | undefined)[];
 }
 
 /** A new block that lies in a file. */
@@ -70,13 +73,14 @@ export class BlockTable {
     return extentOf(indexed, main, sub)?.sizeBytes ?? cachedValue(indexed, main, sub)?.length;
   }
 
-  /** Visits the revisions from `fromMain` on, until `visit` returns false. Returns false if it did. */
+  /** Visits the live revisions from `fromMain` on, until `visit` returns false. Returns false if it did. */
   walk(fromMain: Revision, visit: (record: RevisionRecord) => boolean, fromSub = 0): boolean {
     const { index } = this;
     for (let position = Math.max(index.floor(fromMain, fromSub), 0); position < index.length; position++) {
-      const block = this.blockOf(index.at(position));
+      const indexed = index.at(position);
+      const block = this.blockOf(indexed);
       for (let at = block.firstFrom(fromMain); at < block.count; at++) {
-        if (!visit(block.recordAt(at))) return false;
+        if (!isDead(indexed.dead, at) && !visit(block.recordAt(at))) return false;
       }
     }
     return true;
@@ -185,7 +189,7 @@ export class BlockTable {
   apply(splices: readonly BlockSplice[], placed: ReadonlyMap<Block, PlacedBlock>): readonly IndexedBlock[] {
     const replaced: IndexedBlock[] = [];
     let laterFrom = this.index.length;
-    for (const { from, to, blocks } of [...splices].reverse()) {
+    for (const { from, to, blocks, dead } of [...splices].reverse()) {
       assert(from <= to && to <= laterFrom, "splices are in ascending order and do not overlap");
       laterFrom = from;
       for (let at = from; at < to; at++) {
@@ -195,6 +199,7 @@ export class BlockTable {
       const isLast = to === this.index.length;
       const added = blocks.map((block) => indexedOf(block, placed.get(block)));
       this.index.replace(from, to, added);
+      for (const [at, marks] of dead?.entries() ?? []) this.index.mark(added[at]!, marks);
       // The next flush may merge the small ones at the end. The others are read less often than what clients already asked for.
       blocks.forEach((block, at) => {
         if (isLast && !placed.has(block)) this.cache.add(added[at]!, block);

@@ -1,50 +1,145 @@
 /**
- * One slice of a compaction: reads the heads of some blocks, decides which blocks to rewrite, and returns the change. A block of
- * long values is only read if some of them stay and others go. All such blocks of a slice are read together, and written in one batch. A
- * block that was all alive at the last compaction is skipped, unless one of its revisions has died since.
+ * Marks the dead revisions of a compaction (dead-records.ts), in ascending order and in slices. It reads only the heads of long pairs, and
+ * writes nothing. A block that an earlier compaction has examined is skipped, unless one of its revisions has died since.
  */
+import type { Revision } from "../../base/brand.js";
 import { limits } from "../../base/limits.js";
-import type { RevisionId } from "../../core/mvcc/contract.js";
+import { type LiveRun, liveRunOf } from "../../core/mvcc/compaction-hash.js";
+import type { RevisionId, RevisionRecord } from "../../core/mvcc/contract.js";
+import type { RevisionAlive } from "../../core/ports/revision-store.js";
 import type { Block } from "./block-codec.js";
-import type { BlockIndex } from "./block-index.js";
-import { packBlocks } from "./block-packer.js";
-import type { BlockSplice } from "./block-table.js";
-import { type CompactionStep, type Run, SlicePlan } from "./compaction-plan.js";
+import type { BlockIndex, IndexedBlock } from "./block-index.js";
 import { damagedStore } from "./damage.js";
+import { isDead, withDead } from "./dead-records.js";
 import type { DurableContent } from "./durable-content.js";
 import { decodeStoredKey, endOfKind, lowestBlockKey, recordKinds, startOfKind } from "./keys.js";
 import type { KeyRange } from "./ordered-store.js";
-import { RevisionColumns } from "./revision-columns.js";
+import { pairCount } from "./pair-directory.js";
 import { blocksWithoutHeads, type NeedsBlock, storedEntries } from "./stored-entries.js";
 
-/**
- * The first revision of the next slice. It is the first of a block, unless a flush has merged that block with the one before.
- */
-export type CompactionCursor = RevisionId;
-
-export interface CompactionSlice {
-  readonly splices: readonly BlockSplice[];
-  /** The number of revisions that they remove. */
-  readonly dropped: number;
-  /** Undefined after the last slice. */
-  readonly next: CompactionCursor | undefined;
+export interface CompactionOptions {
+  readonly upTo: Revision;
+  readonly alive: RevisionAlive;
+  /** See `RevisionStore.compact`. */
+  readonly skipped?: ((run: LiveRun) => void) | undefined;
+  /** Skips all blocks of which `noteDead` has named no revision. */
+  readonly isOnlyNoted?: true;
+  /** See RevisionStoreDeps. */
+  readonly yieldTurn: () => Promise<unknown>;
 }
 
-/** No other batch may run between this call and the write of the splices. */
-export async function compactSlice(content: DurableContent, step: CompactionStep): Promise<CompactionSlice> {
-  const { index } = content.blocks;
-  const plan = new SlicePlan(index, step);
-  while (!plan.isAtEnd && !plan.isFull) {
-    if (plan.isSkipped(plan.at)) await plan.take(undefined);
-    else {
-      for (const heads of await readHeads(content, plan.at, plan.groupEnd(), (at) => plan.isSkipped(at))) {
-        if (plan.hasEnoughToCopy) break;
-        await plan.take(heads);
+/** About the size of the head of a pair. */
+const pairHeadBytes = 256;
+/** A pass over LevelDB ends before so many blocks that are skipped. To begin another one costs as much as their keys. */
+const gapBlocksMax = 32;
+
+export class Compaction {
+  /** The revisions that it has found alive so far, and those that it has marked. */
+  readonly counts = { live: 0, dead: 0 };
+  /** The first revision of the next slice. It is the first of a block, unless that block was replaced since the last slice. */
+  private from: RevisionId = { main: 0, sub: 0 };
+  /** Records since the last turn. */
+  private looked = 0;
+  private readonly index: BlockIndex;
+
+  constructor(
+    private readonly content: DurableContent,
+    private readonly options: CompactionOptions,
+  ) {
+    this.index = content.blocks.index;
+  }
+
+  /** Returns false after the last slice. No batch may run meanwhile. */
+  async markSlice(): Promise<boolean> {
+    const { index } = this;
+    const first = Math.max(index.floor(this.from.main, this.from.sub), 0);
+    let at = first;
+    let bytes = 0;
+    while (!this.isEnd(at)) {
+      if (bytes >= limits.compactionSliceBytes || at - first >= limits.sliceBlocksMax) {
+        this.from = index.at(at);
+        return true;
+      }
+      const group = this.isSkipped(at)
+        ? [undefined]
+        : await readHeads(this.content, at, this.groupEnd(at), (position) => this.isSkipped(position));
+      for (const heads of group) {
+        if (this.isTurnOver(heads?.count ?? 1)) await this.options.yieldTurn();
+        if (heads === undefined) this.skip(index.at(at));
+        else this.examine(index.at(at), heads);
+        bytes += heads?.sizeBytes ?? 0;
+        at++;
       }
     }
+    index.compactedRevision = this.options.upTo;
+    return false;
   }
-  const next = plan.isAtEnd ? undefined : index.at(plan.at);
-  return { splices: await repack(content, plan.changedRuns, step), dropped: plan.dropped, next };
+
+  private skip(indexed: IndexedBlock): void {
+    const { liveRun } = indexed;
+    if (liveRun === undefined || liveRun.count === 0 || this.isDecided(indexed)) return;
+    this.counts.live += liveRun.count;
+    this.options.skipped?.(liveRun);
+  }
+
+  private examine(indexed: IndexedBlock, heads: Block): void {
+    const { upTo, alive, skipped } = this.options;
+    const living: RevisionRecord[] = [];
+    const died: number[] = [];
+    const end = heads.firstFrom(upTo + 1);
+    for (let position = 0; position < end; position++) {
+      if (isDead(indexed.dead, position)) continue;
+      const record = heads.recordAt(position);
+      if (this.isDecided(record)) continue;
+      if (alive(record)) living.push(record);
+      else died.push(position);
+    }
+    this.counts.live += living.length;
+    this.counts.dead += died.length;
+    this.index.mark(indexed, withDead(indexed.dead, heads, died, this.index.compactedRevision));
+    const isWhole = end === heads.count && !this.isDecided(indexed);
+    indexed.liveRun = isWhole && skipped !== undefined ? liveRunOf(living) : undefined;
+    indexed.hasNotedDead = false;
+  }
+
+  /** True if an earlier slice has decided on the revision. */
+  private isDecided({ main, sub }: RevisionId): boolean {
+    return (main - this.from.main || sub - this.from.sub) < 0;
+  }
+
+  private isSkipped(position: number): boolean {
+    const { hasNotedDead, liveRun } = this.index.at(position);
+    const { isOnlyNoted, skipped } = this.options;
+    return !hasNotedDead && (isOnlyNoted ?? (skipped !== undefined && liveRun !== undefined));
+  }
+
+  private isEnd(position: number): boolean {
+    return position === this.index.length || this.index.at(position).main > this.options.upTo;
+  }
+
+  /** A block of short revisions has thousands of them. */
+  private isTurnOver(records: number): boolean {
+    this.looked = (this.looked >= limits.sliceKeysMax ? 0 : this.looked) + records;
+    return this.looked >= limits.sliceKeysMax;
+  }
+
+  /** The end of the blocks from `first` on whose heads are read in one pass. */
+  private groupEnd(first: number): number {
+    let end = first;
+    let bytes = 0;
+    const bytesMax = Math.min(limits.blockReadBytesMax, limits.compactionSliceBytes);
+    for (let at = end; !this.isEnd(at) && at - end < gapBlocksMax && bytes < bytesMax; at++) {
+      if (this.isSkipped(at)) continue;
+      bytes += headBytesOf(this.index.at(at));
+      end = at + 1;
+    }
+    return end;
+  }
+}
+
+/** About what is read to decide on a block. */
+function headBytesOf({ sizeBytes, location, directory }: IndexedBlock): number {
+  return location === undefined || directory === undefined ? sizeBytes : pairCount(directory) * pairHeadBytes;
 }
 
 /** Undefined stands for a block that is skipped. Reads fewer blocks if they have no heads. */
@@ -89,58 +184,4 @@ function keyRange(index: BlockIndex, from: number, to: number): KeyRange {
     from: from === 0 ? startOfKind(recordKinds.block) : bound(from),
     to: to === index.length ? endOfKind(recordKinds.block) : bound(to),
   };
-}
-
-/**
- * Splits the whole store into ranges of about limits.storeReclaimBytes of live blocks. The last range includes the
- * state records.
- */
-export function reclaimRanges(index: BlockIndex): KeyRange[] {
-  const bounds = [startOfKind(recordKinds.block)];
-  let bytes = 0;
-  for (let position = 0; position < index.length; position++) {
-    const block = index.at(position);
-    bytes += block.sizeBytes;
-    if (bytes < limits.storeReclaimBytes) continue;
-    bounds.push(lowestBlockKey(block));
-    bytes = 0;
-  }
-  bounds.push(endOfKind(recordKinds.mark));
-  return bounds.slice(1).map((to, at) => ({ from: bounds[at]!, to }));
-}
-
-/** Packs the live records of each run into full blocks. */
-async function repack(
-  { blocks, memory }: DurableContent,
-  runs: readonly Run[],
-  { yieldTurn }: CompactionStep,
-): Promise<readonly BlockSplice[]> {
-  const unread = runs.flatMap((run) =>
-    run.blocks.flatMap(({ heads, living }, at) => (heads.isHead && living.length > 0 ? [run.from + at] : [])),
-  );
-  const { buffer, blockAt } = await blocks.loadAll(unread, memory.pool);
-  let bytes = 0;
-  const isTurnOver = ({ sizeBytes }: Block): boolean => {
-    bytes = (bytes >= limits.sliceBytesMax ? 0 : bytes) + sizeBytes;
-    return bytes >= limits.sliceBytesMax;
-  };
-  const splices: BlockSplice[] = [];
-  for (const { from, blocks: replaced } of runs) {
-    const kept = new RevisionColumns(replaced.reduce((count, { living }) => count + living.length, 1));
-    for (const [at, { heads, living }] of replaced.entries()) {
-      if (!heads.isHead) blocks.pin(from + at, heads);
-      if (living.length === 0) continue;
-      const whole = heads.isHead ? await blockAt(from + at) : heads;
-      kept.appendAll(living.map((position) => whole.recordAt(position)));
-      if (isTurnOver(whole)) await yieldTurn();
-    }
-    const packed: Block[] = [];
-    for (const block of packBlocks(kept, memory.pool)) {
-      packed.push(block);
-      if (isTurnOver(block)) await yieldTurn();
-    }
-    splices.push({ from, to: from + replaced.length, blocks: packed });
-  }
-  memory.pool.giveBack(buffer);
-  return splices;
 }

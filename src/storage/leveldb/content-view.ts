@@ -1,18 +1,23 @@
-/** The durable content at one moment, decoded. A snapshot has the same content as LevelDB records. */
+/** The durable content at one moment, decoded and without the revisions that were marked as dead then. */
+import type { Revision } from "../../base/brand.js";
 import { keyAfter } from "../../base/key-interval.js";
 import type { StoreView } from "../../core/ports/revision-store.js";
-import type { Block } from "./block-codec.js";
+import { Block, encodeBlock } from "./block-codec.js";
 import { damagedStore } from "./damage.js";
+import { type DeadRecords, liveRecords } from "./dead-records.js";
 import type { DurableContent, HeldView } from "./durable-content.js";
 import { allBlocks, allState, decodeStoredKey, encodeStateKey } from "./keys.js";
 import type { StoreMark } from "./mark.js";
+import { columnsOf } from "./revision-columns.js";
 import { stateRecords } from "./state-table.js";
 import { blocksWithoutHeads, everyBlock, type Pass } from "./stored-entries.js";
 
 export class ContentView implements StoreView {
+  readonly compactedRevision: Revision;
   protected readonly view: HeldView;
   protected readonly mark: StoreMark;
-  private readonly blockCount: number;
+  /** For each block. */
+  private readonly dead: readonly (DeadRecords | undefined)[];
   private isClosed = false;
 
   /** No batch may be running at the call. `closed` is called once, when the view is closed. */
@@ -22,7 +27,8 @@ export class ContentView implements StoreView {
   ) {
     this.view = content.view();
     this.mark = content.mark;
-    this.blockCount = content.blocks.index.length;
+    this.dead = content.blocks.index.marks();
+    this.compactedRevision = content.blocks.index.compactedRevision;
   }
 
   get memory() {
@@ -48,15 +54,25 @@ export class ContentView implements StoreView {
       for (const [encodedKey, bytes] of slice) {
         const key = decodeStoredKey(encodedKey);
         if (key === undefined) throw damagedStore(ordered.location, "it holds a block under a malformed key");
-        seen++;
+        const dead = this.dead[seen++];
         const block = blocks.verified(bytes, key, key.location !== undefined);
         if (block.isHead) blocks.noteHeads(key, block);
-        yield block;
+        if (dead === undefined) yield block;
+        else yield* this.livePart(block, dead, pass);
       }
     }
     // LevelDB may end an iteration early without an error.
-    if (seen !== this.blockCount)
-      throw damagedStore(ordered.location, `a pass over ${this.blockCount} blocks found ${seen}`);
+    if (seen !== this.dead.length)
+      throw damagedStore(ordered.location, `a pass over ${this.dead.length} blocks found ${seen}`);
+  }
+
+  /** Yields one block, or none. */
+  private *livePart(block: Block, dead: DeadRecords, { borrows }: Pass): Generator<Block> {
+    const records = liveRecords(block, dead);
+    if (records.length === 0) return;
+    const { bytes } = encodeBlock(columnsOf(records), 0, records.length, this.content.memory.pool);
+    yield new Block(bytes, block.isHead);
+    if (borrows === true) this.content.memory.pool.giveBack(bytes);
   }
 
   async *state(): AsyncGenerator<(readonly [key: string, value: Uint8Array])[]> {

@@ -54,6 +54,7 @@ export class DurableContent {
   private bytesSinceMeasured = 0;
   /** It stays set after a failed batch, which no other may follow. */
   private isCommitting = false;
+  private readonly views = new Set<OrderedView>();
 
   private constructor(
     readonly ordered: OrderedStore,
@@ -89,28 +90,35 @@ export class DurableContent {
   }
 
   get bytesInUse(): number {
-    return this.blocks.index.sizeBytes + this.state.sizeBytes;
+    return this.blocks.index.liveBytes + this.state.sizeBytes;
   }
 
   /** Bytes that LevelDB takes on disk, and at most so many of them in live records. */
   get levelBytes(): { readonly onDisk: number; readonly inUse: number } {
     const { liveBytes } = this.files;
-    const inUse = this.bytesInUse - liveBytes + liveBytes * headsPart;
+    const inUse = this.blocks.index.sizeBytes + this.state.sizeBytes - liveBytes + liveBytes * headsPart;
     return { onDisk: this.bytesOnDisk + this.bytesSinceMeasured, inUse };
+  }
+
+  /** True while a view keeps all files on the disk. */
+  get hasViews(): boolean {
+    return this.views.size > 0;
   }
 
   /** No batch may be running at the call. Later batches do not change the view. */
   view(): HeldView {
     assert(!this.isCommitting, "a view is opened between two batches");
-    const { ordered, files } = this;
+    const { ordered, files, views } = this;
     const view: OrderedView = ordered.view();
     const release = files.hold();
+    views.add(view);
     return {
       entries: (range, pass) =>
         storedEntries(ordered, files, range, { ...pass, view, pool: this.memory.pool }),
       async close() {
         await view.close();
         await release();
+        views.delete(view);
       },
     };
   }

@@ -48,10 +48,10 @@ import { DurableContent } from "./durable-content.js";
 import type { StoredBlockKey } from "./keys.js";
 import type { OrderedStore } from "./ordered-store.js";
 import { type PendingBatch, PendingUnits } from "./pending-units.js";
+import { Reclaimer } from "./reclaimer.js";
 import { ReplacedPairs } from "./replaced-pairs.js";
 import { RevisionColumns } from "./revision-columns.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
-import { StoreRewriter } from "./store-rewriter.js";
 import { Fetches, ValueFetch } from "./value-fetch.js";
 import { WriteTurns } from "./write-turns.js";
 
@@ -67,7 +67,7 @@ export class LevelRevisionStore implements RevisionStore {
   private newestMain: Revision;
   private newestSub: number;
   private flushing = false;
-  private readonly rewriter: StoreRewriter;
+  private readonly reclaimer: Reclaimer;
   private readonly blockCheck: BlockCheck;
   private readonly fetches: Fetches;
   private readonly replaced: ReplacedPairs;
@@ -85,7 +85,7 @@ export class LevelRevisionStore implements RevisionStore {
     this.newestMain = newest?.main ?? 0;
     this.newestSub = newest?.sub ?? 0;
     const { turns } = this;
-    this.rewriter = new StoreRewriter({ content, turns }, deps);
+    this.reclaimer = new Reclaimer({ content, turns }, deps);
     this.blockCheck = new BlockCheck({ content, turns }, deps);
   }
 
@@ -250,12 +250,20 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   compact(upTo: Revision, alive: RevisionAlive, skipped?: (run: LiveRun) => void): Promise<void> {
-    return this.rewriter.compact(upTo, alive, skipped);
+    return this.reclaimer.compact(upTo, alive, skipped);
+  }
+
+  restoreMarks(upTo: Revision, alive: RevisionAlive): Promise<void> {
+    return this.reclaimer.restoreMarks(upTo, alive);
+  }
+
+  get compactedRevision(): Revision {
+    return this.content.blocks.index.compactedRevision;
   }
 
   noteDead(main: Revision, sub: number): void {
     const indexed = this.content.blocks.index.holderOf(main, sub);
-    if (indexed !== undefined) indexed.liveRun = undefined;
+    if (indexed !== undefined) indexed.hasNotedDead = true;
   }
 
   noteReplaced(main: Revision, sub: number): void {
@@ -288,12 +296,17 @@ export class LevelRevisionStore implements RevisionStore {
   }
 
   defragment(): Promise<void> {
-    return this.rewriter.defragment();
+    return this.reclaimer.defragment();
   }
 
   async check(): Promise<void> {
     await this.blockCheck.step();
-    await this.rewriter.reclaimSome();
+    await this.reclaim();
+  }
+
+  /** Returns false if there was no space to give back. */
+  reclaim(): Promise<boolean> {
+    return this.reclaimer.step();
   }
 
   emptyCache(): void {
@@ -345,11 +358,11 @@ export class LevelRevisionStore implements RevisionStore {
     const { blocks: durable } = this.content;
     const { index } = durable;
     await sleepAt("beforeWritebackBuf");
-    const joined = trailingBlocksToJoin(
-      blockHeaderBytes + recordBytes,
-      index.length,
-      (fromEnd) => index.at(index.length - 1 - fromEnd).sizeBytes,
-    );
+    const joined = trailingBlocksToJoin(blockHeaderBytes + recordBytes, index.length, (fromEnd) => {
+      const { sizeBytes, dead } = index.at(index.length - 1 - fromEnd);
+      // A block with dead records would lose its marks.
+      return dead === undefined ? sizeBytes : Number.POSITIVE_INFINITY;
+    });
     const from = index.length - joined;
     const revisions = new RevisionColumns();
     for (let at = from; at < index.length; at++) {

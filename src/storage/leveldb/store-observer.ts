@@ -1,7 +1,7 @@
 /** Called after operations of the revision store that succeeded. Feeds the metrics in server/show-metrics.ts. */
 export interface RevisionStoreObserver {
   flushed(durationMs: number): void;
-  /** One slice of a compaction removed `count` revisions; more slices may follow. */
+  /** One slice of a compaction marked `count` revisions as dead; more slices may follow. */
   dropped(count: number): void;
   /** One slice of a compaction has held up other writers for so long. */
   sliceCompacted(durationMs: number): void;

@@ -1,4 +1,4 @@
-/** Sends a snapshot: the durable store at one moment, in the format of snapshot-format.ts. */
+/** Sends a snapshot: the durable store at one moment, in the format of snapshot-format.ts. Blocks go as they are, and the receiver finds their dead revisions as a start does. */
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { nextTurn } from "../../base/next-turn.js";

@@ -9,7 +9,7 @@ import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-s
 import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { storedRecords } from "../../support/stored-records.js";
-import { bytesOf, fill, openIn, openOn, withDirectory } from "./fixture.js";
+import { bytesOf, fill, openIn, openOn, reclaimAll, withDirectory } from "./fixture.js";
 
 afterEach(restoreLimits);
 
@@ -59,7 +59,7 @@ describe("a large value", () => {
     expect(ordered.blockDisk.files.size).toBe(1);
   });
 
-  it("of an earlier version, inside LevelDB, is read as before and moves to a file with a compaction", async () => {
+  it("of an earlier version, inside LevelDB, is read as before and moves to a file after a compaction", async () => {
     await withDirectory(async (directory) => {
       changeLimits({ blockInFileBytesMin: Number.POSITIVE_INFINITY });
       const earlier = await openIn(directory);
@@ -72,6 +72,7 @@ describe("a large value", () => {
       const store = await openIn(directory);
       await expectRevisions(store, counted(2, 100), 20_000);
       await store.compact(100, ({ main }) => main % 2 === 0);
+      await reclaimAll(store);
       expect(await files()).toEqual(["1.blocks"]);
       await store.close();
       const again = await openIn(directory);
@@ -119,6 +120,7 @@ describe("a file of blocks", () => {
     for (let main = 2; main <= 61; main++) await fill(store, main, main, 40_000);
     expect(ordered.blockDisk.files.size).toBeGreaterThan(10);
     await store.compact(61, ({ main }) => main % 10 === 0);
+    await reclaimAll(store);
     const stay = counted(1, 6).map((tens) => tens * 10);
     const inFiles = [...ordered.blockDisk.files.values()].reduce((sum, { length }) => sum + length, 0);
     expect(inFiles).toBeLessThan(2 * stay.length * 40_000 + 200_000);
@@ -139,15 +141,13 @@ describe("a file of blocks", () => {
       most = Math.max(most, inFiles());
     };
     await store.compact(101, ({ main }) => main % 5 < 2);
-    expect(inFiles()).toBeLessThan(before * 0.81);
-    // The rest comes back in the background.
-    for (let heartbeats = 0; heartbeats < 30; heartbeats++) await store.check();
+    await reclaimAll(store);
     expect(most).toBeGreaterThan(0);
     expect(most).toBeLessThan(before + 200_000);
     expect(inFiles()).toBeLessThan(before * 0.6);
   });
 
-  it("is emptied in the background, a bounded part with each heartbeat, while the files are dense enough", async () => {
+  it("is emptied in the background, a bounded part with each heartbeat", async () => {
     changeLimits({ blockFileBytes: 400_000, reclaimStepBytes: 80_000 });
     const ordered = new MemoryOrderedStore();
     const store = await openOn(ordered);

@@ -56,7 +56,7 @@ test("a compaction that skips blocks leaves the same revisions and hash as one t
     fc.boolean(),
     async (rounds, hasHeads) => {
       changeLimits({ blockBytesMax: 120, blockInFileBytesMin: 40, blockReadBytesMax: 400 });
-      changeLimits({ compactionCopyBytesMax: 200, headPairBytesMin: hasHeads ? 1 : 1_000, headsPartMax: 9 });
+      changeLimits({ compactionSliceBytes: 200, headPairBytesMin: hasHeads ? 1 : 1_000, headsPartMax: 9 });
       const both = [await openStore({ skips: true }), await openStore({ skips: false })] as const;
       const name = (key: number) => `${100 + key}`;
       for (const { writes, lag } of rounds) {

@@ -62,3 +62,8 @@ export async function fill(store: LevelRevisionStore, from: number, to: number, 
   }
   await store.flush();
 }
+
+/** Runs the background until it has nothing left that fits. */
+export async function reclaimAll(store: LevelRevisionStore): Promise<void> {
+  while (await store.reclaim());
+}

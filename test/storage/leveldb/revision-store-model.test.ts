@@ -13,7 +13,7 @@ import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { runs } from "../../support/runs.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { testMemory } from "../../support/test-memory.js";
-import { bytesOf, openOn, withDirectory } from "./fixture.js";
+import { bytesOf, openOn, reclaimAll, withDirectory } from "./fixture.js";
 
 type Step =
   | {
@@ -88,6 +88,8 @@ class Run {
       model.durable = model.units.length - 1;
     } else if (step.do === "compact") await this.compact(step.lag, step.keepOneIn, step.during);
     else {
+      // Marks are not durable, and these revisions have no keys from which a start could derive them.
+      await this.checkDuring(this.store.defragment());
       this.store = await this.reopen(this.store);
       model.units.length = model.durable + 1;
       this.main = (model.newest.records.at(-1)?.main ?? this.main) + 1;
@@ -129,7 +131,7 @@ class Run {
     const newestDurable = durable.at(-1);
     const alive = (record: { readonly main: number; readonly sub: number }) =>
       (record.main + record.sub) % keepOneIn === 0 || record.main > upTo;
-    const compacted = this.store.compact(upTo, alive);
+    const compacted = this.store.compact(upTo, alive).then(() => reclaimAll(this.store));
     if (during) this.unit([100, 200, 50_000], [["a/1", 3]]);
     const flushed = during ? this.store.flush() : undefined;
     await this.checkDuring(Promise.all([compacted, flushed]), alive);

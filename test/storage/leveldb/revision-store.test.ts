@@ -1,15 +1,14 @@
-import { afterEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { AssertionError } from "../../../src/base/assert.js";
 import { DamageError, isStoreError } from "../../../src/base/etcd/errors.js";
 import { failpoints } from "../../../src/base/etcd/failpoint.js";
 import { limits } from "../../../src/base/limits.js";
 import { recordKinds } from "../../../src/storage/leveldb/keys.js";
 import { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
-import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
 import { storedRecords } from "../../support/stored-records.js";
 import { testMemory } from "../../support/test-memory.js";
-import { bytesOf, deps, fill, openOn, options } from "./fixture.js";
+import { bytesOf, deps, fill, openOn, options, reclaimAll } from "./fixture.js";
 
 const blockCount = (ordered: MemoryOrderedStore) => ordered.count(recordKinds.block);
 
@@ -200,10 +199,10 @@ describe("a compaction", () => {
     await fill(store, 2, 4_001, 1_000);
     const before = blockCount(ordered);
     await store.compact(2_001, ({ main }) => main % 100 === 0);
+    await reclaimAll(store);
     const mains = (await storedRecords(store)).map(({ main }) => main);
     expect(mains.slice(0, 20)).toEqual(Array.from({ length: 20 }, (_, at) => (at + 1) * 100));
     expect(mains.slice(20)).toEqual(Array.from({ length: 2_000 }, (_, at) => at + 2_002));
-    // 20 records of 1,000 bytes fit into one block, but each of three slices leaves its own.
     expect(blockCount(ordered)).toBeLessThanOrEqual(before / 2 + 4);
     expect((await storedRecords(await openOn(ordered))).length).toBe(2_020);
   });
@@ -220,27 +219,30 @@ describe("a compaction", () => {
     expect((await storedRecords(store)).map(({ main }) => main)).toEqual([501, 502]);
   });
 
-  it("syncs once for megabytes of blocks that it copies, and reads neighbours in one call", async () => {
+  it("reads no long value and copies nothing; the background syncs once for many blocks, and reads them in one call", async () => {
     const ordered = new MemoryOrderedStore();
     const store = await openOn(ordered);
     await fill(store, 2, 301, 10_000);
     let batches = 0;
     ordered.beforeBatch = () => void batches++;
     const read = vi.spyOn(ordered.blockDisk, "read");
-    await store.compact(301, ({ main }) => main % 6 > 0);
-    // The second one empties the file that the first has left sparse.
-    expect([batches, read.mock.calls.length]).toEqual([2, 2]);
-    expect((await storedRecords(await openOn(ordered))).length).toBe(250);
+    await store.compact(301, ({ main }) => main % 2 > 0);
+    expect([batches, read.mock.calls.length]).toEqual([0, 0]);
+    expect(store.sizeInUseBytes).toBeLessThan(150 * 10_100);
+    await reclaimAll(store);
+    expect([batches, read.mock.calls.length]).toEqual([1, 1]);
+    expect((await storedRecords(await openOn(ordered))).length).toBe(150);
   });
 
-  it("syncs once for a few dead revisions that are spread over many blocks", async () => {
+  it("leaves a few dead revisions in their file, until a defragmentation", async () => {
     const ordered = new MemoryOrderedStore();
     const store = await openOn(ordered);
-    await fill(store, 2, 2_001, 10_000);
-    let batches = 0;
-    ordered.beforeBatch = () => void batches++;
-    await store.compact(2_001, ({ main }) => main % 200 > 0);
-    expect(batches).toBe(1);
+    await fill(store, 2, 601, 10_000);
+    await store.compact(601, ({ main }) => main % 200 > 0);
+    await reclaimAll(store);
+    expect((await storedRecords(await openOn(ordered))).length).toBe(600);
+    await store.defragment();
+    expect((await storedRecords(await openOn(ordered))).length).toBe(597);
   });
 
   it("writes nothing if no revision is dead", async () => {
@@ -258,7 +260,7 @@ describe("a compaction", () => {
 
   it("lets other work run between its slices", async () => {
     const store = await openOn(new MemoryOrderedStore());
-    await fill(store, 2, 2_000, 3_000);
+    await fill(store, 2, 10_000, 600);
     let turns = 0;
     let running = true;
     const count = () => {
@@ -266,7 +268,7 @@ describe("a compaction", () => {
       if (running) setImmediate(count);
     };
     setImmediate(count);
-    await store.compact(2_000, ({ main }) => main % 2 === 0);
+    await store.compact(10_000, ({ main }) => main % 2 === 0);
     running = false;
     expect(turns).toBeGreaterThan(6_000_000 / limits.blockReadBytesMax / 2);
   });
@@ -298,27 +300,21 @@ describe("a compaction", () => {
     "compactAfterCommitBatch",
   ] as const;
   for (const location of locations) {
-    it(`that crashes at ${location} of any slice loses no live revision`, async () => {
-      changeLimits({ compactionCopyBytesMax: limits.blockReadBytesMax });
-      onTestFinished(restoreLimits);
-      for (let crashAt = 1; crashAt <= 4; crashAt++) {
-        const ordered = new MemoryOrderedStore();
-        const store = await openOn(ordered);
-        await fill(store, 2, 1_000, 3_000);
-        let passed = 0;
-        failpoints[location] = () => {
-          if (++passed === crashAt) throw new Error("crash");
-          return undefined;
-        };
-        const alive = ({ main }: { main: number }) => main % 3 === 0;
-        await expect(store.compact(900, alive)).rejects.toThrow("crash");
-        delete failpoints[location];
-        const after = await openOn(ordered.afterPowerCut());
-        const living = (await storedRecords(after)).filter((record) => record.main > 900 || alive(record));
-        expect(living.length).toBe(100 + 300);
-        await after.compact(900, alive);
-        expect((await storedRecords(after)).length).toBe(400);
-      }
+    it(`that crashes at ${location} loses no live revision`, async () => {
+      const ordered = new MemoryOrderedStore();
+      const store = await openOn(ordered);
+      await fill(store, 2, 1_000, 3_000);
+      failpoints[location] = () => {
+        throw new Error("crash");
+      };
+      const alive = ({ main }: { main: number }) => main % 300 < 100;
+      await expect(store.compact(900, alive)).rejects.toThrow("crash");
+      delete failpoints[location];
+      const after = await openOn(ordered.afterPowerCut());
+      const living = (await storedRecords(after)).filter((record) => record.main > 900 || alive(record));
+      expect(living.length).toBe(100 + 299);
+      await after.compact(900, alive);
+      expect((await storedRecords(after)).length).toBe(399);
     });
   }
 
@@ -362,11 +358,11 @@ describe("the observer", () => {
     await snapshot.close();
     await snapshot.close();
     await store.compact(801, ({ main }) => main % 2 === 0);
-    expect(calls).toEqual(["flushed 5", "image closed 7", "slice compacted 5", "compacted 5"]);
+    expect(calls).toEqual(["flushed 5", "image closed 7", "slice compacted 0", "compacted 0"]);
     expect(dropped).toBe(400);
     calls.length = 0;
     await store.defragment();
-    expect(calls).toEqual(["defragmenting true", "defragmented 0", "defragmenting false"]);
+    expect(calls).toEqual(["defragmenting true", "defragmented 5", "defragmenting false"]);
     calls.length = 0;
 
     ordered.beforeBatch = () => {

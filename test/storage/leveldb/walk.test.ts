@@ -89,6 +89,7 @@ test("is complete at every step of a flush and of a compaction of older revision
   store.seal({ index: 310, term: 1 });
   await store.flush();
   await store.compact(150, ({ main }) => main >= 150 || main % 3 === 0);
+  await store.defragment();
   seen.push(walked(store, 150));
   expect(seen.length).toBeGreaterThan(5);
   for (const texts of seen) expect(texts).toEqual(names(150, 310));

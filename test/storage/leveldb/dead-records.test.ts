@@ -1,0 +1,180 @@
+/** Dead revisions stay on disk. If these fail, a deleted key comes back, members report different hashes, or the disk fills. */
+import fc from "fast-check";
+import { afterEach, expect, test, vi } from "vitest";
+import { seededRandom } from "../../../src/base/prng.js";
+import { finish } from "../../../src/base/steps.js";
+import {
+  encodeNumber,
+  revisionKey,
+  scheduledCompactionKey,
+} from "../../../src/core/member/replicated-state.js";
+import { CompactionHash } from "../../../src/core/mvcc/compaction-hash.js";
+import type { RevisionRecord } from "../../../src/core/mvcc/contract.js";
+import { storedKey } from "../../../src/core/mvcc/key-value.js";
+import { MvccStore } from "../../../src/core/mvcc/store.js";
+import { restoreKeys } from "../../../src/member/start/restore-state.js";
+import { nodeClock } from "../../../src/server/process/node-clock.js";
+import { del, MemoryLeases, put, range } from "../../core/mvcc/fakes.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
+import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
+import { runs } from "../../support/runs.js";
+import { storedRecords } from "../../support/stored-records.js";
+import { deps, openOn, reclaimAll } from "./fixture.js";
+
+afterEach(restoreLimits);
+
+/** Opens the store as a member does. */
+async function start(ordered = new MemoryOrderedStore()) {
+  const log = await openOn(ordered);
+  const mvcc = await restoreKeys(log, new MemoryLeases(), { ...deps, clock: nodeClock });
+  return {
+    ordered,
+    log,
+    mvcc,
+    remove: (key: string, end?: string) => finish(mvcc.deleteRangeInSteps(del(key, end))),
+    keys: () => mvcc.range(range("\0", "\0")).kvs.map(storedKey),
+    async compact(revision = mvcc.revision) {
+      const hash = new CompactionHash({
+        revision,
+        compactedBefore: mvcc.compactedRevision,
+        isBeforeFinished: true,
+      });
+      mvcc.compact(revision);
+      log.setState(revisionKey, encodeNumber(mvcc.revision));
+      log.setState(scheduledCompactionKey, encodeNumber(revision));
+      log.seal({ index: Number(mvcc.revision), term: 1 });
+      await log.flush();
+      while (mvcc.pruneSlice(revision));
+      const alive = (record: RevisionRecord) => {
+        hash.take(record, mvcc.isAlive(record, revision));
+        return mvcc.isAlive(record, revision);
+      };
+      await log.compact(revision, alive, (run) => hash.takeRun(run));
+      return hash.result();
+    },
+  };
+}
+
+/** With the dead ones. */
+const recordsOnDisk = async (ordered: MemoryOrderedStore) => storedRecords(await openOn(ordered));
+const names = (records: readonly RevisionRecord[]) => records.map(({ main, sub }) => `${main}.${sub}`);
+
+test("a store with dead revisions equals one without, also after a crash at any step of the background", async () => {
+  const write = fc.record({ key: fc.nat(30), isDelete: fc.boolean(), count: fc.integer({ min: 1, max: 9 }) });
+  const round = fc.record({
+    writes: fc.array(write),
+    lag: fc.nat(3),
+    steps: fc.nat(6),
+    restarts: fc.boolean(),
+  });
+  const property = fc.asyncProperty(
+    fc.array(round, { minLength: 6 }),
+    fc.boolean(),
+    async (rounds, hasHeads) => {
+      changeLimits({
+        blockBytesMax: 120,
+        blockInFileBytesMin: 60,
+        blockFileBytes: 500,
+        restoreRunRevisions: 7,
+      });
+      changeLimits({
+        sliceBlocksMax: 3,
+        reclaimStepBytes: 100,
+        headPairBytesMin: hasHeads ? 1 : 1_000,
+        headsPartMax: 9,
+      });
+      const erased = await start();
+      let marked = await start();
+      for (const { writes, lag, steps, restarts } of rounds) {
+        for (const { mvcc, remove } of [erased, marked]) {
+          for (const { key, isDelete, count } of writes) {
+            if (isDelete) remove(`${100 + key}`, `${100 + key + count}`);
+            else for (let at = key; at < key + count; at++) mvcc.put(put(`${100 + at}`, "value"));
+          }
+        }
+        const revision = erased.mvcc.revision - lag;
+        if (revision <= Math.max(erased.mvcc.compactedRevision, 0)) continue;
+        const [hash] = await Promise.all([
+          marked.compact(revision),
+          steps % 2 === 0 || reclaimAll(marked.log),
+        ]);
+        expect(hash).toEqual(await erased.compact(revision));
+        await erased.log.defragment();
+        const live = names(await recordsOnDisk(erased.ordered));
+        for (let step = 0; step <= steps; step++) {
+          if (step > 0) await marked.log.reclaim();
+          const restarted = await start(marked.ordered.afterPowerCut());
+          expect(restarted.keys()).toEqual(erased.keys());
+          expect(restarted.log.sizeInUseBytes).toBe(marked.log.sizeInUseBytes);
+          for (const { log } of [marked, restarted]) expect(names(await storedRecords(log))).toEqual(live);
+          if (restarts && step === steps) marked = restarted;
+        }
+      }
+    },
+  );
+  await fc.assert(property, { numRuns: runs(25) });
+});
+
+test("one dead put in a dense file does not keep all later tombstones for ever", async () => {
+  changeLimits({ blockFileBytes: 1_000_000 });
+  const { mvcc, log, ordered, remove, compact } = await start();
+  for (let key = 0; key < 200; key++) mvcc.put(put(`pod/${key}`, "v".repeat(10_000)));
+  remove("pod/7");
+  for (let round = 0; round < 10; round++) {
+    for (let key = 0; key < 100; key++) mvcc.put(put(`lock/${round}/${key}`, ""));
+    remove("lock/", "lock0");
+    mvcc.put(put("round", ""));
+    await compact();
+    await reclaimAll(log);
+  }
+  expect((await recordsOnDisk(ordered)).filter(({ tombstone }) => tombstone).length).toBeLessThanOrEqual(200);
+  expect((await start(ordered)).keys()).toHaveLength(200);
+});
+
+test("over ten compactions, reclaiming writes at most twice what died, and the files hold at most twice the live data", async () => {
+  changeLimits({ blockBytesMax: 6_400, blockInFileBytesMin: 3_200, blockFileBytes: 60_000 });
+  const { mvcc, log, ordered, remove, compact } = await start();
+  const random = seededRandom(1);
+  const value = "v".repeat(1_000);
+  for (let key = 0; key < 1_000; key++) mvcc.put(put(`${key}`, value));
+  let writtenBytes = 0;
+  for (let round = 0; round < 10; round++) {
+    for (let write = 0; write < 200; write++) {
+      const key = `${random.below(1_000)}`;
+      if (write % 4 === 0) remove(key);
+      mvcc.put(put(key, value));
+    }
+    await compact();
+    const append = vi.spyOn(ordered.blockDisk, "append");
+    await reclaimAll(log);
+    for (const { length } of append.mock.calls.flat(2).flatMap(({ parts }) => parts)) writtenBytes += length;
+    append.mockRestore();
+    const fileBytes = [...ordered.blockDisk.files.values()].reduce((sum, { length }) => sum + length, 0);
+    expect(fileBytes).toBeLessThan(2 * 1_000 * value.length);
+  }
+  expect(writtenBytes).toBeLessThan(2 * 10 * 200 * value.length);
+});
+
+test("a start takes no memory for the deleted keys of each past compaction", async () => {
+  changeLimits({ restoreRunRevisions: 100 });
+  const { mvcc, ordered, remove, compact } = await start();
+  for (let round = 0; round < 300; round++) {
+    for (let key = 0; key < 20; key++) mvcc.put(put(`gone/${round}/${key}/`.padEnd(500, "x"), ""));
+    remove("gone/", "gone0");
+    mvcc.put(put(`kept/${round}`, ""));
+  }
+  const allBytes = mvcc.pageBytes;
+  await compact();
+  expect((await recordsOnDisk(ordered)).length).toBeGreaterThan(12_000);
+  const { restoreSlice } = MvccStore.prototype;
+  let mostBytes = 0;
+  const spy = vi.spyOn(MvccStore.prototype, "restoreSlice").mockImplementation(function (
+    this: MvccStore,
+    ...args
+  ) {
+    restoreSlice.apply(this, args);
+    mostBytes = Math.max(mostBytes, this.pageBytes);
+  });
+  await start(ordered).finally(() => spy.mockRestore());
+  expect(mostBytes).toBeLessThanOrEqual(allBytes / 2);
+});
