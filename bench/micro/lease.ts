@@ -43,7 +43,6 @@ function grantAll({ table }: Bench): void {
   for (let at = 0; at < count; at++) {
     const id = idOf(at + 1);
     table.grant(id, ttlSeconds);
-    table.attach(id, `/services/${at}`);
   }
 }
 
@@ -80,7 +79,6 @@ export function run(): (Figure | Timing)[] {
       tick();
       for (let batch = table.countdowns.takeExpired(nowMs, 256); batch.length > 0; ) {
         for (const lease of batch) {
-          for (const key of lease.keys) table.detach(lease.id, key);
           table.remove(lease);
         }
         batch = table.countdowns.takeExpired(nowMs, 256);
@@ -88,13 +86,13 @@ export function run(): (Figure | Timing)[] {
     }
   });
   return [
-    { name: "grant, with a key", value: grantUs, unit: "µs" },
+    { name: "grant", value: grantUs, unit: "µs" },
     keepAlive,
     { name: `tick, ${count} leases of ${ttlSeconds} s kept alive`, value: idleUs, unit: "µs" },
     { name: `step down with ${count} leases`, value: demoteUs / 1_000, unit: "ms" },
     { name: `take over ${count} leases`, value: promoteUs / 1_000, unit: "ms" },
     { name: "the longest tick after it", value: longestTickUs / 1_000, unit: "ms" },
-    { name: "end of a lease, with a key", value: expireAllUs / count, unit: "µs" },
-    { name: "memory of a lease with a key, at the leader", value: memory, unit: "bytes" },
+    { name: "end of a lease", value: expireAllUs / count, unit: "µs" },
+    { name: "memory of a lease, at the leader", value: memory, unit: "bytes" },
   ];
 }

@@ -28,7 +28,7 @@ class BenchLog extends LogInMemory implements RevisionLog {
   }
 }
 
-const noLeases = { exists: () => false, attach: () => {}, detach: () => {}, keysOf: () => [] };
+const noLeases = { find: () => undefined };
 const header = { clusterId: 0xcafen, memberId: 0xbeefn, raftTerm: 7 };
 
 function newStore(log: RevisionLog): StoreAtOnce {

@@ -34,7 +34,7 @@ class BenchLog extends LogInMemory implements RevisionLog, RevisionHistory {
 }
 
 const ids = { clusterId: 0xcafen, memberId: 0xbeefn, raftTerm: 7 };
-const noLeases = { exists: () => false, attach: () => {}, detach: () => {}, keysOf: () => [] };
+const noLeases = { find: () => undefined };
 
 /** Accepts everything, like a client that always reads. */
 class Sink implements WatchOutlet {

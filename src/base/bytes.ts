@@ -11,6 +11,7 @@ import { limits } from "./limits.js";
 
 interface NativeBytes extends Uint8Array {
   latin1Slice(start: number, end: number): string;
+  latin1Write(text: string, offset: number, length: number): number;
   equals(other: Uint8Array): boolean;
   toString(encoding?: "utf8" | "base64"): string;
 }
@@ -25,8 +26,8 @@ interface NativeBuffers {
 }
 
 const native = (globalThis as unknown as { Buffer: NativeBuffers }).Buffer;
-/** Works on any Uint8Array. */
-const { latin1Slice } = native.prototype;
+/** They work on any Uint8Array. */
+const { latin1Slice, latin1Write } = native.prototype;
 
 export const emptyBytes: Uint8Array = new Uint8Array(0);
 
@@ -53,11 +54,6 @@ export function bytesToLatin1(bytes: Uint8Array, start = 0, end = bytes.length):
   return latin1Slice.call(bytes, start, end);
 }
 
-/** True if such a string lies outside the heap. */
-export function isExternal({ length }: string): boolean {
-  return length > limits.heapTextBytesMax;
-}
-
 /** As `bytesToLatin1`, for records that a member keeps. They lie in the heap, whose measurement decides whether more is accepted. */
 export function keptLatin1(bytes: Uint8Array, start = 0, end = bytes.length): string {
   const split = start + limits.heapTextBytesMax;
@@ -69,6 +65,11 @@ export function keptLatin1(bytes: Uint8Array, start = 0, end = bytes.length): st
 export function latin1ToBytes(text: string): Uint8Array {
   noteAllocation(text.length);
   return native.from(text, "latin1");
+}
+
+/** The same into `target`, from `offset` on. */
+export function writeLatin1(text: string, target: Uint8Array, offset: number): void {
+  latin1Write.call(target, text, offset, text.length);
 }
 
 export function utf8Bytes(text: string): Uint8Array {

@@ -216,11 +216,6 @@ export const limits = {
   /** An answer of this size fits into one HTTP/2 frame, and usually leaves at once. */
   answerShortBytesMax: 16 * kib,
   /**
-   * Revisions that the key index sorts in one run at start: 0.4 s and up to 70 MiB of temporary memory. Revisions beyond
-   * the first run cost twice as much.
-   */
-  restoreRunRevisions: 1024 * 1024,
-  /**
    * A sliced job (range, compaction, hash) yields after this many keys, so a usual page takes one step. With 2,000, puts
    * of two clients took twice as long while ten others read everything.
    */

@@ -30,7 +30,10 @@ export async function inSteps<Result>(steps: Steps<Result>): Promise<Result> {
 }
 
 /** The items of a long list in parts of limits.sliceKeysMax, one in each turn of the event loop. */
-export async function* inParts<Item>(items: readonly Item[]): AsyncGenerator<readonly Item[]> {
+export async function* inParts<Part>(items: {
+  readonly length: number;
+  slice(from: number, to: number): Part;
+}): AsyncGenerator<Part> {
   for (let from = 0; from < items.length; from += limits.sliceKeysMax) {
     if (from > 0) await nextTurn();
     yield items.slice(from, from + limits.sliceKeysMax);

@@ -72,7 +72,3 @@ export function* sortInSteps<Item>(
   }
   return yield* sort.finish();
 }
-
-export function sortTexts(texts: readonly string[]): Steps<readonly string[]> {
-  return sortInSteps(texts, (a, b) => (a < b ? -1 : a > b ? 1 : 0));
-}

@@ -22,6 +22,7 @@ import type { KeptSeconds } from "../core/lease/renewal.js";
 import type { MemberCore } from "../core/member/core.js";
 import type { ChangedMembers, MemberChange } from "../core/membership/change.js";
 import type { MemberRecord } from "../core/membership/member-record.js";
+import type { KeyList } from "../core/mvcc/indexed-keys.js";
 import type { KeyIndex } from "../core/mvcc/key-index.js";
 import type { RangeCursor } from "../core/mvcc/range-cursor.js";
 import type { RangeResult } from "../core/mvcc/range-result.js";
@@ -158,7 +159,7 @@ export interface Leases {
   /** Errors as of `renew`, after the request timeout. */
   times(lease: LeaseId, caller: Caller): Promise<Omit<LeaseTimes, "keys"> | "gone">;
   /** Latin1, sorted. A linearizable read, with its errors. */
-  keys(lease: LeaseId, caller: Caller): Promise<readonly string[] | "gone">;
+  keys(lease: LeaseId, caller: Caller): Promise<KeyList | "gone">;
   /** All leases that this member knows of. Where it leads, those that end first come first; then by id. */
   list(): Promise<readonly LeaseId[]>;
 }

@@ -62,8 +62,6 @@ export function divideMemory(containerBytes: number, members = 1) {
     reclaimReadBytesMax: share(1 / 128, 8),
     /** Their live records that are copied with each heartbeat: up to 20 MB/s. */
     reclaimStepBytes: share(1 / 256, 2),
-    /** Revisions that the key index sorts in one run at start, while the block cache is still empty. */
-    restoreRunBytes: share(1 / 16, 256),
     /** The values of all reboot groups, which are read together: a thousand groups with a full history in 256 MiB. */
     rebootGroupBytesMax: share(1 / 16, 256),
     /** Users and roles that wait in a snapshot for their place in the file: 12,000 ordinary roles in 256 MiB. Others are read twice. */

@@ -121,9 +121,9 @@ function memberObserver({
       host.heap?.watch({
         keys: () => parts.core.state.mvcc.index.live,
         keyBytes: () => parts.core.state.mvcc.index.liveKeyBytes,
-        addedKeyBytes: () => parts.core.state.mvcc.index.addedKeyBytes,
-        externalKeyBytes: () => parts.core.state.mvcc.index.externalBytes,
-        gapBytes: () => parts.core.state.mvcc.index.gapBytes + parts.core.state.auth.gapBytes,
+        addedKeyBytes: () => parts.core.state.mvcc.index.pageBytes,
+        externalKeyBytes: () => parts.core.state.mvcc.index.pageBytes,
+        gapBytes: () => parts.core.state.auth.gapBytes,
         permissionBytes: () => parts.core.state.auth.permissionBytes,
         recordBytes: () => recordBytes(parts.core),
         nameBytes: () => parts.core.state.auth.nameCharacters,

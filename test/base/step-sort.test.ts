@@ -2,7 +2,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { limits } from "../../src/base/limits.js";
-import { StepSort, sortTexts } from "../../src/base/step-sort.js";
+import { StepSort, sortInSteps } from "../../src/base/step-sort.js";
 import { finish } from "../../src/base/steps.js";
 
 interface Item {
@@ -29,7 +29,7 @@ test("items that come in runs are in order, and equal ones stay as they came", (
 
 test("a long list takes many steps", () => {
   const texts = Array.from({ length: 10 * limits.sliceKeysMax }, (_, at) => String((at * 7_919) % 100_003));
-  const steps = sortTexts(texts);
+  const steps = sortInSteps(texts, (a, b) => (a < b ? -1 : 1));
   let count = 0;
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) count++;

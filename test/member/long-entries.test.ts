@@ -48,7 +48,7 @@ test("while the members apply a delete of many keys, heartbeats go on, and nobod
     cluster.pass(tickMs);
     for (const member of cluster.members) {
       seen.add(countAt(member));
-      expect(member.mvcc.leased.keysOf(7n)).toHaveLength(countAt(member));
+      expect(member.mvcc.keysOf(7n)).toHaveLength(countAt(member));
     }
     if (countAt(leader) > 0) expect(later()).toBeUndefined();
   }

@@ -21,7 +21,6 @@ const copies: Record<keyof ReturnType<typeof divideMemory>, number> = {
   fetchBytesMax: 0,
   reclaimReadBytesMax: 0,
   reclaimStepBytes: 0,
-  restoreRunBytes: 0,
   // They stay in the heap, and count as data there.
   rebootGroupBytesMax: 0,
   // They count among the answers on their way.
@@ -51,7 +50,6 @@ test.each([16, 128, ...sizesMib])("in %i MiB, each share holds those that lie wi
     shares.lateFollowerBytesMax,
   );
   expect(shares.catchUpBytesMax).toBeLessThanOrEqual(shares.lateFollowerBytesMax);
-  expect(shares.restoreRunBytes).toBeLessThanOrEqual(shares.blockCacheBytesMax);
   expect(2 * shares.fetchBytesMax).toBeLessThanOrEqual(shares.blockCacheBytesMax * limits.readAheadCachePart);
   // A compaction and a flush take turns.
   expect(shares.reclaimReadBytesMax).toBeLessThanOrEqual(shares.storeBatchBytesMax);

@@ -142,9 +142,9 @@ export class Ending {
   private compareStates(): void {
     const { history } = this.deps;
     for (const { name, running } of this.undamaged()) {
-      const { mvcc, leases, auth } = running!.core.state;
+      const { mvcc, auth } = running!.core.state;
       this.deps.users.check(name, auth, running!.core.applied);
-      this.deps.leases.checkLeaseTable(name, leases, {
+      this.deps.leases.checkLeaseTable(name, running!.core.state, {
         index: running!.core.applied,
         revision: mvcc.revision,
       });

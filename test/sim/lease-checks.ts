@@ -23,6 +23,7 @@ import {
 import { decodeRaftRequest, type RaftRequest, RequestField } from "../../src/core/apply/raft-request.js";
 import type { ApplyResult } from "../../src/core/apply/result.js";
 import type { LeaseTable } from "../../src/core/lease/lease-table.js";
+import type { ReplicatedState } from "../../src/core/member/replicated-state.js";
 import type { LeaseTimes } from "../../src/core/ports/peer-rpcs.js";
 import type { Message } from "../../src/core/raft/message.js";
 import { EntryType } from "../../src/core/raft/types.js";
@@ -179,7 +180,7 @@ export class LeaseChecks {
   /** Compares the leases of a member with the log up to `index`, which the member has applied. Throws Violation. */
   checkLeaseTable(
     member: string,
-    table: LeaseTable,
+    { leases: table, mvcc }: ReplicatedState,
     at: { readonly index: Index; readonly revision: Revision },
   ): void {
     const expected = this.states.findLast(({ index }) => index <= at.index)?.text ?? "";
@@ -189,7 +190,8 @@ export class LeaseChecks {
         "leases",
         `at index ${at.index} ${member} has the leases ${found || "none"}, the log has ${expected || "none"}`,
       );
-    for (const { id, keys } of table.all()) {
+    for (const { id } of table.all()) {
+      const keys = [...mvcc.keysOf(id)];
       const written = this.deps.history.keysOn(id, at.revision);
       if (written.join() !== keys.toSorted().join())
         throw new Violation(

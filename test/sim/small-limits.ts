@@ -21,7 +21,6 @@ const small = {
   sliceBlocksMax: 8,
   reclaimReadBytesMax: 4 * 1024,
   reclaimStepBytes: 1024,
-  restoreRunRevisions: 20,
   watchSliceBytes: 2_000,
   watchNearRevisions: 30,
   watchSendsPerStep: 4,

@@ -67,7 +67,7 @@ export class StateChecks {
     }
     history.checkConfiguration(process.name, index, state.confState);
     history.checkStored(process.name, await storedRecords(store), at);
-    this.deps.leases.checkLeaseTable(process.name, state.leases, { index, revision: mvcc.revision });
+    this.deps.leases.checkLeaseTable(process.name, state, { index, revision: mvcc.revision });
     this.deps.leases.countChanges(state.leases);
     this.deps.users.check(process.name, state.auth, index);
     this.countCompactions(store);

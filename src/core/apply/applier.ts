@@ -13,7 +13,6 @@ import type { Index, LeaseId, RequestId } from "../../base/brand.js";
 import { StoreError, storeError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import { ProtoError } from "../../base/protowire.js";
-import { sortTexts } from "../../base/step-sort.js";
 import { finish, type Steps, type Wait, waitIn } from "../../base/steps.js";
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../gen/etcdserver.js";
 import {
@@ -313,7 +312,7 @@ export class Applier {
     }
     this.deps.access.checkLeaseWrite(identity, id);
     if (lease === undefined) throw storeError("LeaseNotFound");
-    const keys = yield* sortTexts(lease.keys);
+    const keys = yield* store.keysOf(id).sorted();
     const revision = yield* store.deleteKeysInSteps(keys);
     leases.remove(lease);
     return { kind: "leaseRevoke", id, keys, revision };

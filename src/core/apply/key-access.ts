@@ -20,11 +20,14 @@ import type { Identity } from "../auth/caller.js";
 import { everything, type Grants } from "../auth/grants.js";
 import type { Lease } from "../lease/lease.js";
 import type { LeaseTable } from "../lease/lease-table.js";
+import type { KeyList } from "../mvcc/indexed-keys.js";
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from "../mvcc/requests.js";
+import type { MvccStore } from "../mvcc/store.js";
 
 export interface KeyAccessDeps {
   readonly auth: AuthStore;
   readonly leases: Pick<LeaseTable, "all" | "find">;
+  readonly store: Pick<MvccStore, "leased">;
 }
 
 /**
@@ -66,12 +69,12 @@ export class KeyAccess {
   /** To end or to keep a lease: that deletes or keeps all keys attached to it. */
   checkLeaseWrite(identity: Identity, id: LeaseId): void {
     const lease = this.deps.leases.find(id);
-    if (lease === undefined || isAdmin(this.deps.auth, identity) || lease.everyKey(() => false)) return;
-    checkLeaseKeys(lease, grantsFor(this.deps.auth, identity));
+    if (lease === undefined || isAdmin(this.deps.auth, identity) || lease.keyCount === 0) return;
+    this.checkLeaseKeys(lease, grantsFor(this.deps.auth, identity));
   }
 
   /** To see the names of these keys, in latin1. */
-  checkKeysRead(identity: Identity, keys: readonly string[]): void {
+  checkKeysRead(identity: Identity, keys: KeyList): void {
     if (keys.length === 0 || isAdmin(this.deps.auth, identity)) return;
     const grants = grantsFor(this.deps.auth, identity);
     for (const key of keys) checkRead(grants, keyAlone(key));
@@ -86,7 +89,7 @@ export class KeyAccess {
       return grants.mayRead(keyAlone(key));
     };
     for (const lease of this.deps.leases.all())
-      if (!lease.everyKey(mayRead)) throw storeError("PermissionDenied");
+      if (!this.deps.store.leased.everyKey(lease, mayRead)) throw storeError("PermissionDenied");
   }
 
   /** Undefined for a caller who may read and write everything: most puts then cost nothing more. */
@@ -100,7 +103,7 @@ export class KeyAccess {
     const range = rangeOf({ key, rangeEnd: emptyBytes });
     checkWrite(grants, range);
     const shared = lease === 0n ? undefined : this.deps.leases.find(lease);
-    if (shared !== undefined) checkLeaseKeys(shared, grants);
+    if (shared !== undefined) this.checkLeaseKeys(shared, grants);
     if (prevKv) checkRead(grants, range);
   }
 
@@ -145,10 +148,14 @@ export class KeyAccess {
         return;
     }
   }
-}
 
-/** A lease can have thousands of keys, so a caller who may write everything is not asked for each. */
-function checkLeaseKeys(lease: Lease, grants: Grants): void {
-  if (grants.mayWrite(clientKeys) || lease.everyKey((key) => grants.mayWrite(keyAlone(key)))) return;
-  throw storeError("PermissionDenied");
+  /** A lease can have thousands of keys, so a caller who may write everything is not asked for each. */
+  private checkLeaseKeys(lease: Lease, grants: Grants): void {
+    if (
+      grants.mayWrite(clientKeys) ||
+      this.deps.store.leased.everyKey(lease, (key) => grants.mayWrite(keyAlone(key)))
+    )
+      return;
+    throw storeError("PermissionDenied");
+  }
 }

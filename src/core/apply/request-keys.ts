@@ -13,6 +13,8 @@ export function namedKeys(field: number, body: Uint8Array): readonly Uint8Array[
 export interface ChangedKeys {
   /** At least one. */
   readonly spans: readonly KeySpan[];
+  /** How many keys of a large lease are not among them. */
+  readonly omitted?: number;
   /** Undefined if the result of the request does not say it. */
   readonly revision: Revision | undefined;
 }
@@ -21,7 +23,9 @@ export interface ChangedKeys {
 export function changedKeys(field: number, body: Uint8Array, result: ApplyResult): ChangedKeys | undefined {
   const keys = requestRow(field)?.keys ?? "none";
   const spans = keys === "none" ? [] : keys.changed(body, result);
-  return spans.length === 0 ? undefined : { spans, revision: revisionOf(result) };
+  if (spans.length === 0) return undefined;
+  const change = { spans, revision: revisionOf(result) };
+  return result.kind === "leaseRevoke" ? { ...change, omitted: result.keys.length - spans.length } : change;
 }
 
 function revisionOf(result: ApplyResult): Revision | undefined {

@@ -4,8 +4,10 @@
  *
  * Example: a put concerns the store, so a standby applies it too, and refuses it from its own clients. It names one key, and touches no more.
  */
+
 import { latin1ToBytes } from "../../base/bytes.js";
 import { type KeySpan, oneKey } from "../../base/key-interval.js";
+import { limits } from "../../base/limits.js";
 import { AlarmRequest, AlarmRequest_AlarmAction } from "../../gen/etcdserver.js";
 import type { LeaseTable } from "../lease/lease-table.js";
 import { decodeDeleteRangeRequest, decodePutRequest, decodeTxnRequest } from "../mvcc/codec.js";
@@ -103,7 +105,9 @@ export const requestTable: { readonly [Field in RequestField]: Row<Field> } = {
       // The request names only the lease.
       named: () => [],
       changed: (_body, result) =>
-        result.kind === "leaseRevoke" ? result.keys.map((key) => oneKey(latin1ToBytes(key))) : [],
+        result.kind === "leaseRevoke"
+          ? Array.from(result.keys.slice(0, limits.sliceKeysMax), (key) => oneKey(latin1ToBytes(key)))
+          : [],
     },
     touched: (body, { leases }) => leases.find(decodeLeaseId(body))?.keyCount ?? 0,
   },

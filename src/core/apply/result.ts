@@ -1,7 +1,9 @@
 /** The result of an applied entry. It answers the request that waits at the member that proposed the entry. */
+
 import type { LeaseId, Revision } from "../../base/brand.js";
 import type { Permission } from "../../gen/auth.js";
 import type { AutomaticChange } from "../../gen/lifecycle.js";
+import type { KeyList } from "../mvcc/indexed-keys.js";
 import type { DeleteRangeResult, PutResult, TxnResult } from "../mvcc/results.js";
 import type { AlarmRecord } from "./alarms.js";
 import type { RequestField } from "./raft-request.js";
@@ -13,11 +15,11 @@ export type ApplyResult =
   | { readonly kind: "compaction"; readonly revision: Revision }
   | { readonly kind: "alarm"; readonly alarms: readonly AlarmRecord[] }
   | { readonly kind: "leaseGrant"; readonly id: LeaseId; readonly ttlSeconds: number }
-  /** `keys`: those that were attached to the lease and deleted with it, in latin1. */
+  /** `keys`: those that were attached to the lease and deleted with it. Read them before the next compaction. */
   | {
       readonly kind: "leaseRevoke";
       readonly id: LeaseId;
-      readonly keys: readonly string[];
+      readonly keys: KeyList;
       readonly revision: Revision;
     }
   | { readonly kind: "authStatus"; readonly enabled: boolean; readonly authRevision: Revision }

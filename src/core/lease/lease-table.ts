@@ -49,23 +49,6 @@ export class LeaseTable {
     return this.leases.has(id);
   }
 
-  attach(id: LeaseId, key: string): void {
-    const lease = this.leases.get(id);
-    assert(lease !== undefined, "a key is put on a lease that exists");
-    lease.attach(key);
-  }
-
-  detach(id: LeaseId, key: string): void {
-    const lease = this.leases.get(id);
-    assert(lease !== undefined, "a lease outlives its keys");
-    lease.detach(key);
-  }
-
-  /** In no particular order. Has also the changes of a transaction that is still running: `LeasedKeys.keysOf` hides them. */
-  keysOf(id: LeaseId): readonly string[] {
-    return this.leases.get(id)?.keys ?? [];
-  }
-
   /** Errors: LeaseNotFound for id 0, LeaseTTLTooLarge, LeaseExist. */
   grant(id: LeaseId, ttlSeconds: number): Lease {
     if (id === 0n) throw storeError("LeaseNotFound");
@@ -82,7 +65,9 @@ export class LeaseTable {
 
   /** Takes over a lease of another cluster, or its newest checkpoint. */
   copy(lease: Lease): void {
-    for (const key of this.leases.get(lease.id)?.keys ?? []) lease.attach(key);
+    const before = this.leases.get(lease.id);
+    lease.keyCount = before?.keyCount ?? 0;
+    lease.firstKey = before?.firstKey ?? 0;
     this.leases.set(lease.id, lease);
     this.store(lease);
   }

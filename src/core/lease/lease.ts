@@ -14,48 +14,14 @@ export class Lease {
   remainingSeconds = 0;
   /** The leader's, once it has applied all entries of earlier terms. One of an earlier leadership is void. */
   countdown: Countdown | undefined;
-  /** Most leases have one key; only those with more need a set. */
-  private attached: string | Set<string> | undefined;
+  /** Its keys lie in the key index (`KeyRing` in mvcc/contract.ts). */
+  keyCount = 0;
+  firstKey = 0;
 
   constructor(
     readonly id: LeaseId,
     readonly ttlSeconds: number,
   ) {}
-
-  /** Latin1, in no particular order. A lease may have a million. */
-  get keys(): readonly string[] {
-    const { attached } = this;
-    if (attached === undefined) return [];
-    return typeof attached === "string" ? [attached] : [...attached];
-  }
-
-  get keyCount(): number {
-    const { attached } = this;
-    if (attached === undefined) return 0;
-    return typeof attached === "string" ? 1 : attached.size;
-  }
-
-  /** True if `holds` is true for each key, which come in no particular order. */
-  everyKey(holds: (key: string) => boolean): boolean {
-    const { attached } = this;
-    if (attached === undefined) return true;
-    if (typeof attached === "string") return holds(attached);
-    for (const key of attached) if (!holds(key)) return false;
-    return true;
-  }
-
-  attach(key: string): void {
-    const { attached } = this;
-    if (attached === undefined) this.attached = key;
-    else if (typeof attached !== "string") attached.add(key);
-    else if (attached !== key) this.attached = new Set([attached, key]);
-  }
-
-  detach(key: string): void {
-    const { attached } = this;
-    if (attached === key) this.attached = undefined;
-    else if (attached instanceof Set) attached.delete(key);
-  }
 }
 
 /** leasepb.Lease */

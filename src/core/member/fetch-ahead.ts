@@ -81,7 +81,7 @@ export class FetchAhead {
       } else if (field === RequestField.LeaseRevoke) {
         const lease = this.deps.state().leases.find(decodeLeaseId(body));
         if (lease !== undefined && lease.keyCount <= limits.txnKeysAtOnceMax)
-          for (const key of lease.keys) guess.deleteKey(key);
+          for (const key of this.deps.state().mvcc.keysOf(lease.id)) guess.deleteKey(key);
       }
     } catch (error) {
       // The entry is too long for a guess, or is refused when it is applied.

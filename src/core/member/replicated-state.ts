@@ -77,12 +77,12 @@ export class ReplicatedState {
     this.auth = auth;
     this.membership = new Membership({ records });
     this.alarms = new Alarms({ records });
-    this.access = new KeyAccess("door", { auth, leases });
+    this.access = new KeyAccess("door", { auth, leases, store: mvcc });
     this.usage = new UsageLimits({ records, auth, store: mvcc });
     const { membership, alarms, usage } = this;
     this.standby = new ReplicationState({ records, store: mvcc, leases, auth, usage, alarms });
     this.replication = this.standby;
-    const access = new KeyAccess("log", { auth, leases });
+    const access = new KeyAccess("log", { auth, leases, store: mvcc });
     this.applier = new Applier(flags, {
       store: mvcc,
       membership,

@@ -11,6 +11,16 @@ export interface RevisionId {
   readonly sub: number;
 }
 
+/** Names a key in the index of one member, until a compaction drops the key. Another key may then get the ID. Never 0, and never stored. */
+export type KeyId = number;
+
+/** The key index, for those who keep IDs instead of keys. */
+export interface KeySource {
+  keyLength(id: KeyId): number;
+  /** A copy, for bytes that are freed soon. */
+  keyBytes(id: KeyId): Uint8Array;
+}
+
 /**
  * The log of revisions, in ascending order. A value is the protobuf bytes of mvccpb.KeyValue, exactly as
  * clients get them; the value of a tombstone contains only the key.
@@ -49,8 +59,8 @@ export interface RevisionLog {
    * origin instead of the bytes.
    */
   append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array, origin?: RevisionId): void;
-  /** The same for the tombstone of a key (latin1). It is encoded later, so that the writes after a large delete need not wait for that. */
-  appendTombstone(main: Revision, sub: number, key: string): void;
+  /** The same for the tombstone of a key. It is encoded later, so that the writes after a large delete need not wait for that. */
+  appendTombstone(main: Revision, sub: number, id: KeyId, keys: KeySource): void;
 }
 
 /**
@@ -122,15 +132,14 @@ export interface RevisionHistory {
   fetchHistory(fromMain: Revision, bytes: number, fromSub?: number): Wait | undefined;
 }
 
-/**
- * Records which keys are attached to which lease. The lease module implements it; a store without leases gets
- * an empty book.
- */
+/** The keys of a lease. Only leased-keys.ts changes it. */
+export interface KeyRing {
+  keyCount: number;
+  /** Valid while it has keys. */
+  firstKey: KeyId;
+}
+
+/** The leases that exist. The lease module implements it; a store without leases gets an empty book. */
 export interface LeaseBook {
-  exists(lease: LeaseId): boolean;
-  /** Attaches `key` (latin1) to `lease`, which must exist. */
-  attach(lease: LeaseId, key: string): void;
-  detach(lease: LeaseId, key: string): void;
-  /** The attached keys in no particular order; none if the lease does not exist. */
-  keysOf(lease: LeaseId): readonly string[];
+  find(lease: LeaseId): KeyRing | undefined;
 }

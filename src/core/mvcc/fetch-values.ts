@@ -26,9 +26,9 @@ export function* fetchValues(
   isWanted: KeyVisitor = () => true,
 ): Steps<string | undefined> {
   let fetch: Fetch | undefined;
-  const add: KeyVisitor = (key, revision) => {
+  const add: KeyVisitor = (id, revision) => {
     const { main, sub } = revision;
-    if (!isWanted(key, revision) || log.isInMemory(main, sub)) return true;
+    if (!isWanted(id, revision) || log.isInMemory(main, sub)) return true;
     fetch ??= log.fetch(purpose);
     fetch.add(main, sub);
     return !fetch.isFull;

@@ -1,72 +1,102 @@
 /**
- * The revisions of every key: key → generations of revisions, in byte order of keys. key-leaf.ts explains
- * generations, with an example. The index lives in memory and is rebuilt at start.
+ * The revisions of every key: key → generations of revisions, in byte order of keys. key-revisions.ts explains
+ * generations, with an example. The index lives in pages outside V8's heap and is rebuilt at start.
+ *
+ * A key as a string is a copy. So whoever passes over many keys, or keeps them, uses their IDs.
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { isLongKey } from "../../base/heap-pages.js";
-import type { KeyInterval } from "../../base/key-interval.js";
-import type { RevisionRecord } from "./contract.js";
-import { type Dropped, type KeyRevision, KeyUse } from "./key-leaf.js";
-import { ClosedTree, KeyTree } from "./key-tree.js";
+import { allocatePooledBytes } from "../../base/bytes.js";
+import { storeError } from "../../base/etcd/errors.js";
+import { type KeyInterval, keyAfter } from "../../base/key-interval.js";
+import type { KeyId, KeySource, RevisionRecord } from "./contract.js";
+import { type Dropped, type KeyLeaf, KeyUse } from "./key-leaf.js";
+import type { KeyRevision } from "./key-revisions.js";
+import { KeyTable } from "./key-table.js";
+import { KeyTree } from "./key-tree.js";
 import { storedKey } from "./key-value.js";
 
-/** Gets a key that exists at the requested revision. Return false to end the visit. */
-export type KeyVisitor = (key: string, revision: KeyRevision) => boolean;
+/** Gets a key that exists at the requested revision. It must not change the index. Return false to end the visit. */
+export type KeyVisitor = (id: KeyId, revision: KeyRevision) => boolean;
 
 /** Gets each key that takes space. `use` is another object's state in the next call: copy what you keep. */
 export type KeyUseVisitor = (key: string, use: Readonly<KeyUse>) => void;
 
-export class KeyIndex {
-  private tree = new KeyTree();
-  /** Bytes of all keys that puts have added. It never falls. */
-  addedKeyBytes = 0;
+/** So many bytes of a long key count as one more examined key. */
+const examinedKeyBytes = 1024;
+
+export class KeyIndex implements KeySource {
+  /** Both are undefined after `close`. */
+  private openTree: KeyTree | undefined = new KeyTree();
+  private openLeaseRows: KeyTable | undefined = new KeyTable(4, this.tree.arena);
   /** Bytes of the keys that `live` counts. */
   liveKeyBytes = 0;
 
   /** Number of keys that exist now, after the part of a transaction that has run. */
   get live(): number {
-    return this.tree.live;
+    return this.openTree?.root.live ?? 0;
   }
 
-  /** All memory outside the heap that is held for the index and the keys of leases. Takes constant time. */
+  /** The memory outside the heap that the index and the keys of leases take. Takes constant time. */
   get pageBytes(): number {
-    return this.tree.externalBytes;
+    return this.openTree?.arena.sizeBytes ?? 0;
   }
 
-  /** Bytes of the keys that lie outside the heap. */
-  get externalBytes(): number {
-    return this.tree.externalBytes;
-  }
-
-  /** What long keys leave empty in the pages of the heap. */
-  get gapBytes(): number {
-    return this.tree.gapBytes;
-  }
-
-  /** The string under which others may keep `key`. */
-  shared(key: string): string {
-    const { tree } = this;
-    return isLongKey(key) && tree.seek(key) ? tree.leaf.keys[tree.slot]! : key;
+  /** The table of leased-keys.ts. It shares the memory of the index, and is freed with it. */
+  get leaseRows(): KeyTable {
+    return this.openLeaseRows ?? stopped();
   }
 
   /** True if all keys are deleted, and some still take memory. */
   get hasOnlyTombstones(): boolean {
-    return this.live === 0 && this.tree.leaf.size > 0;
+    return this.live === 0 && this.pageBytes > 0;
   }
 
   get isClosed(): boolean {
-    return this.tree instanceof ClosedTree;
+    return this.openTree === undefined;
   }
 
-  /** Frees the keys, because two full indexes do not fit into one heap. Reads then fail with StoreError Stopped. */
+  /** Frees the keys, because two full indexes do not fit into memory. Reads then fail with StoreError Stopped. */
   close(): void {
-    this.tree = new ClosedTree();
+    this.openTree = undefined;
+    this.openLeaseRows = undefined;
   }
 
   /** True if the keys that exist now are those that exist at `atMain`. */
   hasSameKeysSince(atMain: Revision): boolean {
-    return this.tree.changedMain <= atMain;
+    return this.tree.root.changedMain <= atMain;
+  }
+
+  /** True if all keys that exist at `atMain` still have their IDs. */
+  hasIdsOf(atMain: Revision): boolean {
+    return this.tree.freedMain <= atMain;
+  }
+
+  /** The index must have the key, alive or deleted. */
+  idOf(key: string): KeyId {
+    const { tree } = this;
+    assert(tree.seek(key), "only a key in the index has an ID");
+    return tree.leaf.page.idAt(tree.slot);
+  }
+
+  /** In latin1. */
+  keyOf(id: KeyId): string {
+    return this.tree.seekId(id).page.keyAt(this.tree.slot);
+  }
+
+  keyLength(id: KeyId): number {
+    return this.tree.seekId(id).page.keyLength(this.tree.slot);
+  }
+
+  keyBytes(id: KeyId): Uint8Array {
+    const bytes = allocatePooledBytes(this.keyLength(id));
+    this.tree.seekId(id).page.copyKey(this.tree.slot, bytes.length, bytes, 0);
+    return bytes;
+  }
+
+  /** Negative if the key `a` comes before `b`. */
+  compare(a: KeyId, b: KeyId): number {
+    return this.tree.compare(a, b);
   }
 
   /** Returns the revision of `key` that a read at `atMain` sees; undefined if the key does not exist there. */
@@ -78,20 +108,12 @@ export class KeyIndex {
   /** Returns the newest revision of `key` at or below `atMain`, which may be a tombstone. */
   newestUpTo(key: string, atMain: Revision): KeyRevision | undefined {
     if (!this.tree.seek(key)) return undefined;
-    return this.tree.leaf.revisionAt(this.tree.slot, atMain);
+    return this.tree.leaf.revisionAt(this.tree.slot, atMain)?.copy();
   }
 
-  /** True if `key` exists now. Fast for keys that are asked for in ascending order. */
-  has(key: string): boolean {
-    return this.tree.seekNear(key) && this.tree.leaf.isLive(this.tree.slot);
-  }
-
-  /** True if `key` was not written after the revision. Fast for keys that are asked for in ascending order. */
-  isNewest(key: string, main: Revision, sub: number): boolean {
-    const { tree } = this;
-    if (!tree.seekNear(key)) return false;
-    const newest = tree.leaf.newest(tree.slot);
-    return newest.main === main && newest.sub === sub;
+  /** It may be a tombstone. */
+  newest(id: KeyId): KeyRevision {
+    return this.tree.seekId(id).newest(this.tree.slot).copy();
   }
 
   /**
@@ -112,47 +134,30 @@ export class KeyIndex {
    */
   put(key: string, main: Revision, sub: number, sizeBytes = 0): KeyRevision | undefined {
     const { tree } = this;
-    let previous: KeyRevision | undefined;
-    let sizeBefore = 0;
-    if (tree.seek(key)) {
-      sizeBefore = tree.leaf.sizeAt(tree.slot);
-      previous = this.newestBefore(main, sub);
-      tree.leaf.retire(tree.slot);
-      if (previous.version === 0) previous = undefined;
-    } else {
-      tree.insert(key);
-      this.addedKeyBytes += key.length;
-    }
-    if (previous === undefined) {
-      tree.leaf.set(tree.slot, main, sub, main, 1, sizeBytes);
-      this.changeLive(key, 1, main);
-    } else {
-      tree.leaf.set(tree.slot, main, sub, previous.create, previous.version + 1, sizeBytes);
-    }
-    tree.changeBytes(sizeBytes - sizeBefore);
-    return previous;
+    const newest = tree.seek(key) ? tree.leaf.newest(tree.slot) : undefined;
+    if (newest !== undefined && newest.version > 0)
+      return tree.add({ main, sub, create: newest.create, version: newest.version + 1, sizeBytes });
+    const first = { main, sub, create: main, version: 1, sizeBytes };
+    if (newest === undefined) tree.insert(key, first);
+    else tree.add(first);
+    this.liveKeyBytes += key.length;
+    return undefined;
   }
 
   /**
    * Adds a tombstone, which must be newer than all revisions in the index. The key must exist. Returns the
    * revision before it.
    */
-  tombstone(key: string, main: Revision, sub: number): KeyRevision {
+  tombstone(id: KeyId, main: Revision, sub: number): KeyRevision {
     const { tree } = this;
-    // The keys of a range come in order.
-    assert(tree.seekNear(key), "only an existing key can be deleted");
-    const previous = this.newestBefore(main, sub);
-    assert(previous.version > 0, "only an existing key can be deleted");
-    const sizeBytes = tree.leaf.sizeAt(tree.slot);
-    tree.leaf.delete(tree.slot, main, sub);
-    this.changeLive(key, -1, main);
-    tree.changeBytes(-sizeBytes);
-    return previous;
+    assert(tree.seekId(id).isLive(tree.slot), "only an existing key can be deleted");
+    this.liveKeyBytes -= tree.leaf.page.keyLength(tree.slot);
+    return tree.add({ main, sub, create: 0, version: 0, sizeBytes: 0 });
   }
 
   /**
-   * Adds a stored revision; `version` is 0 for a tombstone. The revisions of one key must come in ascending
-   * order. This is fast if the key belongs near the key of the last call, or at the end (see restore.ts).
+   * Adds a stored revision; `version` is 0 for a tombstone. The revisions of one key must come in ascending order.
+   * Pass `replaced` for all revisions up to the compacted one, or for none: each of them drops the one before it.
    */
   restore(
     key: string,
@@ -161,39 +166,34 @@ export class KeyIndex {
     create: Revision,
     version: number,
     sizeBytes: number,
-  ): void {
-    const { tree } = this;
-    let wasLive = false;
-    let sizeBefore = 0;
-    if (tree.seekNear(key)) {
-      sizeBefore = tree.leaf.sizeAt(tree.slot);
-      wasLive = this.newestBefore(main, sub).version > 0;
-      if (version === 0) tree.leaf.delete(tree.slot, main, sub);
-      else {
-        tree.leaf.retire(tree.slot);
-        tree.leaf.set(tree.slot, main, sub, create, version, sizeBytes);
-      }
-    } else {
-      tree.insert(key);
-      tree.leaf.set(tree.slot, main, sub, create, version, sizeBytes);
-    }
-    if (wasLive !== version > 0) this.changeLive(key, wasLive ? -1 : 1, main);
-    tree.changeBytes(sizeBytes - sizeBefore);
+    replaced?: Dropped,
+  ): KeyId {
+    const { tree, live } = this;
+    const revision = { main, sub, create, version, sizeBytes: version === 0 ? 0 : sizeBytes };
+    if (tree.seek(key)) tree.add(revision, replaced);
+    else tree.insert(key, revision);
+    this.liveKeyBytes += (this.live - live) * key.length;
+    return tree.leaf.page.idAt(tree.slot);
   }
 
   /** Returns the bytes of a key and its value, by default the newest one; 0 if the key does not exist. */
   sizeOf(key: string, atMain: Revision = Number.POSITIVE_INFINITY): number {
-    return this.tree.seek(key) ? this.tree.leaf.sizeAtRevision(this.tree.slot, atMain) : 0;
+    const { tree } = this;
+    return tree.seek(key) ? this.sizeAt(tree.leaf.page.idAt(tree.slot), atMain) : 0;
+  }
+
+  sizeAt(id: KeyId, atMain: Revision): number {
+    return this.tree.seekId(id).revisionAt(this.tree.slot, atMain)?.sizeBytes ?? 0;
   }
 
   /** Returns the bytes of the keys of the interval and their newest values. */
   bytesOf({ start, end }: KeyInterval): number {
-    return this.tree.bytesOf(start, end);
+    return end !== undefined && end <= start ? 0 : (this.openTree?.root.bytesOf(start, end) ?? 0);
   }
 
   /** Returns how many keys of the interval exist at `atMain`, which must not be below the compacted revision. */
   count({ start, end }: KeyInterval, atMain: Revision): number {
-    return this.tree.count(start, end, atMain);
+    return end !== undefined && end <= start ? 0 : this.tree.root.count(start, end, atMain);
   }
 
   /**
@@ -208,14 +208,13 @@ export class KeyIndex {
     visitor: KeyVisitor,
     subEnd?: number,
   ): string | undefined {
-    this.tree.seek(start);
-    let { leaf, slot } = this.tree;
+    const { tree } = this;
+    tree.seek(start);
+    let { leaf, slot } = tree;
     let left = examinedMax;
     for (;;) {
-      // Comparing `end` with the leaf's last key saves comparing it with each key. Key strings are spread
-      // over the heap.
-      const isWhole = end === undefined || leaf.size === 0 || leaf.keys[leaf.size - 1]! < end;
-      const inRange = isWhole ? leaf.size : leaf.lowerBound(end);
+      const { page } = leaf;
+      const inRange = page.lowerBound(end);
       // A leaf of deleted keys counts as one key: each operation of a transaction may pass the same thousands.
       if (leaf.live === 0 && leaf.changedMain <= atMain && subEnd === undefined && left > 0) {
         slot = Math.max(slot, inRange);
@@ -224,14 +223,15 @@ export class KeyIndex {
       const stop = Math.min(inRange, slot + left);
       left -= Math.max(stop - slot, 0);
       for (; slot < stop; slot++) {
-        const revision =
-          subEnd === undefined ? leaf.revisionAt(slot, atMain) : leaf.revisionBefore(slot, atMain, subEnd);
+        const revision = leaf.revisionAt(slot, atMain, subEnd);
         if (revision === undefined || revision.version === 0) continue;
-        const key = leaf.keys[slot]!;
-        if (!visitor(key, revision)) return `${key}\0`;
+        // What the visitor asks about this key then needs no search.
+        tree.leaf = leaf;
+        tree.slot = slot;
+        if (!visitor(page.idAt(slot), revision.copy())) return keyAfter(page.keyAt(slot));
       }
-      if (slot < inRange) return leaf.keys[slot]!;
-      if (!isWhole || leaf.next === undefined) return undefined;
+      if (slot < inRange) return page.keyAt(slot);
+      if (inRange < page.size || leaf.next === undefined) return undefined;
       leaf = leaf.next;
       slot = 0;
     }
@@ -251,14 +251,13 @@ export class KeyIndex {
     this.tree.seek(start);
     let { leaf, slot } = this.tree;
     for (let examined = 0; ; ) {
-      const isLast = end !== undefined && leaf.size > 0 && leaf.keys[leaf.size - 1]! >= end;
-      const stop = isLast ? leaf.lowerBound(end) : leaf.size;
+      const stop = leaf.page.lowerBound(end);
       examined += Math.max(stop - slot, 1);
-      for (; slot < stop; slot++) if (leaf.useAt(slot, atMain, use)) visitor(leaf.keys[slot]!, use);
-      if (isLast || leaf.next === undefined) return undefined;
+      for (; slot < stop; slot++) if (leaf.useAt(slot, atMain, use)) visitor(leaf.page.keyAt(slot), use);
+      if (stop < leaf.page.size || leaf.next === undefined) return undefined;
       leaf = leaf.next;
       slot = 0;
-      if (examined >= examinedMax) return leaf.keys[0];
+      if (examined >= examinedMax) return leaf.page.keyAt(0);
     }
   }
 
@@ -269,11 +268,10 @@ export class KeyIndex {
   isUnchangedFrom({ start, end }: KeyInterval, fromMain: Revision, examinedMax: number): boolean {
     this.tree.seek(start);
     let { leaf, slot } = this.tree;
-    for (let examined = 0; examined < examinedMax; examined += Math.max(leaf.size, 1)) {
-      const isLast = end !== undefined && leaf.size > 0 && leaf.keys[leaf.size - 1]! >= end;
-      const stop = isLast ? leaf.lowerBound(end) : leaf.size;
+    for (let examined = 0; examined < examinedMax; examined += Math.max(leaf.page.size, 1)) {
+      const stop = leaf.page.lowerBound(end);
       for (; slot < stop; slot++) if (leaf.newest(slot).main >= fromMain) return false;
-      if (isLast || leaf.next === undefined) return true;
+      if (stop < leaf.page.size || leaf.next === undefined) return true;
       leaf = leaf.next;
       slot = 0;
     }
@@ -284,7 +282,7 @@ export class KeyIndex {
   keyAtRank(rank: number): string {
     assert(rank >= 0 && rank < this.live, "a rank is below the number of keys");
     this.tree.seekRank(rank);
-    return this.tree.leaf.keys[this.tree.slot]!;
+    return this.tree.leaf.page.keyAt(this.tree.slot);
   }
 
   /**
@@ -297,35 +295,23 @@ export class KeyIndex {
     examinedMax: number,
     dropped: Dropped = () => {},
   ): string | undefined {
-    let next: string | undefined = from;
+    const { tree } = this;
+    tree.seek(from);
+    let next: KeyLeaf | undefined = tree.leaf;
     for (let examined = 0; next !== undefined && examined < examinedMax; ) {
-      const step: { next: string | undefined; examined: number } = this.tree.pruneLeaf(
-        next,
-        compacted,
-        dropped,
-      );
-      next = step.next;
-      // Removing an emptied leaf takes time too, even if no key was looked at.
-      examined += Math.max(step.examined, 1);
+      const leaf: KeyLeaf = next;
+      next = leaf.next;
+      examined += leaf.page.size + Math.floor(leaf.page.prefixBytes / examinedKeyBytes);
+      tree.pruneLeaf(leaf, compacted, dropped);
     }
-    // The tree has changed, and `seekNear` relies on the path of the last `seek`.
-    this.tree.seek("");
-    return next;
+    return next?.page.keyAt(0);
   }
 
-  private changeLive(key: string, change: 1 | -1, main: Revision): void {
-    this.tree.changeLive(change, main);
-    this.liveKeyBytes += change * key.length;
+  private get tree(): KeyTree {
+    return this.openTree ?? stopped();
   }
+}
 
-  /** The newest revision of the key of the last `seek`, which a revision at `main`.`sub` is about to follow. */
-  private newestBefore(main: Revision, sub: number): KeyRevision {
-    const { leaf, slot } = this.tree;
-    const newest = leaf.newest(slot);
-    assert(
-      newest.main < main || (newest.main === main && newest.sub < sub),
-      "revisions of a key are added in ascending order",
-    );
-    return newest;
-  }
+function stopped(): never {
+  throw storeError("Stopped");
 }

@@ -6,311 +6,257 @@
  * 2, 1 and 1 live keys, and the root has 4. To count the keys from b on, the tree looks into the first leaf,
  * which has one of them, and adds the known 1 + 1 of the other leaves: 3.
  *
- * A deleted key keeps its slot until a compaction drops it, so nodes shrink only in `pruneLeaf`. A leaf that
- * became small is joined with its right neighbour if they have the same parent. An empty leaf is removed.
+ * A deleted key keeps its slot until a compaction drops it, so nodes shrink only in `pruneLeaf`. Small neighbours
+ * with the same parent are joined. Only the root may be an empty leaf.
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { isExternal } from "../../base/bytes.js";
-import { storeError } from "../../base/etcd/errors.js";
-import { pageGapBytes } from "../../base/heap-pages.js";
-import { KeyBranch, type Node } from "./key-branch.js";
-import { type Dropped, KeyLeaf, leafKeysMax } from "./key-leaf.js";
+import { bytesToLatin1, latin1ToBytes } from "../../base/bytes.js";
+import { Arena } from "./arena.js";
+import type { KeyId } from "./contract.js";
+import { KeyBranch, type KeyNode, separatorBytesMax } from "./key-branch.js";
+import { type Dropped, KeyLeaf } from "./key-leaf.js";
+import { entriesBytesMax, KeyPage, pageKeysMax } from "./key-page.js";
+import type { KeyRevision, SizedRevision } from "./key-revisions.js";
+import { KeyTable } from "./key-table.js";
 
 const childrenMax = 64;
+/** Joined leaves fill at most this part of one, so that the next insert does not split it again. */
+const joinedPartMax = 3 / 4;
 
 export class KeyTree {
-  /** The result of the last `seek`: a leaf, and in it the first slot with a key ≥ the sought one. */
-  leaf = new KeyLeaf();
+  readonly arena = new Arena();
+  /** By their numbers, which begin at 1. */
+  private readonly leaves: (KeyLeaf | undefined)[] = [undefined];
+  private readonly freeNumbers: number[] = [];
+  /** The number of each key's leaf. */
+  private readonly leafOfKey = new KeyTable(1, this.arena);
+  /** The result of the last seek: a leaf, and in it the first slot with a key ≥ the sought one. */
+  leaf = this.newLeaf();
   slot = 0;
-  /** Of the keys, alive or deleted, that are too long for the heap. */
-  externalBytes = 0;
-  /** What the others leave empty in the pages of the heap. */
-  gapBytes = 0;
-  private root: Node = this.leaf;
-  /** Number of branch levels above the leaves. */
-  private height = 0;
-  /** The path of the last `seek` from the root: the branches, and the index of the child taken in each. */
-  private readonly path: KeyBranch[] = [];
-  private readonly pathChildren: number[] = [];
+  root: KeyNode = this.leaf;
+  /** The last revision at which a key was deleted whose ID has been freed. */
+  freedMain: Revision = 0;
 
-  /** Number of keys that exist now. */
-  get live(): number {
-    return this.root.live;
-  }
-
-  /** The last revision at which a key was created or deleted. */
-  get changedMain(): Revision {
-    return this.root.changedMain;
-  }
-
-  /** Sets `leaf` and `slot`. Returns true if the tree has `key`, alive or deleted. */
+  /** Sets `leaf` and `slot`. Returns true if the tree has `key`, alive or deleted. Fastest near the last seek. */
   seek(key: string): boolean {
-    let node = this.root;
-    for (let level = 0; level < this.height; level++) {
-      const branch = node as KeyBranch;
-      const child = branch.childFor(key);
-      this.path[level] = branch;
-      this.pathChildren[level] = child;
-      node = branch.children[child]!;
+    let found = this.leaf.page.search(key);
+    if (found === ~0 || (found === ~this.leaf.page.size && this.leaf.next !== undefined)) {
+      let node = this.root;
+      while (node instanceof KeyBranch) node = node.children[node.childFor(key)]!;
+      this.leaf = node as KeyLeaf;
+      found = this.leaf.page.search(key);
     }
-    const leaf = node as KeyLeaf;
+    this.slot = found < 0 ? ~found : found;
+    return found >= 0;
+  }
+
+  /** The same by ID. Returns the leaf. */
+  seekId(id: KeyId): KeyLeaf {
+    const { page } = this.leaf;
+    if (this.slot < page.size && page.idAt(this.slot) === id) return this.leaf;
+    const leaf = this.leafOf(id);
+    this.slot = leaf.page.slotOf(id, leaf === this.leaf ? this.slot : 0);
     this.leaf = leaf;
-    this.slot = leaf.lowerBound(key);
-    return this.slot < leaf.size && leaf.keys[this.slot] === key;
+    return leaf;
   }
 
-  /** Like `seek`, but faster if `key` belongs in the leaf of the last `seek`. */
-  seekNear(key: string): boolean {
-    const { leaf } = this;
-    const { keys, size } = leaf;
-    if (size === 0 || key < keys[size - 1]!) {
-      if (size === 0 || key < keys[0]!) return this.seek(key);
-      this.slot = leaf.lowerBound(key);
-      return keys[this.slot] === key;
-    }
-    const isLast = key === keys[size - 1];
-    if (!isLast && leaf.next !== undefined) return this.seek(key);
-    this.slot = isLast ? size - 1 : size;
-    return isLast;
-  }
-
-  /**
-   * Inserts `key` where the last `seek` for it ended. That `seek` must have returned false. The caller sets
-   * the cell.
-   */
-  insert(key: string): void {
-    if (this.leaf.size === leafKeysMax) {
-      this.splitLeaf();
-      this.seek(key);
-    }
-    this.leaf.insert(this.slot, key);
-    this.countLong(key, 1);
-  }
-
-  /** Counts a key that was created (+1) or deleted (−1) at `main`, in all nodes on the path of the last `seek`. */
-  changeLive(delta: 1 | -1, main: Revision): void {
-    this.leaf.live += delta;
-    this.leaf.changedMain = Math.max(this.leaf.changedMain, main);
-    for (let level = 0; level < this.height; level++) {
-      const branch = this.path[level]!;
-      branch.live += delta;
-      branch.changedMain = Math.max(branch.changedMain, main);
-    }
-  }
-
-  /** Adds to the bytes of the key of the last `seek`. */
-  changeBytes(delta: number): void {
-    if (delta === 0) return;
-    this.leaf.bytes += delta;
-    for (let level = 0; level < this.height; level++) this.path[level]!.bytes += delta;
-  }
-
-  /** Returns the bytes of the keys from `start` (included) to `end` (excluded; undefined: no end) with their newest values. */
-  bytesOf(start: string, end: string | undefined): number {
-    return this.sum(start, end, {
-      ofNode: ({ bytes }) => bytes,
-      ofSlots: (leaf, first, last) => leaf.sizeOf(first, last),
-    });
-  }
-
-  /**
-   * Returns how many keys from `start` (included) to `end` (excluded; undefined: no end) exist at `atMain`.
-   * Looks into leaves only at the two borders, and where keys were created or deleted after `atMain`.
-   */
-  count(start: string, end: string | undefined, atMain: Revision): number {
-    return this.sum(start, end, {
-      ofNode: ({ live, changedMain }) => (changedMain <= atMain ? live : undefined),
-      ofSlots: (leaf, first, last) => leaf.liveAt(first, last, atMain),
-    });
-  }
-
-  private sum(start: string, end: string | undefined, measure: Measure): number {
-    return end !== undefined && end <= start ? 0 : sumBelow(this.root, this.height, start, end, measure);
-  }
-
-  /** Seeks the live key that has `rank` live keys before it. `rank` must be below `live`. */
+  /** Seeks the live key that has `rank` live keys before it. There must be one. */
   seekRank(rank: number): void {
     let node = this.root;
     let rest = rank;
-    for (let level = 0; level < this.height; level++) {
-      const { children } = node as KeyBranch;
+    while (node instanceof KeyBranch) {
       let child = 0;
-      while (rest >= children[child]!.live) rest -= children[child++]!.live;
-      this.path[level] = node as KeyBranch;
-      this.pathChildren[level] = child;
-      node = children[child]!;
+      while (rest >= node.children[child]!.live) rest -= node.children[child++]!.live;
+      node = node.children[child]!;
     }
-    const leaf = node as KeyLeaf;
-    let slot = 0;
-    for (; ; slot++) {
-      if (!leaf.isLive(slot)) continue;
-      if (rest === 0) break;
-      rest--;
+    this.leaf = node as KeyLeaf;
+    for (this.slot = 0; !this.leaf.isLive(this.slot) || rest-- > 0; ) this.slot++;
+  }
+
+  /** Compares two keys by their positions in the tree. */
+  compare(a: KeyId, b: KeyId): number {
+    let left: KeyNode = this.leafOf(a);
+    let right: KeyNode = this.leafOf(b);
+    if (left === right) return left.firstPage.slotOf(a, 0) - left.firstPage.slotOf(b, 0);
+    while (left.parent !== right.parent) {
+      left = left.parent!;
+      right = right.parent!;
     }
-    this.leaf = leaf;
-    this.slot = slot;
+    return left.position - right.position;
+  }
+
+  /** Inserts `key` where the last seek has missed it. `leaf` and `slot` then name it. */
+  insert(key: string, revision: SizedRevision): void {
+    while (!this.makeFit(key)) this.splitFor(key);
+    const id = this.leafOfKey.freeId();
+    this.leafOfKey.add(id, this.leaf.number);
+    this.leaf.insert(this.slot, key, id, revision, this.arena);
+    this.change(Math.sign(revision.version), revision.sizeBytes, revision.main);
+  }
+
+  /** Adds a revision to the key of the last seek. Returns the one before it. With `replaced`, that one is dropped. */
+  add(revision: SizedRevision, replaced?: Dropped): KeyRevision {
+    const { main, sub, version, sizeBytes } = revision;
+    const newest = this.leaf.newest(this.slot);
+    assert(newest.isBefore(main, sub), "revisions of a key are added in ascending order");
+    this.change(Math.sign(version) - Math.sign(newest.version), sizeBytes - newest.sizeBytes, main);
+    const previous = newest.copy();
+    if (replaced === undefined) this.leaf.add(this.slot, revision, this.arena);
+    else this.leaf.replace(this.slot, revision, this.arena);
+    replaced?.(previous.main, previous.sub);
+    return previous;
+  }
+
+  /** See `KeyLeaf.prune`. The leaf may leave the tree; the one after it stays. */
+  pruneLeaf(leaf: KeyLeaf, compacted: Revision, dropped: Dropped): void {
+    const removed = (id: KeyId, main: Revision): void => {
+      this.leafOfKey.remove(id);
+      this.freedMain = Math.max(this.freedMain, main);
+    };
+    if (leaf.prunableFrom <= compacted) leaf.prune(compacted, dropped, removed, this.arena);
+    if (leaf === this.root) return;
+    if (leaf.page.size === 0) this.removeLeaf(leaf);
+    else if (leaf.position > 0) this.joinIfSmall(leaf.previous!, leaf);
+  }
+
+  private leafOf(id: KeyId): KeyLeaf {
+    const leaf = this.leaves[this.leafOfKey.get(id, 0)];
+    assert(leaf !== undefined, "nobody keeps the ID of a key that a compaction has dropped");
+    return leaf;
+  }
+
+  private change(live: number, bytes: number, main: Revision): void {
+    if (live === 0 && bytes === 0) return;
+    this.leaf.change(live, bytes, main);
+    for (let node = this.leaf.parent; node !== undefined; node = node.parent) node.change(live, bytes, main);
+  }
+
+  /** Shortens the prefix of the leaf's page to what `key` shares. False if the key would not fit. */
+  private makeFit(key: string): boolean {
+    const { page } = this.leaf;
+    if (page.size === 0) return true;
+    const shared = page.sharedPrefix(key);
+    const entriesBytes = page.entriesBytesWith(shared) + key.length - shared;
+    if (page.size === pageKeysMax || entriesBytes > entriesBytesMax) return false;
+    if (shared < page.prefixBytes)
+      this.replacePage(this.leaf, KeyPage.of([{ page, from: 0, to: page.size }], shared, this.arena));
+    return true;
   }
 
   /**
-   * Prunes the leaf that holds the first key ≥ `from` (see KeyLeaf.prune). Returns the first key of the next
-   * leaf, undefined after the last one, and how many keys it looked at.
+   * Splits the leaf, and seeks `key` again. The split is at the key's own slot if half a leaf might not take it either, and after the
+   * last key of all: keys that arrive in ascending order then fill their leaves.
    */
-  pruneLeaf(
-    from: string,
-    compacted: Revision,
-    dropped: Dropped,
-  ): { readonly next: string | undefined; readonly examined: number } {
-    this.seek(from);
-    const { leaf } = this;
-    const examined = leaf.size;
-    const hasLongKeys = this.externalBytes + this.gapBytes > 0;
-    if (hasLongKeys) this.countLongIn(leaf, -1);
-    leaf.prune(compacted, dropped);
-    if (hasLongKeys) this.countLongIn(leaf, 1);
-    const next = leaf.next?.keys[0];
-    if (leaf.size === 0) this.removeLeaf();
-    else if (leaf.size < examined) this.joinRight();
-    return { next, examined };
-  }
-
-  private countLongIn({ keys, size }: KeyLeaf, sign: 1 | -1): void {
-    for (let slot = 0; slot < size; slot++) this.countLong(keys[slot]!, sign);
-  }
-
-  private countLong(key: string, sign: 1 | -1): void {
-    if (isExternal(key)) this.externalBytes += sign * key.length;
-    else this.gapBytes += sign * pageGapBytes(key.length);
-  }
-
-  private splitLeaf(): void {
-    const { leaf } = this;
-    const right = new KeyLeaf();
-    // If keys arrive in ascending order, the old leaf stays full: no key will come between its keys.
-    const isAppend = leaf.next === undefined && this.slot === leaf.size;
-    leaf.moveTail(isAppend ? leaf.size - 1 : leaf.size >>> 1, right);
-    right.previous = leaf;
-    right.next = leaf.next;
-    if (leaf.next !== undefined) leaf.next.previous = right;
-    leaf.next = right;
-    this.insertSibling(right, right.keys[0]!);
-  }
-
-  /** Inserts `right` after the node at the end of the path, and splits the branches above as needed. */
-  private insertSibling(right: Node, low: string): void {
-    let node: Node = right;
-    let nodeLow = low;
-    for (let level = this.height - 1; level >= 0; level--) {
-      const branch = this.path[level]!;
-      const at = this.pathChildren[level]! + 1;
-      branch.children.splice(at, 0, node);
-      branch.lows.splice(at, 0, nodeLow);
-      if (branch.children.length <= childrenMax) return;
-      const isAppend = at === branch.children.length - 1;
-      const from = isAppend ? branch.children.length - 2 : branch.children.length >>> 1;
-      const sibling = new KeyBranch();
-      nodeLow = branch.lows[from]!;
-      sibling.children.push(...branch.children.splice(from));
-      sibling.lows.push(...branch.lows.splice(from));
-      sibling.changedMain = branch.changedMain;
-      branch.recount();
-      sibling.recount();
-      node = sibling;
+  private splitFor(key: string): void {
+    const { leaf, slot } = this;
+    const { page } = leaf;
+    const isAppend = leaf.next === undefined && slot === page.size;
+    const isOutlier =
+      page.sharedPrefix(key) < page.prefixBytes || key.length - page.prefixBytes > entriesBytesMax / 2;
+    const at = isAppend || isOutlier || page.size === 1 ? slot : page.size >>> 1;
+    const keyAt = (slot: number): string => (slot < 0 || slot === page.size ? key : page.keyAt(slot));
+    const low = separator(keyAt(at - 1), keyAt(at));
+    const right = this.newLeaf();
+    if (at === 0) [leaf.page, right.page] = [right.page, page];
+    else if (at < page.size) {
+      right.page = this.partOf(page, at, page.size);
+      this.replacePage(leaf, this.partOf(page, 0, at));
     }
-    const root = new KeyBranch();
-    root.children.push(this.root, node);
-    root.lows.push("", nodeLow);
-    root.changedMain = Math.max(this.root.changedMain, node.changedMain);
-    root.recount();
-    this.root = root;
-    this.height++;
+    this.adopt(right, 0, leaf);
+    leaf.recount(right);
+    link(right, leaf.next);
+    link(leaf, right);
+    this.insertSibling(leaf, right, low);
+    if (right.page.size === 0) this.leaf = right;
+    if (this.leaf.page.size === 0) this.slot = 0;
+    else this.seek(key);
   }
 
-  /** Removes the leaf of the last `seek`, which is empty, from the tree. */
-  private removeLeaf(): void {
-    if (this.height === 0) return;
-    const { leaf } = this;
-    if (leaf.previous !== undefined) leaf.previous.next = leaf.next;
-    if (leaf.next !== undefined) leaf.next.previous = leaf.previous;
-    let level = this.height - 1;
-    while (level > 0 && this.path[level]!.children.length === 1) level--;
-    assert(this.path[level]!.children.length > 1, "a root branch has at least two children");
-    this.removeChild(this.path[level]!, this.pathChildren[level]!);
-    this.lowerRoot();
+  private partOf(page: KeyPage, from: number, to: number): KeyPage {
+    return KeyPage.of([{ page, from, to }], page.sharedWith(from, page.keyAt(to - 1)), this.arena);
   }
 
-  /**
-   * Joins the leaf of the last `seek` with its right neighbour if together they fill at most three quarters
-   * of a leaf.
-   */
-  private joinRight(): void {
-    if (this.height === 0) return;
-    const { leaf } = this;
-    const parent = this.path[this.height - 1]!;
-    const at = this.pathChildren[this.height - 1]! + 1;
-    const right = parent.children[at] as KeyLeaf | undefined;
-    if (right === undefined || leaf.size + right.size > leafKeysMax * 0.75) return;
-    leaf.absorb(right);
-    leaf.next = right.next;
-    if (right.next !== undefined) right.next.previous = leaf;
-    this.removeChild(parent, at);
-    this.lowerRoot();
+  private replacePage(leaf: KeyLeaf, page: KeyPage): void {
+    this.arena.free(leaf.page);
+    leaf.page = page;
   }
 
-  private removeChild(branch: KeyBranch, at: number): void {
-    branch.children.splice(at, 1);
-    branch.lows.splice(at, 1);
-    branch.recount();
-  }
-
-  private lowerRoot(): void {
-    while (this.height > 0 && (this.root as KeyBranch).children.length === 1) {
-      this.root = (this.root as KeyBranch).children[0]!;
-      this.height--;
+  /** The keys of `leaf` from `firstSlot` on have come from `source`. */
+  private adopt(leaf: KeyLeaf, firstSlot: number, source: KeyLeaf): void {
+    for (let slot = firstSlot; slot < leaf.page.size; slot++) {
+      const id = leaf.page.idAt(slot);
+      this.leafOfKey.set(id, 0, leaf.number);
+      leaf.takeHistory(id, source);
     }
+    leaf.recount(source);
+  }
+
+  /** Inserts `right`, which was split from `left`, and splits the branches above as needed. */
+  private insertSibling(left: KeyNode, right: KeyNode, low: string): void {
+    const { parent } = left;
+    if (parent === undefined) {
+      const root = new KeyBranch();
+      root.splice(0, 0, [left, right], ["", low]);
+      root.recount(left);
+      this.root = root;
+      return;
+    }
+    parent.splice(left.position + 1, 0, [right], [low]);
+    const { children, lows } = parent;
+    if (children.length <= childrenMax) return;
+    const from = right === children.at(-1) ? left.position : children.length >>> 1;
+    const sibling = new KeyBranch();
+    sibling.splice(0, 0, children.splice(from), lows.splice(from));
+    sibling.recount(parent);
+    parent.recount(sibling);
+    this.insertSibling(parent, sibling, sibling.lows[0]!);
+  }
+
+  private joinIfSmall(left: KeyLeaf, right: KeyLeaf): void {
+    const [first, second] = [left.page, right.page];
+    if (first.size + second.size > pageKeysMax * joinedPartMax) return;
+    const shared = first.sharedWith(0, second.keyAt(second.size - 1));
+    const entriesBytes = first.entriesBytesWith(shared) + second.entriesBytesWith(shared);
+    // A shorter prefix must not make a compaction take memory.
+    if (entriesBytes > Math.min(entriesBytesMax * joinedPartMax, first.capacity + second.capacity)) return;
+    const parts = [first, second].map((page) => ({ page, from: 0, to: page.size }));
+    this.replacePage(left, KeyPage.of(parts, shared, this.arena));
+    this.adopt(left, first.size, right);
+    this.removeLeaf(right);
+  }
+
+  private newLeaf(): KeyLeaf {
+    const leaf = new KeyLeaf(this.freeNumbers.pop() ?? this.leaves.length);
+    this.leaves[leaf.number] = leaf;
+    return leaf;
+  }
+
+  private removeLeaf(leaf: KeyLeaf): void {
+    link(leaf.previous, leaf.next);
+    this.leaf = (leaf.next ?? leaf.previous)!;
+    this.arena.free(leaf.page);
+    this.leaves[leaf.number] = undefined;
+    this.freeNumbers.push(leaf.number);
+    let node: KeyNode = leaf;
+    while (node.parent?.children.length === 1) node = node.parent;
+    assert(node.parent !== undefined, "a root branch has at least two children");
+    node.parent.splice(node.position, 1);
+    while (this.root instanceof KeyBranch && this.root.children.length === 1)
+      this.root = this.root.children[0]!;
+    this.root.parent = undefined;
   }
 }
 
-/** Stands in for a tree whose memory was freed. Whoever still reads it gets StoreError Stopped. */
-export class ClosedTree extends KeyTree {
-  override seek(): never {
-    throw storeError("Stopped");
-  }
-
-  override count(): never {
-    throw storeError("Stopped");
-  }
+function link(left: KeyLeaf | undefined, right: KeyLeaf | undefined): void {
+  if (left !== undefined) left.next = right;
+  if (right !== undefined) right.previous = left;
 }
 
-/** Adds up something over a range of keys. */
-interface Measure {
-  /** Of all keys below a node; undefined if its children must be asked. */
-  readonly ofNode: (node: Node) => number | undefined;
-  readonly ofSlots: (leaf: KeyLeaf, first: number, end: number) => number;
-}
-
-/** `start` is undefined if all keys of the node are at or above it, and `end` if all of them are below it. */
-function sumBelow(
-  node: Node,
-  level: number,
-  start: string | undefined,
-  end: string | undefined,
-  measure: Measure,
-): number {
-  const whole = start === undefined && end === undefined ? measure.ofNode(node) : undefined;
-  if (whole !== undefined) return whole;
-  if (level === 0) {
-    const leaf = node as KeyLeaf;
-    const firstSlot = start === undefined ? 0 : leaf.lowerBound(start);
-    return measure.ofSlots(leaf, firstSlot, end === undefined ? leaf.size : leaf.lowerBound(end));
-  }
-  const branch = node as KeyBranch;
-  const first = start === undefined ? 0 : branch.childFor(start);
-  const last = end === undefined ? branch.children.length - 1 : branch.childFor(end);
-  let sum = 0;
-  for (let child = first; child <= last; child++) {
-    const [from, to] = [child === first ? start : undefined, child === last ? end : undefined];
-    sum += sumBelow(branch.children[child]!, level - 1, from, to, measure);
-  }
-  return sum;
+/** Returns the shortest beginning of `above` that is greater than `below`. It is a new string, which keeps no long key alive. */
+function separator(below: string, above: string): string {
+  let length = 1;
+  while (length < separatorBytesMax && below.charCodeAt(length - 1) === above.charCodeAt(length - 1))
+    length++;
+  return bytesToLatin1(latin1ToBytes(above.slice(0, length)));
 }

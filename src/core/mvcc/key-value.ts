@@ -70,8 +70,8 @@ export function encodeTombstone(key: Uint8Array): Uint8Array {
   return new ProtoWriter(allocatePooledBytes(bytesFieldSize(key.length))).bytesField(1, key).finish();
 }
 
-/** The length of `encodeTombstone` for a key (latin1). */
-export function tombstoneBytes({ length }: string): number {
+/** The length of `encodeTombstone` for a key of this length. */
+export function tombstoneBytes(length: number): number {
   return length === 0 ? 0 : bytesFieldSize(length);
 }
 

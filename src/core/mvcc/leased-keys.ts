@@ -1,45 +1,55 @@
 /**
- * The lease of every key that has one. With it, a put or delete can detach its key from the old lease without
- * reading the old pair. The lease module stores the other direction (see LeaseBook).
+ * The lease of every key that has one, and the keys of every lease. With it, a put or delete can detach its key from the old lease
+ * without reading the old pair. The keys of a lease form a ring in a table outside the heap, and the lease knows the first (LeaseBook).
  */
 import { assert } from "../../base/assert.js";
 import type { LeaseId } from "../../base/brand.js";
-import { KeyMap } from "../../base/key-map.js";
-import { limits } from "../../base/limits.js";
-import type { Steps } from "../../base/steps.js";
-import type { LeaseBook } from "./contract.js";
+import type { KeyId, KeyRing, LeaseBook } from "./contract.js";
+import type { KeyIndex } from "./key-index.js";
+import type { KeyTable } from "./key-table.js";
+
+const column = { next: 0, previous: 1, leaseLow: 2, leaseHigh: 3 } as const;
+/** Converts a lease ID to two columns and back. */
+const halves = new DataView(new ArrayBuffer(8));
+
+/** What a running transaction has changed. It may detach millions of keys, but attaches only those that its request names. */
+class Moves {
+  readonly attached = new Set<KeyId>();
+  /** Keys that had a lease before it, and that lease for each. */
+  readonly detached: KeyId[] = [];
+  readonly detachedFrom: KeyRing[] = [];
+}
 
 export class LeasedKeys {
   /** False if no revision in the store has a lease, so that reads need not look for one. */
   wasUsed = false;
-  private readonly leaseByKey = new KeyMap<LeaseId>();
+  /** The number of keys that have a lease. */
+  count = 0;
+  /** Their length together. */
+  keyBytes = 0;
   /** True while a transaction runs whose part so far nobody may see. */
   private isHidden = false;
-  /** The keys that it has moved, with their lease before it. */
-  private hidden: KeyMap<LeaseId> | undefined;
+  private hidden: Moves | undefined;
 
-  constructor(private readonly book: LeaseBook) {}
-
-  /** The number of keys that have a lease. */
-  get count(): number {
-    return this.leaseByKey.size;
-  }
-
-  /** Their length together. */
-  get keyBytes(): number {
-    return this.leaseByKey.keyBytes;
-  }
+  constructor(
+    private readonly book: LeaseBook,
+    private readonly index: KeyIndex,
+  ) {}
 
   exists(lease: LeaseId): boolean {
-    return this.book.exists(lease);
+    return this.book.find(lease) !== undefined;
   }
 
-  /** Returns the lease of the newest revision of `key`; 0: none. */
-  leaseOf(key: string): LeaseId {
-    return this.leaseByKey.get(key) ?? 0n;
+  /** Returns the lease of the newest revision of a key; 0: none. */
+  leaseOf(id: KeyId): LeaseId {
+    const { rows } = this;
+    if (this.count === 0 || rows.get(id, column.next) === 0) return 0n;
+    halves.setInt32(0, rows.get(id, column.leaseHigh));
+    halves.setInt32(4, rows.get(id, column.leaseLow));
+    return halves.getBigInt64(0);
   }
 
-  /** From now on, `keysOf` does not change until `show`. */
+  /** From now on, `idsOf` does not change until `show`. */
   hide(): void {
     assert(this.hidden === undefined, "one transaction runs at a time");
     this.isHidden = true;
@@ -50,49 +60,81 @@ export class LeasedKeys {
     this.hidden = undefined;
   }
 
-  /** The keys of `lease` in no particular order, as at the revision of the store. */
-  keysOf(lease: LeaseId): readonly string[] {
-    const keys = this.book.keysOf(lease);
-    const { hidden } = this;
-    if (hidden === undefined) return keys;
-    const moved = [...hidden].filter(([, before]) => before === lease).map(([key]) => key);
-    return keys.filter((key) => hidden.get(key) === undefined).concat(moved);
+  /** The keys of `lease` in no particular order, as at the revision of the store. None if it does not exist. */
+  idsOf(lease: LeaseId): readonly KeyId[] {
+    const ring = this.book.find(lease);
+    if (ring === undefined) return [];
+    const { hidden, rows } = this;
+    const ids = hidden?.detached.filter((_, at) => hidden.detachedFrom[at] === ring) ?? [];
+    for (let id = ring.firstKey, left = ring.keyCount; left > 0; id = rows.get(id, column.next), left--)
+      if (hidden?.attached.has(id) !== true) ids.push(id);
+    return ids;
   }
 
-  /** Detaches `key` from its lease and attaches it to `lease`, which must exist; 0: to none. */
-  move(key: string, lease: LeaseId): void {
-    if (lease === 0n && this.leaseByKey.isEmpty) return;
-    const before = this.leaseByKey.get(key) ?? 0n;
+  /** True if `holds` is true for each key (latin1) of a lease, after the part of a transaction that has run. */
+  everyKey(ring: KeyRing, holds: (key: string) => boolean): boolean {
+    for (let id = ring.firstKey, left = ring.keyCount; left > 0; id = this.rows.get(id, column.next), left--)
+      if (!holds(this.index.keyOf(id))) return false;
+    return true;
+  }
+
+  /** Detaches a key from its lease and attaches it to `lease`, which must exist; 0: to none. */
+  move(id: KeyId, lease: LeaseId): void {
+    const before = this.leaseOf(id);
     if (before === lease) return;
-    if (this.isHidden) {
-      this.hidden ??= new KeyMap();
-      if (this.hidden.get(key) === undefined) this.hidden.set(key, before);
-    }
-    if (before !== 0n) this.book.detach(before, key);
-    if (lease === 0n) {
-      this.leaseByKey.delete(key);
-      return;
-    }
+    if (this.isHidden) this.hidden ??= new Moves();
+    if (before !== 0n) this.detach(id, before);
+    if (lease !== 0n) this.attach(id, lease);
+  }
+
+  /** The same for a stored revision. A key whose lease has ended in the meantime gets none. */
+  restore(id: KeyId, lease: LeaseId): void {
+    this.wasUsed ||= lease !== 0n;
+    this.move(id, lease !== 0n && this.exists(lease) ? lease : 0n);
+  }
+
+  private get rows(): KeyTable {
+    return this.index.leaseRows;
+  }
+
+  private attach(id: KeyId, lease: LeaseId): void {
+    const { rows } = this;
+    const ring = this.book.find(lease);
+    assert(ring !== undefined, "a key is put on a lease that exists");
+    rows.add(id, id);
+    halves.setBigInt64(0, lease);
+    rows.set(id, column.leaseHigh, halves.getInt32(0));
+    rows.set(id, column.leaseLow, halves.getInt32(4));
+    if (ring.keyCount === 0) ring.firstKey = id;
+    else this.link(rows.get(ring.firstKey, column.previous), id);
+    this.link(id, ring.firstKey);
+    this.tally(id, ring, 1);
     this.wasUsed = true;
-    this.leaseByKey.set(key, lease);
-    this.book.attach(lease, key);
+    this.hidden?.attached.add(id);
   }
 
-  /** Like `move`, but does not change the book: during a restore the newest revision of a key is not known yet. */
-  restore(key: string, lease: LeaseId): void {
-    if (lease !== 0n) {
-      this.wasUsed = true;
-      this.leaseByKey.set(key, lease);
-    } else if (!this.leaseByKey.isEmpty) this.leaseByKey.delete(key);
+  private detach(id: KeyId, lease: LeaseId): void {
+    const { rows, hidden } = this;
+    const ring = this.book.find(lease);
+    assert(ring !== undefined, "a lease outlives its keys");
+    const next = rows.get(id, column.next);
+    this.link(rows.get(id, column.previous), next);
+    if (ring.firstKey === id) ring.firstKey = next;
+    rows.remove(id);
+    this.tally(id, ring, -1);
+    if (hidden === undefined || hidden.attached.has(id)) return;
+    hidden.detached.push(id);
+    hidden.detachedFrom.push(ring);
   }
 
-  /** Attaches all restored keys to their leases. A key whose lease has ended in the meantime gets none. */
-  *finishRestore(): Steps<void> {
-    let attached = 0;
-    for (const [key, lease] of this.leaseByKey) {
-      if (++attached % limits.sliceKeysMax === 0) yield;
-      if (this.book.exists(lease)) this.book.attach(lease, key);
-      else this.leaseByKey.delete(key);
-    }
+  private link(previous: KeyId, next: KeyId): void {
+    this.rows.set(previous, column.next, next);
+    this.rows.set(next, column.previous, previous);
+  }
+
+  private tally(id: KeyId, ring: KeyRing, change: 1 | -1): void {
+    ring.keyCount += change;
+    this.count += change;
+    this.keyBytes += change * this.index.keyLength(id);
   }
 }

@@ -11,11 +11,11 @@ import { limits } from "../../base/limits.js";
 import { StepSort } from "../../base/step-sort.js";
 import type { Steps, Wait } from "../../base/steps.js";
 import { hasRevisionFilters, isDefaultOrdering } from "./checks.js";
-import type { RevisionLog } from "./contract.js";
+import type { KeyId, RevisionLog } from "./contract.js";
 import { fetchValues } from "./fetch-values.js";
 import type { HeldRevisions } from "./held-revisions.js";
 import type { KeyIndex, KeyVisitor } from "./key-index.js";
-import type { KeyRevision } from "./key-leaf.js";
+import type { KeyRevision } from "./key-revisions.js";
 import { storedValue } from "./key-value.js";
 import type { LeasedKeys } from "./leased-keys.js";
 import { type RangeRequest, SortOrder, SortTarget } from "./requests.js";
@@ -28,7 +28,7 @@ export interface ReadPosition {
 }
 
 export interface ListedItem {
-  readonly key: string;
+  readonly id: KeyId;
   readonly revision: KeyRevision;
 }
 
@@ -73,6 +73,8 @@ class ListSize {
 }
 
 interface Item extends ListedItem {
+  /** Ascends with the keys. */
+  readonly rank: number;
   /** Empty unless the range is sorted by values. */
   readonly value: Uint8Array;
 }
@@ -134,17 +136,17 @@ function* list(
     const rest: KeyInterval = { ...interval, start: from };
     const position = { atMain, subEnd, keysMax: Math.min(limits.sliceKeysMax, keysMax - keys) };
     const fetchedEnd: string | undefined = needsValues
-      ? yield* fetchValues({ index, log }, rest, { ...position, purpose: "client" }, (_key, revision) =>
+      ? yield* fetchValues({ index, log }, rest, { ...position, purpose: "client" }, (_id, revision) =>
           passesFilters(request, revision),
         )
       : undefined;
     let bytesLeft = limits.sliceBytesMax;
-    const take: KeyVisitor = (key, revision) => {
+    const take: KeyVisitor = (id, revision) => {
       if (passesFilters(request, revision)) {
         const value = needsValues
           ? withoutBlock(storedValue(log.read(revision.main, revision.sub)))
           : emptyBytes;
-        const item = { key, revision, value };
+        const item = { id, revision, rank: keys, value };
         run.push(item);
         size.add(item);
         bytesLeft -= value.length;
@@ -174,7 +176,7 @@ function orderOf({ sortOrder, sortTarget }: RangeRequest): ListPlan["compare"] {
   const sign = sortOrder === SortOrder.Descend ? -1 : 1;
   switch (sortTarget) {
     case SortTarget.Key:
-      return sign === 1 ? () => 0 : (a, b) => (a.key < b.key ? 1 : -1);
+      return sign === 1 ? () => 0 : (a, b) => b.rank - a.rank;
     case SortTarget.Version:
       return (a, b) => sign * (a.revision.version - b.revision.version);
     case SortTarget.Create:

@@ -9,17 +9,17 @@
  */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { bytesToLatin1, copyBytes, emptyBytes, latin1ToBytes } from "../../base/bytes.js";
+import { bytesToLatin1, copyBytes, emptyBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { intervalOf, isSingleKey, type KeyInterval } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import { finish, type Steps, type Wait, waitIn } from "../../base/steps.js";
 import { hasRevisionFilters } from "./checks.js";
-import type { Fetch, RevisionId } from "./contract.js";
+import type { Fetch, KeyId, RevisionId } from "./contract.js";
 import { fetchOne } from "./fetch-values.js";
 import type { Hold } from "./held-revisions.js";
 import type { KeyVisitor } from "./key-index.js";
-import type { KeyRevision } from "./key-leaf.js";
+import type { KeyRevision } from "./key-revisions.js";
 import { encodeKeyValue, storedLease } from "./key-value.js";
 import {
   type ListedItem,
@@ -145,10 +145,10 @@ export class RangeCursor {
     if (this.remaining === 0) return true;
     let bytesLeft = bytesMax;
     let missing: string | undefined;
-    const give: KeyVisitor = (key, revision) => {
-      const bytes = this.give(sink, key, revision);
+    const give: KeyVisitor = (id, revision) => {
+      const bytes = this.give(sink, id, revision);
       if (bytes === undefined) {
-        missing = key;
+        missing = this.source.index.keyOf(id);
         return false;
       }
       bytesLeft -= bytes;
@@ -173,17 +173,17 @@ export class RangeCursor {
     }
     const first = (this.more ? this.request.limit : listed.length) - from.remaining;
     for (let at = first; at < first + keysMax; at++)
-      if (!visitor(listed[at]!.key, listed[at]!.revision)) break;
+      if (!visitor(listed[at]!.id, listed[at]!.revision)) break;
     return "";
   }
 
   /** Returns the bytes of the pair; undefined if it must be fetched first. */
-  private give(sink: PairSink, key: string, revision: KeyRevision): number | undefined {
-    if (this.request.keysOnly) return this.giveKey(sink, key, revision);
+  private give(sink: PairSink, id: KeyId, revision: KeyRevision): number | undefined {
+    if (this.request.keysOnly) return this.giveKey(sink, id, revision);
     const { log } = this.source;
     const { main, sub } = revision;
     if (sink.takeSize !== undefined) {
-      const bytes = log.sizeOf(main, sub) ?? this.borrow(sink, key, revision)?.length;
+      const bytes = log.sizeOf(main, sub) ?? this.borrow(sink, id, revision)?.length;
       if (bytes !== undefined) sink.takeSize(bytes);
       return bytes;
     }
@@ -192,7 +192,7 @@ export class RangeCursor {
       sink.take(cached);
       return cached.length;
     }
-    const borrowed = this.borrow(sink, key, revision);
+    const borrowed = this.borrow(sink, id, revision);
     if (borrowed === undefined) return undefined;
     if (sink.takeBorrowed === undefined) sink.take(copyBytes(borrowed));
     else sink.takeBorrowed(borrowed);
@@ -200,33 +200,35 @@ export class RangeCursor {
   }
 
   /** The same for keys_only. */
-  private giveKey(sink: PairSink, key: string, revision: KeyRevision): number | undefined {
+  private giveKey(sink: PairSink, id: KeyId, revision: KeyRevision): number | undefined {
     const { source } = this;
     let stored: Uint8Array | undefined;
-    if (needsStoredLease(source, key, revision)) {
-      stored = source.log.peek(revision.main, revision.sub) ?? this.borrow(sink, key, revision);
+    if (needsStoredLease(source, id, revision)) {
+      stored = source.log.peek(revision.main, revision.sub) ?? this.borrow(sink, id, revision);
       if (stored === undefined) return undefined;
     }
-    const pair = withoutValue(source, key, revision, stored);
+    const pair = withoutValue(source, id, revision, stored);
     if (sink.takeSize === undefined) sink.take(pair);
     else sink.takeSize(pair.length);
     return pair.length;
   }
 
-  private borrow(sink: PairSink, key: string, revision: RevisionId): Uint8Array | undefined {
+  private borrow(sink: PairSink, id: KeyId, revision: RevisionId): Uint8Array | undefined {
     this.ahead ??= new ReadAhead(this.source.log);
-    const at = { key, remaining: this.remaining };
-    return this.ahead.borrow(revision, at, (fetch, from) => this.fillWindow(sink, fetch, from));
+    const key = (): string => this.source.index.keyOf(id);
+    return this.ahead.borrow(revision, this.remaining, key, (fetch, from) =>
+      this.fillWindow(sink, fetch, from),
+    );
   }
 
   /** Adds the values that `give` will need. */
   private fillWindow(sink: PairSink, fetch: Fetch, from: RangePosition): RangePosition {
     const { source } = this;
     let { remaining } = from;
-    const next = this.visit(from, limits.sliceKeysMax, (key, revision) => {
+    const next = this.visit(from, limits.sliceKeysMax, (id, revision) => {
       const { main, sub } = revision;
       const isNeeded = this.request.keysOnly
-        ? needsStoredLease(source, key, revision)
+        ? needsStoredLease(source, id, revision)
         : sink.takeSize === undefined || source.log.sizeOf(main, sub) === undefined;
       if (isNeeded) fetch.add(main, sub);
       return --remaining > 0 && !fetch.isFull;
@@ -301,10 +303,10 @@ export function readAtOnce(
   const revision = revisions.current;
   if (found === undefined) return { kvs: [], more: false, count: 0, revision };
   if (request.countOnly) return { kvs: [], more: false, count: 1, revision };
-  const needsStored = !request.keysOnly || needsStoredLease(source, key, found);
+  const needsStored = !request.keysOnly || needsStoredLease(source, source.index.idOf(key), found);
   const stored = needsStored ? source.log.peek(found.main, found.sub) : undefined;
   if (needsStored && stored === undefined) return fetchOne(source.log, found);
-  const kvs = [request.keysOnly ? withoutValue(source, key, found, stored) : stored!];
+  const kvs = [request.keysOnly ? withoutValue(source, source.index.idOf(key), found, stored) : stored!];
   return { kvs, more: false, count: 1, revision };
 }
 
@@ -317,22 +319,24 @@ function isInIndexOrder(request: RangeRequest): boolean {
 
 /** Returns a pair for keys_only: the stored one with an empty value. `stored` is given if `needsStoredLease`. */
 function withoutValue(
-  { leased }: RangeSource,
-  key: string,
+  { index, leased }: RangeSource,
+  id: KeyId,
   revision: KeyRevision,
   stored: Uint8Array | undefined,
 ): Uint8Array {
   return encodeKeyValue({
-    key: latin1ToBytes(key),
+    key: index.keyBytes(id),
     createRevision: revision.create,
     modRevision: revision.main,
     version: revision.version,
     value: emptyBytes,
-    lease: stored === undefined ? leased.leaseOf(key) : storedLease(stored),
+    lease: stored === undefined ? leased.leaseOf(id) : storedLease(stored),
   });
 }
 
 /** True if only the stored pair knows the lease of a revision, because it was overwritten. */
-function needsStoredLease({ index, leased }: RangeSource, key: string, { main, sub }: KeyRevision): boolean {
-  return leased.wasUsed && !index.isNewest(key, main, sub);
+function needsStoredLease({ index, leased }: RangeSource, id: KeyId, { main, sub }: KeyRevision): boolean {
+  if (!leased.wasUsed) return false;
+  const newest = index.newest(id);
+  return newest.main !== main || newest.sub !== sub;
 }

@@ -39,9 +39,14 @@ export class ReadAhead {
    * Returns a pair that `peek` did not find, valid until the next call. Undefined: ask again after `waitsFor`. For a caller that has not
    * waited, it blocks on the disk.
    */
-  borrow({ main, sub }: RevisionId, at: RangePosition, fill: FillWindow): Uint8Array | undefined {
+  borrow(
+    { main, sub }: RevisionId,
+    remaining: number,
+    key: () => string,
+    fill: FillWindow,
+  ): Uint8Array | undefined {
     const { windows, log } = this;
-    while (windows.length > 0 && at.remaining <= windows[0]!.end.remaining) windows.shift()!.fetch.release();
+    while (windows.length > 0 && remaining <= windows[0]!.end.remaining) windows.shift()!.fetch.release();
     const current = windows[0];
     if (current?.fetch.isOver === false) {
       if (this.awaited === current.fetch) return log.read(main, sub);
@@ -56,11 +61,11 @@ export class ReadAhead {
         return pair;
       }
       // It was evicted, or its read failed. The second time, `read` finds out which.
-      if (this.lostAt === at.remaining) return log.read(main, sub);
-      this.lostAt = at.remaining;
+      if (this.lostAt === remaining) return log.read(main, sub);
+      this.lostAt = remaining;
       this.release();
     }
-    this.awaited = this.open(at, fill);
+    this.awaited = this.open({ key: key(), remaining }, fill);
     return undefined;
   }
 

@@ -11,7 +11,7 @@
  */
 
 import { assert } from "../../base/assert.js";
-import type { Revision } from "../../base/brand.js";
+import type { LeaseId, Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { storeError } from "../../base/etcd/errors.js";
 import { allKeys } from "../../base/key-interval.js";
@@ -23,6 +23,7 @@ import { fetchOne, missingForPut, noPreviousWatches } from "./fetch-values.js";
 import { checkReadable, type Gap, Gaps } from "./gaps.js";
 import { HashKv } from "./hash-kv.js";
 import { HeldRevisions, type Hold } from "./held-revisions.js";
+import { IndexedKeys } from "./indexed-keys.js";
 import { KeyIndex } from "./key-index.js";
 import { KeyValueHead } from "./key-value.js";
 import { LeasedKeys } from "./leased-keys.js";
@@ -76,7 +77,7 @@ export class MvccStore {
 
   constructor(deps: MvccStoreDeps) {
     this.log = deps.log;
-    this.leased = new LeasedKeys(deps.leases);
+    this.leased = new LeasedKeys(deps.leases, this.index);
   }
 
   /** The revision of the newest transaction that wrote; 1 for an empty store. */
@@ -209,12 +210,14 @@ export class MvccStore {
     }
   }
 
-  /**
-   * Deletes the keys (latin1) of an ended lease, all in one revision. They come in key order. Missing keys are
-   * skipped. Returns the store's revision after the deletion.
-   */
-  *deleteKeysInSteps(keys: readonly string[]): Steps<Revision> {
-    yield* this.inSteps((transaction) => transaction.deleteKeys(keys));
+  /** The keys of a lease in no particular order; none if it does not exist. */
+  keysOf(lease: LeaseId): IndexedKeys {
+    return new IndexedKeys(this.leased.idsOf(lease), this.currentRevision, this.index);
+  }
+
+  /** Deletes the keys of an ended lease, all in one revision. They come in key order. Returns the store's revision after the deletion. */
+  *deleteKeysInSteps({ ids }: IndexedKeys): Steps<Revision> {
+    yield* this.inSteps((transaction) => transaction.deleteKeys(ids));
     return this.currentRevision;
   }
 
@@ -275,12 +278,14 @@ export class MvccStore {
   }
 
   /**
-   * Adds stored records to a new store. The caller passes all records in ascending order, in one or more calls. `unfinished`: a durable
+   * Adds stored records to a new store, after its leases. The caller passes all records in ascending order, in one or more calls. `unfinished`: a durable
    * compaction whose dead records may be among them. The log is told of each.
    */
   restoreSlice(slice: RevisionSlice, unfinished?: Revision): void {
     assert(this.currentRevision === 1, "only a new store is restored");
-    this.restore ??= new Restore(this.index, this.leased, this.log, unfinished);
+    this.restore ??= new Restore(this.index, this.leased, unfinished, (main, sub) =>
+      this.log.noteDead(main, sub),
+    );
     this.restore.take(slice);
   }
 
@@ -292,10 +297,9 @@ export class MvccStore {
     const { index, log, leased, copied } = this;
     copied.read(keyValue);
     const { key, createRevision, version, sizeBytes, lease } = copied;
-    if (tombstone) index.restore(key, main, sub, 0, 0, 0);
-    else index.restore(key, main, sub, createRevision, Math.max(1, version), sizeBytes);
+    const id = index.restore(key, main, sub, createRevision, tombstone ? 0 : Math.max(1, version), sizeBytes);
     log.append(main, sub, tombstone, keyValue);
-    leased.move(index.shared(key), leased.exists(lease) ? lease : 0n);
+    leased.restore(id, tombstone ? 0n : lease);
   }
 
   /** Makes `revision` the newest one after `copy`. */
@@ -315,9 +319,9 @@ export class MvccStore {
     if (isBare) this.copy({ main, sub: 0, tombstone: false, keyValue: emptyBytes });
   }
 
-  /** Ends a restore. The leases must be restored before: this call attaches the keys to them. */
+  /** Ends a restore. */
   *finishRestoreInSteps({ revision, compactedRevision }: RestoredRevisions): Steps<void> {
-    if (this.restore !== undefined) yield* this.restore.finish();
+    if (this.restore !== undefined) yield* this.restore.prune();
     assert(revision >= (this.restore?.newestMain ?? 0), "no stored revision is newer than the store");
     assert(
       revision >= compactedRevision && revision >= 1,

@@ -26,8 +26,8 @@ export function tombstonesOf(store: MvccStore, spans: readonly KeySpan[], bytesM
   let bytes = 0;
   for (const span of spans) {
     if (bytes > stopBytes) break;
-    store.index.visit(intervalOf(span), store.revision, Number.POSITIVE_INFINITY, (key) => {
-      bytes += entryBytes + tombstoneBytes(key);
+    store.index.visit(intervalOf(span), store.revision, Number.POSITIVE_INFINITY, (id) => {
+      bytes += entryBytes + tombstoneBytes(store.index.keyLength(id));
       return bytes <= stopBytes;
     });
   }

@@ -13,7 +13,7 @@ import { bytesToLatin1, emptyBytes, partsBytes } from "../../base/bytes.js";
 import { intervalOf } from "../../base/key-interval.js";
 import { limits } from "../../base/limits.js";
 import type { Steps } from "../../base/steps.js";
-import type { Fetch } from "./contract.js";
+import type { Fetch, KeyId } from "./contract.js";
 import { fetchOne, missingForPut } from "./fetch-values.js";
 import { encodeKeyValue, storedLease, storedValue } from "./key-value.js";
 import { readInSteps } from "./range-cursor.js";
@@ -102,7 +102,7 @@ export class Transaction {
     };
     if (request.ignoreValue) log.append(main, sub, false, encodeKeyValue(pair), previous);
     else log.append(main, sub, false, encodeKeyValue(pair, log));
-    leased.move(index.shared(key), lease);
+    if (lease !== 0n || (previous !== undefined && leased.count > 0)) leased.move(index.idOf(key), lease);
     this.operations++;
     this.source.counts.puts++;
     this.source.counts.putBytes += request.key.length + request.value.length;
@@ -118,13 +118,13 @@ export class Transaction {
     const prevKvs: Uint8Array[] = [];
     let deleted = 0;
     for (let from: string | undefined = start; from !== undefined; ) {
-      const keys: string[] = [];
+      const keys: KeyId[] = [];
       const keysMax = Math.max(1, this.stepEnd - counts.keysTouched);
       const examinedMax = keysMax * deletedPerKey;
       from = index.visit({ start: from, end }, this.revision, examinedMax, (key) => keys.push(key) < keysMax);
       const isRead = request.prevKv && late === undefined;
       if (isRead || this.fetchesForWatches) yield* this.fetchDeleted(keys, isRead);
-      for (const { main, sub } of isRead ? keys.map((key) => index.get(key, this.revision)!) : [])
+      for (const { main, sub } of isRead ? keys.map((key) => index.newest(key)) : [])
         prevKvs.push(log.read(main, sub));
       for (const key of keys) this.delete(key);
       deleted += keys.length;
@@ -137,16 +137,16 @@ export class Transaction {
     return late === undefined ? { deleted, prevKvs, revision } : { deleted, late, revision };
   }
 
-  /** Deletes the keys in this order. Skips those that do not exist. */
-  *deleteKeys(keys: readonly string[]): Steps<void> {
-    const { index, counts } = this.source;
+  /** Deletes the keys in this order. They must exist. */
+  *deleteKeys(keys: readonly KeyId[]): Steps<void> {
+    const { counts } = this.source;
     for (let at = 0; at < keys.length; at++) {
       const key = keys[at]!;
       if (at % limits.sliceKeysMax === 0 && this.fetchesForWatches)
         yield* this.fetchDeleted(keys.slice(at, at + limits.sliceKeysMax), false);
       this.operations++;
       counts.deletes++;
-      if (index.has(key)) this.delete(key);
+      this.delete(key);
       if (this.isStepOver(1)) yield;
     }
   }
@@ -211,11 +211,11 @@ export class Transaction {
   }
 
   /** Fetches the pairs of keys that are about to be deleted. `isRead` false: only those that a watch gets. */
-  private *fetchDeleted(keys: readonly string[], isRead: boolean): Steps<void> {
+  private *fetchDeleted(keys: readonly KeyId[], isRead: boolean): Steps<void> {
     const { index, log, watches } = this.source;
     let fetch: Fetch | undefined;
     for (const key of keys) {
-      const found = isRead || watches.wantsPrevious(key) ? index.get(key, this.revision) : undefined;
+      const found = isRead || watches.wantsPrevious(index.keyOf(key)) ? index.newest(key) : undefined;
       if (found === undefined || log.isInMemory(found.main, found.sub)) continue;
       fetch ??= log.fetch("member");
       fetch.add(found.main, found.sub);
@@ -238,12 +238,12 @@ export class Transaction {
     return true;
   }
 
-  private delete(key: string): void {
+  private delete(key: KeyId): void {
     const { index, log, leased } = this.source;
     const main = this.baseRevision + 1;
     const sub = this.writes++;
     index.tombstone(key, main, sub);
-    log.appendTombstone(main, sub, key);
+    log.appendTombstone(main, sub, key, index);
     leased.move(key, 0n);
   }
 }

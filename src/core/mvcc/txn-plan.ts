@@ -13,7 +13,8 @@ import type { RevisionLog } from "./contract.js";
 import { fetchValues, readsPairs, type StoreWatches, type WriteSource } from "./fetch-values.js";
 import { hasOperandInGap } from "./gap-compares.js";
 import { checkReadable, type ReadableRevisions } from "./gaps.js";
-import type { KeyRevision } from "./key-leaf.js";
+import type { KeyVisitor } from "./key-index.js";
+import type { KeyRevision } from "./key-revisions.js";
 import { storedLease, storedValue } from "./key-value.js";
 import type { RangeSource } from "./listed-range.js";
 import type { OperationCounts } from "./operation-counts.js";
@@ -83,7 +84,7 @@ function* holds(view: TransactionSource, compare: Compare, isLogged: boolean): S
   const { start, end } = intervalOf(compare);
   let compared = false;
   let result = true;
-  const visitor = (_key: string, revision: KeyRevision): boolean => {
+  const visitor: KeyVisitor = (_id, revision) => {
     compared = true;
     result = matches(compare.result, compareField(view.log, compare, revision));
     return result;

@@ -161,8 +161,8 @@ export class ReadAllowance {
       if (count === 0) return true;
       if (count > this.keysLeft) return false;
       this.keysLeft -= count;
-      const rest = index.visit(interval, atMain, limits.sliceKeysMax, (key) => {
-        bytes += index.sizeOf(key, atMain);
+      const rest = index.visit(interval, atMain, limits.sliceKeysMax, (id) => {
+        bytes += index.sizeAt(id, atMain);
         return true;
       });
       // Many deleted keys lie between them.

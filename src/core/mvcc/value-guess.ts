@@ -66,8 +66,8 @@ export class ValueGuess {
   private keys(interval: KeyInterval, isRead: boolean, keysMax: number = limits.txnKeysAtOnceMax): void {
     const { fetch, source } = this;
     if (this.isFull || !(isRead || source.watches.wantAny)) return;
-    source.index.visit(interval, Number.POSITIVE_INFINITY, keysMax, (key, { main, sub }) => {
-      if (isRead || source.watches.wantsPrevious(key)) fetch.add(main, sub);
+    source.index.visit(interval, Number.POSITIVE_INFINITY, keysMax, (id, { main, sub }) => {
+      if (isRead || source.watches.wantsPrevious(source.index.keyOf(id))) fetch.add(main, sub);
       this.keysLeft--;
       return !this.isFull;
     });

@@ -67,7 +67,7 @@ export class Audit {
   /** The member changed keys by itself: a lease ended, a client that waited for a lock has gone, or a machine reboots. */
   changedInside(
     path: MethodPath,
-    { spans, revision }: ChangedKeys,
+    { spans, omitted = 0, revision }: ChangedKeys,
     { identity, lease }: { readonly identity: Identity; readonly lease?: LeaseId },
   ): void {
     this.put({
@@ -77,7 +77,7 @@ export class Audit {
       call: path,
       about: lease === undefined ? undefined : { ID: formatId(lease) },
       keys: this.keysOf(spans),
-      moreKeys: moreKeys(spans.length, 0),
+      moreKeys: moreKeys(spans.length + omitted, 0),
       revision,
     });
   }
@@ -109,7 +109,7 @@ export class Audit {
       about: leaseGranted === undefined ? subject : { ...subject, ID: formatId(leaseGranted) },
       keys: this.keysOf(changed),
       reads: this.keysOf(read),
-      moreKeys: moreKeys(changed.length, read.length),
+      moreKeys: moreKeys(changed.length + (change?.omitted ?? 0), read.length),
       revision: change?.revision,
       error: error === undefined ? undefined : toRpcStatus(error, () => {}).message,
     });

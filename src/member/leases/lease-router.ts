@@ -10,7 +10,7 @@ import { type FailpointName, failpoints, sleepAt } from "../../base/etcd/failpoi
 import { Later } from "../../base/later.js";
 import { limits } from "../../base/limits.js";
 import { inSteps } from "../../base/next-turn.js";
-import { StepSort, sortTexts } from "../../base/step-sort.js";
+import { StepSort } from "../../base/step-sort.js";
 import type { Steps } from "../../base/steps.js";
 import { WallTime } from "../../base/wall-time.js";
 import { type Caller, otherMember } from "../../core/auth/caller.js";
@@ -18,6 +18,7 @@ import type { Lease } from "../../core/lease/lease.js";
 import type { LeaseTable } from "../../core/lease/lease-table.js";
 import type { KeptSeconds, RenewalOutcome } from "../../core/lease/renewal.js";
 import type { Effects } from "../../core/member/events.js";
+import type { IndexedKeys } from "../../core/mvcc/indexed-keys.js";
 import type { LeaseTimes } from "../../core/ports/peer-rpcs.js";
 import { askLeader, type Deadline } from "../cluster/ask-leader.js";
 import type { LeaderWatch } from "../cluster/leader-watch.js";
@@ -80,10 +81,10 @@ export class LeaseRouter implements Leases {
   }
 
   /** From this member's own state: the leader would have to send them in one message. */
-  async keys(id: LeaseId, caller: Caller): Promise<readonly string[] | "gone"> {
+  async keys(id: LeaseId, caller: Caller): Promise<IndexedKeys | "gone"> {
     await this.deps.requests.linearize(caller);
     const { leases, mvcc } = this.deps.core.state;
-    return leases.find(id) === undefined ? "gone" : inSteps(sortTexts(mvcc.leased.keysOf(id)));
+    return leases.find(id) === undefined ? "gone" : inSteps(mvcc.keysOf(id).sorted());
   }
 
   async list(): Promise<readonly LeaseId[]> {
@@ -137,7 +138,7 @@ export class LeaseRouter implements Leases {
     const lease = leases.find(id);
     if (lease === undefined) return "gone";
     const remainingSeconds = this.secondsLeft(lease);
-    const keys = options.keys ? await inSteps(encodeKeys(mvcc.leased.keysOf(id))) : [];
+    const keys = options.keys ? await inSteps(encodeKeys(mvcc.keysOf(id))) : [];
     return { remainingSeconds, grantedSeconds: lease.ttlSeconds, keys };
   }
 
@@ -193,9 +194,9 @@ export class LeaseRouter implements Leases {
 }
 
 /** Returns the keys in their order. */
-function* encodeKeys(keys: readonly string[]): Steps<readonly Uint8Array[]> {
+function* encodeKeys(keys: IndexedKeys): Steps<readonly Uint8Array[]> {
   const encoded: Uint8Array[] = [];
-  for (const key of yield* sortTexts(keys)) {
+  for (const key of yield* keys.sorted()) {
     encoded.push(latin1ToBytes(key));
     if (encoded.length % limits.sliceKeysMax === 0) yield;
   }

@@ -1,8 +1,11 @@
 /** The answer of LeaseTimeToLive with keys. One lease may have all keys of a full member, so they are encoded as the client reads. */
+
 import { latin1ToBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
 import { LongMessage } from "../../base/long-message.js";
+import { inParts } from "../../base/next-turn.js";
 import { bytesFieldSize, ProtoWriter } from "../../base/protowire.js";
+import type { KeyList } from "../../core/mvcc/indexed-keys.js";
 import type { Answered } from "../../http2/rpc.js";
 import { type MemoryAccount, MemoryUse, Tally } from "../../memory/budget.js";
 
@@ -11,25 +14,26 @@ const keysField = 5;
 const referenceBytes = 8;
 
 /** `head`: the other fields. `keys`: latin1, none empty. */
-export function withKeys(
+export async function withKeys(
   head: Uint8Array,
-  keys: readonly string[],
+  keys: KeyList,
   account: MemoryAccount,
-): Answered<readonly Uint8Array[]> {
-  const bytes = keys.reduce((sum, { length }) => sum + bytesFieldSize(length), head.length);
-  if (bytes > limits.answerStepBytes) return new KeyList(head, keys, bytes, account);
+): Promise<Answered<readonly Uint8Array[]>> {
+  let bytes = head.length;
+  for await (const part of inParts(keys)) for (const { length } of part) bytes += bytesFieldSize(length);
+  if (bytes > limits.answerStepBytes) return new LongKeyList(head, keys, bytes, account);
   const writer = new ProtoWriter(bytes).raw(head);
   for (const key of keys) writer.bytesFieldAlways(keysField, latin1ToBytes(key));
   return [writer.finish()];
 }
 
-class KeyList extends LongMessage {
+class LongKeyList extends LongMessage {
   private sentKeys = 0;
   private readonly tally: Tally;
 
   constructor(
     private readonly head: Uint8Array,
-    private readonly keys: readonly string[],
+    private readonly keys: KeyList,
     readonly bytes: number,
     account: MemoryAccount,
   ) {
@@ -44,7 +48,7 @@ class KeyList extends LongMessage {
     if (this.sentKeys === 0) writer.raw(this.head);
     const end = Math.min(keys.length, this.sentKeys + limits.sliceKeysMax);
     for (let stepBytes = 0; this.sentKeys < end && stepBytes < limits.answerStepBytes / 2; this.sentKeys++) {
-      const key = keys[this.sentKeys]!;
+      const key = keys.at(this.sentKeys)!;
       writer.bytesFieldAlways(keysField, latin1ToBytes(key));
       stepBytes += bytesFieldSize(key.length);
     }

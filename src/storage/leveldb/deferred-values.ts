@@ -2,24 +2,21 @@
  * Pending revisions that are encoded again for each reader, so that their bytes take no memory while they wait. One delete of all
  * keys would otherwise hold each key a second time, and the writes after it would wait for the encoding.
  */
-import { copyBytes, emptyBytes, latin1ToBytes } from "../../base/bytes.js";
+import { copyBytes, emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import type { RevisionId } from "../../core/mvcc/contract.js";
+import type { KeyId, KeySource, RevisionId } from "../../core/mvcc/contract.js";
 import { decodeKeyValue, encodeKeyValue, encodeTombstone, storedValue } from "../../core/mvcc/key-value.js";
 import type { RevisionColumns, ValueMemory } from "./revision-columns.js";
 
-/** Consecutive tombstones. The key index has their keys anyway. */
+/** Consecutive tombstones. The start of each is the ID of its key, which the index keeps: a compaction begins with a flush. */
 export class DeferredTombstones implements ValueMemory {
   readonly bytes = emptyBytes;
   readonly hasBlockRoom = false;
-  readonly keys: string[] = [];
 
-  get isFull(): boolean {
-    return this.keys.length >= limits.sliceKeysMax;
-  }
+  constructor(readonly keys: KeySource) {}
 
-  encode(start: number): Uint8Array {
-    return encodeTombstone(latin1ToBytes(this.keys[start]!));
+  encode(id: KeyId): Uint8Array {
+    return encodeTombstone(this.keys.keyBytes(id));
   }
 }
 

@@ -7,7 +7,7 @@ import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { emptyBytes } from "../../base/bytes.js";
 import { limits } from "../../base/limits.js";
-import type { RevisionId, RevisionRecord } from "../../core/mvcc/contract.js";
+import type { KeyId, KeySource, RevisionId, RevisionRecord } from "../../core/mvcc/contract.js";
 import { tombstoneBytes } from "../../core/mvcc/key-value.js";
 import type { AppliedPosition } from "../../core/ports/revision-store.js";
 import type { BufferPool, MemoryPort } from "../../memory/port.js";
@@ -109,14 +109,14 @@ export class PendingUnits {
     this.addRecord(keyValue.length);
   }
 
-  appendTombstone(main: Revision, sub: number, key: string): void {
+  appendTombstone(main: Revision, sub: number, id: KeyId, keys: KeySource): void {
     const { revisions } = this;
     this.pages.interrupt();
     const last = revisions.lastMemory;
-    const tombstones = last instanceof DeferredTombstones && !last.isFull ? last : new DeferredTombstones();
-    const start = tombstones.keys.push(key) - 1;
-    const valueBytes = tombstoneBytes(key);
-    revisions.append(main, sub, true, tombstones, start, start + valueBytes);
+    const tombstones =
+      last instanceof DeferredTombstones && last.keys === keys ? last : new DeferredTombstones(keys);
+    const valueBytes = tombstoneBytes(keys.keyLength(id));
+    revisions.append(main, sub, true, tombstones, id, id + valueBytes);
     const bytes = this.addRecord(valueBytes);
     this.open.deletedBytes += bytes;
     this.deletedBytes += bytes;

@@ -9,18 +9,18 @@
  * Example: values "abc" and "de" at 8 to 11 and 11 to 13 of the buffer m, and "f" at 0 to 1 of the buffer n, give the
  * starts 8, 11, 0, the ends 11, 13, 1, and the buffers { first 0, m } and { first 2, n }.
  */
+
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
 import { copyPooledBytes } from "../../base/bytes.js";
 import type { RevisionRecord } from "../../core/mvcc/contract.js";
+import { RevisionRows } from "./revision-rows.js";
 
 /** A sub revision has 31 bits. */
 export const subMax = 2 ** 31 - 1;
 /** The highest bit, next to the sub revision in a block's directory. */
 export const tombstoneBit = 0x8000_0000;
 const capacityMin = 1_024;
-/** Columns above this capacity (1.3 MB) shrink back to it when they are mostly empty. */
-const capacityKept = 65_536;
 
 export interface ValueMemory {
   readonly bytes: Uint8Array;
@@ -37,24 +37,16 @@ interface ValueBuffer {
 }
 
 export class RevisionColumns {
-  private mains: Float64Array;
-  /** sub | tombstone << 31, as in the directory of a block. */
-  private subs: Uint32Array;
-  private starts: Uint32Array;
-  private ends: Uint32Array;
+  private readonly rows: RevisionRows;
   private buffers: ValueBuffer[] = [];
-  private count = 0;
 
   /** `capacity`: revisions that fit before the columns grow; at least 1. */
   constructor(capacity = capacityMin) {
-    this.mains = new Float64Array(capacity);
-    this.subs = new Uint32Array(capacity);
-    this.starts = new Uint32Array(capacity);
-    this.ends = new Uint32Array(capacity);
+    this.rows = new RevisionRows(capacity);
   }
 
   get length(): number {
-    return this.count;
+    return this.rows.length;
   }
 
   /** The value is in `memory`, from `start` (included) to `end` (excluded). It is not copied. */
@@ -67,13 +59,8 @@ export class RevisionColumns {
     end: number,
   ): void {
     assert(sub >= 0 && sub <= subMax && Number.isSafeInteger(main), "main and sub revision are in range");
-    if (this.lastMemory !== memory) this.buffers.push({ first: this.count, memory });
-    if (this.count === this.mains.length) this.resize(2 * this.count);
-    const at = this.count++;
-    this.mains[at] = main;
-    this.subs[at] = tombstone ? sub + tombstoneBit : sub;
-    this.starts[at] = start;
-    this.ends[at] = end;
+    if (this.lastMemory !== memory) this.buffers.push({ first: this.length, memory });
+    this.rows.push(main, tombstone ? sub + tombstoneBit : sub, start, end);
   }
 
   appendAll(records: readonly RevisionRecord[]): void {
@@ -85,41 +72,36 @@ export class RevisionColumns {
 
   /** Appends the first `count` revisions of `source`. */
   appendFirst(source: RevisionColumns, count: number): void {
-    assert(count <= source.count, "the source has the appended revisions");
-    const before = this.count;
-    if (before + count > this.mains.length) this.resize(before + count);
-    this.mains.set(source.mains.subarray(0, count), before);
-    this.subs.set(source.subs.subarray(0, count), before);
-    this.starts.set(source.starts.subarray(0, count), before);
-    this.ends.set(source.ends.subarray(0, count), before);
+    assert(count <= source.length, "the source has the appended revisions");
+    const before = this.length;
+    this.rows.pushAll(source.rows, 0, count);
     for (const buffer of source.buffers) {
       if (buffer.first < count) this.buffers.push({ ...buffer, first: before + buffer.first });
     }
-    this.count = before + count;
   }
 
   mainAt(position: number): Revision {
-    return this.mains[position]!;
+    return this.rows.main(position);
   }
 
   subAt(position: number): number {
-    return this.subs[position]! & subMax;
+    return this.rows.sub(position) & subMax;
   }
 
   /** The sub revision and the tombstone bit, as in the directory of a block. */
   directorySubAt(position: number): number {
-    return this.subs[position]!;
+    return this.rows.sub(position);
   }
 
   valueBytesAt(position: number): number {
-    return this.ends[position]! - this.starts[position]!;
+    return this.rows.end(position) - this.rows.start(position);
   }
 
   /** A copy, because the original memory may be reused. */
   valueAt(position: number): Uint8Array {
     const memory = this.memoryAt(position);
-    const start = this.starts[position]!;
-    return memory.encode?.(start) ?? copyPooledBytes(memory.bytes.subarray(start, this.ends[position]!));
+    const start = this.rows.start(position);
+    return memory.encode?.(start) ?? copyPooledBytes(memory.bytes.subarray(start, this.rows.end(position)));
   }
 
   get lastMemory(): ValueMemory | undefined {
@@ -132,24 +114,24 @@ export class RevisionColumns {
 
   recordAt(position: number): RevisionRecord {
     const memory = this.memoryAt(position);
-    const start = this.starts[position]!;
+    const start = this.rows.start(position);
     return {
       main: this.mainAt(position),
       sub: this.subAt(position),
-      tombstone: this.subs[position]! >= tombstoneBit,
-      keyValue: memory.encode?.(start) ?? memory.bytes.subarray(start, this.ends[position]!),
+      tombstone: this.rows.sub(position) >= tombstoneBit,
+      keyValue: memory.encode?.(start) ?? memory.bytes.subarray(start, this.rows.end(position)),
       isBorrowed: memory.encode === undefined,
     };
   }
 
   find(main: Revision, sub: number): number {
-    const at = floorOf(this.mains, this.subs, this.count, main, sub);
-    return at >= 0 && this.mains[at] === main && this.subAt(at) === sub ? at : -1;
+    const at = floorOf(this.rows, main, sub);
+    return at >= 0 && this.rows.main(at) === main && this.subAt(at) === sub ? at : -1;
   }
 
   /** The position of the first revision whose main is at least `main`, or `length`. */
   firstFrom(main: Revision, sub = 0): number {
-    return floorOf(this.mains, this.subs, this.count, main, sub - 1) + 1;
+    return floorOf(this.rows, main, sub - 1) + 1;
   }
 
   /**
@@ -157,17 +139,17 @@ export class RevisionColumns {
    * at `offset`.
    */
   copyValues(from: number, to: number, target: Uint8Array, offset: number): void {
-    const { starts, ends, buffers } = this;
+    const { rows, buffers } = this;
     let buffer = bufferAt(buffers, from);
     let written = offset;
     for (let at = from; at < to; ) {
-      const start = starts[at]!;
-      const bufferEnd = Math.min(buffers[buffer + 1]?.first ?? this.count, to);
+      const start = rows.start(at);
+      const bufferEnd = Math.min(buffers[buffer + 1]?.first ?? this.length, to);
       const { memory } = buffers[buffer]!;
       const runEnd = memory.encode === undefined ? bufferEnd : at + 1;
       let last = at;
-      while (last + 1 < runEnd && starts[last + 1] === ends[last]) last++;
-      const end = ends[last]!;
+      while (last + 1 < runEnd && rows.start(last + 1) === rows.end(last)) last++;
+      const end = rows.end(last);
       target.set(memory.encode?.(start) ?? memory.bytes.subarray(start, end), written);
       written += end - start;
       at = last + 1;
@@ -179,55 +161,34 @@ export class RevisionColumns {
   blockRoomAt(position: number): Uint8Array | undefined {
     const buffer = this.buffers[bufferAt(this.buffers, position)]!;
     if (!buffer.memory.hasBlockRoom || buffer.first !== position) return undefined;
-    return buffer.memory.bytes.subarray(0, this.ends[position]!);
+    return buffer.memory.bytes.subarray(0, this.rows.end(position));
   }
 
   /** Removes the `count` oldest revisions. Returns the memory that no longer holds a value. */
   dropFirst(count: number): readonly ValueMemory[] {
-    assert(count <= this.count, "the dropped revisions are in the columns");
-    for (const column of [this.mains, this.subs, this.starts, this.ends])
-      column.copyWithin(0, count, this.count);
-    this.count -= count;
+    assert(count <= this.length, "the dropped revisions are in the columns");
+    this.rows.dropFirst(count);
     let gone = 0;
-    while (gone < this.buffers.length && (this.buffers[gone + 1]?.first ?? count + this.count) <= count)
+    while (gone < this.buffers.length && (this.buffers[gone + 1]?.first ?? count + this.length) <= count)
       gone++;
     const dropped = this.buffers.splice(0, gone);
     for (const buffer of this.buffers) buffer.first = Math.max(buffer.first - count, 0);
-    if (this.mains.length > capacityKept && this.count < capacityKept / 4) this.resize(capacityKept);
     return dropped.map(({ memory }) => memory);
-  }
-
-  private resize(capacity: number): void {
-    this.mains = resized(this.mains, this.count, capacity);
-    this.subs = resized(this.subs, this.count, capacity);
-    this.starts = resized(this.starts, this.count, capacity);
-    this.ends = resized(this.ends, this.count, capacity);
   }
 }
 
-/** The position of the last of `count` revisions, in ascending order, that is at or below another one; -1 if there is none. */
-function floorOf(mains: Float64Array, subs: Uint32Array, count: number, main: Revision, sub: number): number {
+/** The position of the last of these revisions, in ascending order, that is at or below another one; -1 if there is none. */
+function floorOf(rows: RevisionRows, main: Revision, sub: number): number {
   let low = 0;
-  let high = count - 1;
+  let high = rows.length - 1;
   while (low <= high) {
     const middle = (low + high) >>> 1;
-    const order = mains[middle]! - main || (subs[middle]! & subMax) - sub;
+    const order = rows.main(middle) - main || (rows.sub(middle) & subMax) - sub;
     if (order === 0) return middle;
     if (order < 0) low = middle + 1;
     else high = middle - 1;
   }
   return high;
-}
-
-/** The first `count` numbers of a column, in one with another capacity. */
-function resized<Column extends Float64Array | Uint32Array>(
-  column: Column,
-  count: number,
-  capacity: number,
-): Column {
-  const result = new (column.constructor as new (length: number) => Column)(capacity);
-  result.set(column.subarray(0, count));
-  return result;
 }
 
 export function columnsOf(records: readonly RevisionRecord[]): RevisionColumns {

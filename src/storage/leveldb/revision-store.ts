@@ -24,6 +24,8 @@ import type { LiveRun } from "../../core/mvcc/compaction-hash.js";
 import type {
   Fetch,
   FetchPurpose,
+  KeyId,
+  KeySource,
   RevisionId,
   RevisionRecord,
   RevisionSlice,
@@ -184,9 +186,9 @@ export class LevelRevisionStore implements RevisionStore {
     this.pending.append(main, sub, tombstone, keyValue, origin);
   }
 
-  appendTombstone(main: Revision, sub: number, key: string): void {
+  appendTombstone(main: Revision, sub: number, id: KeyId, keys: KeySource): void {
     this.advanceTo(main, sub);
-    this.pending.appendTombstone(main, sub, key);
+    this.pending.appendTombstone(main, sub, id, keys);
   }
 
   private advanceTo(main: Revision, sub: number): void {

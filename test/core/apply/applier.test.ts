@@ -86,9 +86,10 @@ describe("leases", () => {
     state.grant(8n, 60);
     for (const key of ["c", "a", "b"]) state.put(key, 7n);
     state.put("kept");
-    expect(state.revoke(7n)).toEqual({ kind: "leaseRevoke", id: 7n, keys: ["a", "b", "c"], revision: 6 });
+    const listing = (names: string) => expect.toSatisfy((keys) => [...keys].join() === names);
+    expect(state.revoke(7n)).toEqual({ kind: "leaseRevoke", id: 7n, keys: listing("a,b,c"), revision: 6 });
     expect(state.count()).toBe(1);
-    expect(state.revoke(8n)).toEqual({ kind: "leaseRevoke", id: 8n, keys: [], revision: 6 });
+    expect(state.revoke(8n)).toEqual({ kind: "leaseRevoke", id: 8n, keys: listing(""), revision: 6 });
     refusedWith(state.revoke(8n), "LeaseNotFound");
     refusedWith(state.put("d", 7n), "LeaseNotFound");
   });
@@ -103,7 +104,7 @@ describe("leases", () => {
     state.put("c");
     state.revoke(7n);
     expect(state.count()).toBe(3);
-    expect(state.leases.find(8n)?.keys).toEqual(["a"]);
+    expect([...state.store.keysOf(8n)]).toEqual(["a"]);
   });
 
   test("take the time left from a checkpoint, which may also name a lease that is gone", () => {

@@ -2,6 +2,7 @@
  * Random users, roles and transactions against a plain model. If this fails, a clever request reads or writes keys without
  * permission: nested, by a range that two permissions cover in part, by `prev_kv`, or by a lease.
  */
+
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesToLatin1 } from "../../../src/base/bytes.js";
@@ -10,6 +11,7 @@ import { type AccessStage, KeyAccess } from "../../../src/core/apply/key-access.
 import { freshAccess } from "../../support/access.js";
 import { runs } from "../../support/runs.js";
 import { leaseIds, txnRequest } from "../mvcc/arbitraries.js";
+import { put as putOf } from "../mvcc/fakes.js";
 import { isAllowed, type ModelPermission, needsOf, spanOf } from "./permission-model.js";
 
 /** Every key of a request or a permission is one of these. */
@@ -32,8 +34,8 @@ const cluster = fc.record({
 test("a transaction is allowed exactly if the user's roles together allow each of its parts", () => {
   const outcomes = { allowed: 0, denied: 0 };
   const property = fc.property(cluster, ({ roles, leased, request }) => {
-    const { auth, leases } = freshAccess();
-    const keys = new KeyAccess("log", { auth, leases });
+    const { auth, leases, store } = freshAccess();
+    const keys = new KeyAccess("log", { auth, leases, store });
     const password = { passwordHash: new Uint8Array(), noPassword: false };
     auth.addUser({ name: "root", ...password });
     auth.grantRole("root", "root");
@@ -49,7 +51,7 @@ test("a transaction is allowed exactly if the user's roles together allow each o
     });
     leased.forEach((attached, at) => {
       leases.grant(leaseIds[at]!, 60);
-      for (const key of attached) leases.attach(leaseIds[at]!, key);
+      for (const key of attached) store.put(putOf(key, "", { lease: leaseIds[at]! }));
     });
     auth.enable();
     const check = (): boolean => {
@@ -62,7 +64,7 @@ test("a transaction is allowed exactly if the user's roles together allow each o
         return false;
       }
     };
-    const byLease = new Map(leased.map((attached, at) => [leaseIds[at]!, attached]));
+    const byLease = new Map(leaseIds.map((id) => [id, [...store.keysOf(id)]]));
     const expected = needsOf(request, byLease).every((need) => isAllowed(need, held));
     expect(check()).toBe(expected);
     outcomes[expected ? "allowed" : "denied"]++;
@@ -72,7 +74,7 @@ test("a transaction is allowed exactly if the user's roles together allow each o
 });
 
 test("a range that etcd members may refuse by chance does not enter the log, and is permitted if they let it in", () => {
-  const { auth, leases } = freshAccess();
+  const { auth, leases, store } = freshAccess();
   const password = { passwordHash: new Uint8Array(), noPassword: false };
   for (const name of ["root", "user"]) auth.addUser({ name, ...password });
   auth.grantRole("root", "root");
@@ -83,7 +85,7 @@ test("a range that etcd members may refuse by chance does not enter the log, and
   for (const key of ["a", "c"]) permit(key);
   auth.enable();
   const ask = (place: AccessStage, key: string, end: string) => () =>
-    new KeyAccess(place, { auth, leases }).checkRange(
+    new KeyAccess(place, { auth, leases, store }).checkRange(
       { kind: "user", name: "user", authRevision: auth.revision },
       spanOf(key, end),
     );

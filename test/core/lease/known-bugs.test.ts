@@ -56,7 +56,7 @@ describe("a lease", () => {
   test("may have a negative id", () => {
     expect(cluster.grant(-3n, 5)).toMatchObject({ kind: "leaseGrant", id: -3n });
     cluster.put("a", -3n);
-    expect(first.leases.find(-3n)?.keys).toEqual(["a"]);
+    expect([...first.mvcc.keysOf(-3n)]).toEqual(["a"]);
     expect(cluster.renew(-3n)).toBe(5);
     cluster.pass(6_000);
     expect(holders(-3n)).toEqual([]);

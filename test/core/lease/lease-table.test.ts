@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { isStoreError } from "../../../src/base/etcd/errors.js";
 import { MetricRegistry } from "../../../src/base/etcd/metrics.js";
 import { limits } from "../../../src/base/limits.js";
-import type { Lease } from "../../../src/core/lease/lease.js";
+import { Lease } from "../../../src/core/lease/lease.js";
 import { leaseMetrics } from "../../../src/core/lease/lease-metrics.js";
 import { LeaseTable } from "../../../src/core/lease/lease-table.js";
 import { MemoryRecords } from "./core-cluster.js";
@@ -77,16 +77,11 @@ describe("the table of every member", () => {
     expect(lease.remainingSeconds).toBe(0);
   });
 
-  test("keys are attached and detached", () => {
-    const lease = table.grant(2n, 60);
-    expect(lease.keys).toEqual([]);
-    for (const key of ["c", "a", "a", "b"]) table.attach(2n, key);
-    expect(lease.keys).toEqual(["c", "a", "b"]);
-    for (const key of ["a", "unknown"]) table.detach(2n, key);
-    expect(lease.keys).toEqual(["c", "b"]);
-    table.detach(2n, "b");
-    table.detach(2n, "c");
-    expect(lease.keys).toEqual([]);
+  test("a lease that is copied again keeps its keys", () => {
+    const ring = { keyCount: 3, firstKey: 7 };
+    Object.assign(table.grant(2n, 60), ring);
+    table.copy(new Lease(2n, 60));
+    expect(table.find(2n)).toMatchObject(ring);
   });
 });
 

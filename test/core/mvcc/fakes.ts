@@ -3,6 +3,7 @@
 import type { LeaseId, Revision } from "../../../src/base/brand.js";
 import { allocateBytes, latin1ToBytes } from "../../../src/base/bytes.js";
 import type {
+  KeyRing,
   LeaseBook,
   RevisionLog,
   RevisionRecord,
@@ -69,30 +70,15 @@ export class MemoryLog extends LogInMemory implements RevisionLog {
   }
 }
 
-/** Leases with their keys. Throws if the store attaches or detaches a key wrongly. */
 export class MemoryLeases implements LeaseBook {
-  readonly keys = new Map<LeaseId, Set<string>>();
+  private readonly rings = new Map<LeaseId, KeyRing>();
 
   grant(lease: LeaseId): void {
-    this.keys.set(lease, new Set());
+    this.rings.set(lease, { keyCount: 0, firstKey: 0 });
   }
 
-  exists(lease: LeaseId): boolean {
-    return this.keys.has(lease);
-  }
-
-  attach(lease: LeaseId, key: string): void {
-    const keys = this.keys.get(lease);
-    if (keys === undefined || keys.has(key)) throw new Error(`cannot attach ${key} to ${lease}`);
-    keys.add(key);
-  }
-
-  detach(lease: LeaseId, key: string): void {
-    if (this.keys.get(lease)?.delete(key) !== true) throw new Error(`${key} is not on ${lease}`);
-  }
-
-  keysOf(lease: LeaseId): readonly string[] {
-    return [...this.keys.get(lease)!].sort();
+  find(lease: LeaseId): KeyRing | undefined {
+    return this.rings.get(lease);
   }
 }
 

@@ -1,58 +1,66 @@
 /** If this fails, a member that is full of keys cannot delete them, start again, or install a snapshot. */
-import { afterEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { isStoreError } from "../../../src/base/etcd/errors.js";
-import { KeyLeaf } from "../../../src/core/mvcc/key-leaf.js";
-import { fitShares, memoryShares } from "../../../src/memory/shares.js";
+import { finish } from "../../../src/base/steps.js";
+import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
 import { del, freshStore, put, range, sliceOf } from "./fakes.js";
 
-afterEach(() => fitShares(Number.POSITIVE_INFINITY));
+const everything = Number.POSITIVE_INFINITY;
 
-const large = 2 ** 26;
+test("an empty index has no pages, and one of a hundred keys a few kilobytes", () => {
+  const index = new KeyIndex();
+  expect(index.pageBytes).toBe(0);
+  for (let at = 0; at < 100; at++) index.put(`key/${at}`, at + 2, 0);
+  expect(index.pageBytes).toBeLessThan(4_096);
+});
 
 test.each([
-  { main: 2 ** 52, sub: large - 1, age: 2 * large - 1, version: large - 1, size: large - 1, isFolded: true },
-  { main: 5, sub: 0, age: 0, version: 1, size: 1, isFolded: true },
-  { main: 2 ** 40, sub: large, age: 0, version: 1, size: 1, isFolded: false },
-  { main: 2 ** 40, sub: 0, age: 2 * large, version: 2, size: 1, isFolded: false },
-  { main: 2 ** 40, sub: 0, age: 1, version: large, size: 1, isFolded: false },
-  { main: 2 ** 40, sub: 0, age: 0, version: 1, size: large, isFolded: false },
-])("a delete takes no memory unless a number is huge, and keeps the revision before it: %j", (given) => {
-  const { main, sub, age, version, size, isFolded } = given;
-  const before = { main, sub, create: main - age, version };
-  const leaf = new KeyLeaf();
-  leaf.insert(0, "k");
-  leaf.set(0, main, sub, before.create, version, size);
-  leaf.delete(0, main + 1, 7);
-  expect(leaf.older === undefined).toBe(isFolded);
-  const read = () => [leaf.revisionAt(0, main), leaf.sizeAtRevision(0, main), leaf.revisionAt(0, main + 1)];
-  const expected = [before, size, { main: main + 1, sub: 7, create: 0, version: 0 }];
-  expect([read(), leaf.sizeAt(0)]).toEqual([expected, 0]);
-  leaf.prune(main, () => expect.fail("a read at the compacted revision sees it"));
-  leaf.retire(0);
-  leaf.set(0, main + 2, 0, main + 2, 1, 9);
-  expect(read()).toEqual(expected);
+  { order: "ascending", factor: 1, count: 200_000, keyBytes: 8 },
+  { order: "descending", factor: 199_999, count: 200_000, keyBytes: 8 },
+  { order: "mixed", factor: 7_919, count: 200_000, keyBytes: 8 },
+  { order: "mixed", factor: 7_919, count: 5_000, keyBytes: 4_000 },
+  { order: "mixed", factor: 7, count: 20, keyBytes: 1_400_000 },
+])(
+  "keys of $keyBytes bytes in $order order take little more, also when deleted, and nothing when compacted",
+  (given) => {
+    const { factor, count, keyBytes } = given;
+    const index = new KeyIndex();
+    const keyAt = (at: number): string => `${(at * factor) % count}`.padStart(8).padEnd(keyBytes);
+    const ids = Array.from({ length: count }, (_, at) =>
+      index.restore(keyAt(at), at + 2, 0, at + 2, 1, keyBytes),
+    );
+    const fullBytes = index.pageBytes;
+    expect(fullBytes / count).toBeLessThan(1.1 * keyBytes + 26);
+    for (const [at, id] of ids.entries()) if (at % 20 > 0) index.tombstone(id, count + 2, at);
+    expect(index.pageBytes - fullBytes).toBeLessThan(12 * count + 2 ** 20);
+    index.prune("", count + 3, everything);
+    expect(index.pageBytes).toBeLessThan(fullBytes / 2);
+    for (const [at, id] of ids.entries()) if (at % 20 === 0) index.tombstone(id, count + 4, at);
+    index.prune("", count + 5, everything);
+    expect(index.pageBytes).toBe(0);
+  },
+);
+
+test("a compaction joins sparse leaves", () => {
+  const index = new KeyIndex();
+  for (let at = 0; at < 1_000; at++) index.put(`${1_000 + at}`, 2, at);
+  for (let at = 0; at < 1_000; at++) if (at % 100 > 0) index.tombstone(index.idOf(`${1_000 + at}`), 3, at);
+  index.prune("", 4, everything);
+  // A slice ends only between leaves.
+  expect(index.prune("", 4, 1)).toBeUndefined();
 });
 
-test("a compaction reports a folded revision once, so that its block is not skipped", () => {
-  const leaf = new KeyLeaf();
-  leaf.insert(0, "k");
-  leaf.set(0, 5, 1, 5, 1, 9);
-  leaf.delete(0, 7, 2);
-  const droppedAt = (compacted: number): readonly string[] => {
-    const dropped: string[] = [];
-    leaf.prune(compacted, (main, sub) => void dropped.push(`${main}.${sub}`));
-    return dropped;
-  };
-  expect([6, 7, 8].map(droppedAt)).toEqual([[], ["5.1"], ["7.2"]]);
-});
-
-test("a start holds the keys of a bounded number of revisions outside the index", () => {
-  const { store, log } = freshStore();
-  for (let at = 0; at < 100; at++) store.put(put(`${at}`.padEnd(1_000), ""));
-  Object.assign(memoryShares, { restoreRunBytes: 10_000 });
-  const next = freshStore({ log }).store;
-  next.restoreSlice(sliceOf(log.records));
-  expect(next.index.live).toBeGreaterThanOrEqual(90);
+test("a list of a lease's keys outlives their deletion, and never names the keys that get their IDs", () => {
+  const { store, leases } = freshStore();
+  leases.grant(-5n);
+  for (const key of ["b", "a"]) store.put(put(key, "", { lease: -5n }));
+  const keys = finish(store.keysOf(-5n).sorted());
+  const revision = finish(store.deleteKeysInSteps(keys));
+  expect([...keys]).toEqual(["a", "b"]);
+  store.index.prune("", revision + 1, everything);
+  expect(store.pageBytes).toBe(0);
+  for (const key of ["c", "d"]) store.put(put(key, ""));
+  expect(() => [...keys]).toThrow(expect.toSatisfy((error) => isStoreError(error, "Compacted")));
 });
 
 test("a start does not load what an unfinished compaction had dropped from memory", () => {
@@ -64,9 +72,9 @@ test("a start does not load what an unfinished compaction had dropped from memor
   }
   const compactedRevision = store.put(put("last", "")).revision;
   const { revision } = store.put(put("kept", "newest"));
-  Object.assign(memoryShares, { restoreRunBytes: 20_000 });
   const next = freshStore({ log }).store;
-  next.restoreSlice(sliceOf(log.records), compactedRevision);
+  for (const record of log.records) next.restoreSlice(sliceOf([record]), compactedRevision);
+  expect(next.pageBytes).toBeLessThan(store.pageBytes / 10);
   next.finishRestore({ revision, compactedRevision });
   expect([next.index.newestUpTo("gone/0", revision), next.index.get("kept", 3)]).toEqual([
     undefined,

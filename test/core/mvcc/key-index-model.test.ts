@@ -32,7 +32,7 @@ test("the index finds exactly the existing keys while leaves are emptied and joi
     for (const [at, key] of [...versions.keys()].entries()) {
       expect(index.get(key, everything)?.version).toBe(versions.get(key));
       if (at % 3 === round % 3) continue;
-      index.tombstone(key, ++main, 0);
+      index.tombstone(index.idOf(key), ++main, 0);
       versions.delete(key);
       expect(index.get(key, everything)).toBeUndefined();
     }
@@ -62,7 +62,7 @@ test("any sequence of puts, deletes, gets and compactions gives the same version
           expect(index.put(key, ++main, 0) !== undefined).toBe(isThere);
           versions.set(key, (versions.get(key) ?? 0) + 1);
         } else if (kind === "delete" && isThere) {
-          index.tombstone(key, ++main, 0);
+          index.tombstone(index.idOf(key), ++main, 0);
           versions.delete(key);
         } else if (kind === "compact") pruneAll(index, main + 1);
         expect(index.get(key, main)?.version).toBe(versions.get(key));
@@ -78,7 +78,7 @@ test("a key that was deleted, read and created again is counted at every level o
   const index = new KeyIndex();
   let main = 1;
   for (let number = 0; number < 9_000; number++) index.put(keyOf(number), ++main, 0);
-  for (let number = 0; number < 9_000; number += 50) index.tombstone(keyOf(number), ++main, 0);
+  for (let number = 0; number < 9_000; number += 50) index.tombstone(index.idOf(keyOf(number)), ++main, 0);
   for (let number = 0; number < 9_000; number += 50) {
     expect(index.newestUpTo(keyOf(number), everything)?.version).toBe(0);
     expect(index.newestUpTo(keyOf(number + 1), everything)?.version).toBe(1);

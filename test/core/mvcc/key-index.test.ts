@@ -4,7 +4,6 @@
  */
 import { expect, test } from "vitest";
 import { allKeys, type KeyInterval } from "../../../src/base/key-interval.js";
-import { limits } from "../../../src/base/limits.js";
 import { seededRandom } from "../../../src/base/prng.js";
 import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
 
@@ -12,8 +11,8 @@ const everything = Number.POSITIVE_INFINITY;
 
 function keysOf(index: KeyIndex, interval: KeyInterval, atMain: number): string[] {
   const keys: string[] = [];
-  index.visit(interval, atMain, everything, (key) => {
-    keys.push(key);
+  index.visit(interval, atMain, everything, (id) => {
+    keys.push(index.keyOf(id));
     return true;
   });
   return keys;
@@ -31,7 +30,7 @@ function randomHistory(seed: number, keyCount: number, steps: number) {
   for (let main = 2; main < steps + 2; main++) {
     const key = `key/${random.below(keyCount)}`;
     if (live.has(key) && random.below(3) > 0) {
-      index.tombstone(key, main, 0);
+      index.tombstone(index.idOf(key), main, 0);
       live.delete(key);
     } else {
       index.put(key, main, 0);
@@ -97,7 +96,7 @@ test("an index whose keys were all deleted and compacted is empty and accepts ne
   const index = new KeyIndex();
   const keys = Array.from({ length: 10_000 }, (_, number) => `k${number}`);
   for (const [at, key] of keys.entries()) index.put(key, at + 2, 0);
-  for (const [at, key] of keys.entries()) index.tombstone(key, at + 20_000, 0);
+  for (const [at, key] of keys.entries()) index.tombstone(index.idOf(key), at + 20_000, 0);
   expect(index.live).toBe(0);
   expect(index.prune("", 40_000, everything)).toBeUndefined();
   expect(keysOf(index, allKeys, everything)).toEqual([]);
@@ -107,27 +106,6 @@ test("an index whose keys were all deleted and compacted is empty and accepts ne
   }
   expect(keysOf(index, allKeys, everything)).toEqual([...keys].sort());
   expect(index.count({ start: "k1", end: "k2" }, everything)).toBe(1111);
-});
-
-test("a key outside the heap counts once, until a compaction drops it", () => {
-  const index = new KeyIndex();
-  const [kept, dropped] = ["a", "b"].map((name) => name.repeat(limits.heapTextBytesMax + 1));
-  for (const [at, key] of [kept!, dropped!, dropped!, "c".repeat(limits.heapTextBytesMax)].entries())
-    index.put(key, at + 2, 0);
-  index.tombstone(dropped!, 6, 0);
-  expect(index.externalBytes).toBe(2 * kept!.length);
-  index.prune("", 7, everything);
-  expect(index.externalBytes).toBe(kept!.length);
-});
-
-test("the gap beside a long key counts until a compaction drops it", () => {
-  const index = new KeyIndex();
-  for (const [at, name] of ["a", "b"].entries()) index.put(name.repeat(87_000), at + 2, 0);
-  index.put("c".repeat(200_000), 4, 0);
-  index.tombstone("b".repeat(87_000), 5, 0);
-  expect(index.gapBytes).toBe(256 * 1024 - 2 * 87_000);
-  index.prune("", 6, everything);
-  expect(index.gapBytes).toBe(128 * 1024 - 87_000);
 });
 
 test("order and counts stay right while keys are created and deleted between prunings", () => {
@@ -140,14 +118,14 @@ test("order and counts stay right while keys are created and deleted between pru
       main++;
       // Neighbouring keys, so that whole leaves are emptied and filled again.
       const key = String(((round * 7_919) % 30) * 1_000 + random.below(1_000)).padStart(6, "0");
-      if (live.delete(key)) index.tombstone(key, main, 0);
+      if (live.delete(key)) index.tombstone(index.idOf(key), main, 0);
       else {
         live.add(key);
         index.put(key, main, 0);
       }
     }
     for (const key of [...live].filter((_, at) => at % 3 !== round % 3)) {
-      index.tombstone(key, ++main, 0);
+      index.tombstone(index.idOf(key), ++main, 0);
       live.delete(key);
     }
     for (let from: string | undefined = ""; from !== undefined; ) from = index.prune(from, main + 1, 500);
@@ -169,8 +147,8 @@ test("a visit stops at its limits and returns the key to continue at", () => {
   for (let slices = 0; next !== undefined; slices++) {
     expect(slices).toBeLessThan(200);
     const inSlice: string[] = [];
-    next = index.visit({ start: next, end: "0900" }, everything, 7, (key) => {
-      inSlice.push(key);
+    next = index.visit({ start: next, end: "0900" }, everything, 7, (id) => {
+      inSlice.push(index.keyOf(id));
       return inSlice.length < 5 + (slices % 5);
     });
     expect(inSlice.length).toBeLessThanOrEqual(7);
@@ -184,7 +162,7 @@ test("generations: versions restart after a delete, and compaction drops them as
   const index = new KeyIndex();
   expect(index.put("k", 4, 0)).toBeUndefined();
   expect(index.put("k", 6, 1)).toEqual({ main: 4, sub: 0, create: 4, version: 1 });
-  expect(index.tombstone("k", 7, 0)).toEqual({ main: 6, sub: 1, create: 4, version: 2 });
+  expect(index.tombstone(index.idOf("k"), 7, 0)).toEqual({ main: 6, sub: 1, create: 4, version: 2 });
   expect(index.put("k", 9, 0)).toBeUndefined();
   expect(index.get("k", 3)).toBeUndefined();
   expect(index.get("k", 5)).toEqual({ main: 4, sub: 0, create: 4, version: 1 });

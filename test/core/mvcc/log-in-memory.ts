@@ -1,6 +1,5 @@
 import type { Revision } from "../../../src/base/brand.js";
-import { latin1ToBytes } from "../../../src/base/bytes.js";
-import type { Fetch } from "../../../src/core/mvcc/contract.js";
+import type { Fetch, KeyId, KeySource } from "../../../src/core/mvcc/contract.js";
 import { encodeTombstone } from "../../../src/core/mvcc/key-value.js";
 
 /** The reads of a revision log that has all values in memory. */
@@ -11,8 +10,8 @@ export abstract class LogInMemory {
 
   abstract append(main: Revision, sub: number, tombstone: boolean, keyValue: Uint8Array): void;
 
-  appendTombstone(main: Revision, sub: number, key: string): void {
-    this.append(main, sub, true, encodeTombstone(latin1ToBytes(key)));
+  appendTombstone(main: Revision, sub: number, id: KeyId, keys: KeySource): void {
+    this.append(main, sub, true, encodeTombstone(keys.keyBytes(id)));
   }
 
   peek(main: Revision, sub: number): Uint8Array | undefined {

@@ -1,13 +1,8 @@
-/** Restarts at sizes where the index is filled in several runs. If one of these tests fails, a restart loses keys. */
-import { expect, test, vi } from "vitest";
+/** Restarts at sizes where the index has many pages. If one of these tests fails, a restart loses keys. */
+import { expect, test } from "vitest";
 import { seededRandom } from "../../../src/base/prng.js";
 import { storedKey } from "../../../src/core/mvcc/key-value.js";
 import { type Bench, del, freshStore, put, range, sliceOf } from "./fakes.js";
-
-vi.mock("../../../src/base/limits.js", async (original) => {
-  const { limits } = await original<typeof import("../../../src/base/limits.js")>();
-  return { limits: { ...limits, restoreRunRevisions: 700 } };
-});
 
 /** Random keys; some are written often, and some are deleted. */
 function randomStore(seed: number, keyCount: number, steps: number): Bench {

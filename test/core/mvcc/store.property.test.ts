@@ -141,7 +141,7 @@ class StoreWithModel {
   }
 
   run(next: Step): void {
-    const { store, log, leases } = this.bench;
+    const { store, log } = this.bench;
     const { model } = this;
     const appended = log.records.at(-1);
     switch (next.kind) {
@@ -168,9 +168,9 @@ class StoreWithModel {
         break;
       }
       case "expire": {
-        const keys = [...leases.keys.get(next.lease)!];
-        this.inSteps(store.deleteKeysInSteps([...keys, "not there"].sort()));
-        model.deleteKeys(keys);
+        const keys = finish(store.keysOf(next.lease).sorted());
+        this.inSteps(store.deleteKeysInSteps(keys));
+        model.deleteKeys([...keys]);
         break;
       }
       case "compact": {
@@ -223,7 +223,7 @@ class StoreWithModel {
       expect(rangeOf(store.range(request))).toEqual(model.range(request));
     for (const lease of leaseIds) {
       const expected = model.at(model.revision).filter((pair) => pair.lease === lease);
-      expect([...store.leased.keysOf(lease)].sort()).toEqual(expected.map((pair) => pair.key));
+      expect([...store.keysOf(lease)].sort()).toEqual(expected.map((pair) => pair.key));
     }
   }
 

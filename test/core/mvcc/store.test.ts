@@ -58,7 +58,7 @@ describe("revisions", () => {
       responses: [],
       revision: 1,
     });
-    expect(finish(store.deleteKeysInSteps(["gone"]))).toBe(1);
+    expect(finish(store.deleteKeysInSteps(store.keysOf(5n)))).toBe(1);
     expect(store.put(put("a", "1")).revision).toBe(2);
     expect(store.put(put("a", "1")).revision).toBe(3);
   });
@@ -90,13 +90,13 @@ describe("revisions", () => {
     const { store, log, leases } = freshStore();
     leases.grant(5n);
     for (const key of ["c", "a", "b"]) store.put(put(key, "v", { lease: 5n }));
-    expect(finish(store.deleteKeysInSteps(["a", "b", "c", "gone"]))).toBe(5);
+    expect(finish(store.deleteKeysInSteps(finish(store.keysOf(5n).sorted())))).toBe(5);
     expect(log.records.slice(3).map(({ keyValue, main, sub }) => [storedKey(keyValue), main, sub])).toEqual([
       ["a", 5, 0],
       ["b", 5, 1],
       ["c", 5, 2],
     ]);
-    expect(leases.keys.get(5n)!.size).toBe(0);
+    expect(store.keysOf(5n).length).toBe(0);
   });
 });
 
@@ -165,7 +165,7 @@ describe("ranges", () => {
     bench.store.put(put("k", "3"));
     bench.store.put(put("l", "4", { lease: 9n }));
     const restarted = freshStore({ log: bench.log, leases: bench.leases });
-    bench.leases.keys.set(9n, new Set());
+    bench.leases.grant(9n);
     restarted.store.restoreSlice(sliceOf(bench.log.records));
     restarted.store.finishRestore({ revision: 5, compactedRevision: -1 });
     for (const { store } of [bench, restarted]) {
@@ -289,12 +289,12 @@ describe("puts", () => {
     store.put(put("k", "first", { lease: 3n }));
     const second = store.put(put("k", "", { ignoreValue: true, prevKv: true }));
     expect(text(decodeKeyValue(second.prevKv!).value)).toBe("first");
-    expect(leases.keys.get(3n)!.size).toBe(0);
+    expect(store.keysOf(3n).length).toBe(0);
     store.put(put("k", "", { ignoreValue: true, lease: 3n }));
     store.put(put("k", "third", { ignoreLease: true }));
     const pair = decodeKeyValue(store.range(range("k")).kvs[0]!);
     expect([text(pair.value), pair.lease, pair.version, pair.createRevision]).toEqual(["third", 3n, 4, 2]);
-    expect([...leases.keys.get(3n)!]).toEqual(["k"]);
+    expect([...store.keysOf(3n)]).toEqual(["k"]);
   });
 
   test("a missing lease (also with a negative id) and a missing key are errors", () => {
@@ -672,7 +672,7 @@ test("a restored key whose lease has ended has no lease, and can get another one
   next.leases.grant(2n);
   next.store.restoreSlice(sliceOf(log.records));
   next.store.finishRestore({ revision: store.revision, compactedRevision: -1 });
-  expect([...next.leases.keys]).toEqual([[2n, new Set(["b"])]]);
+  expect([next.store.leased.count, ...next.store.keysOf(2n)]).toEqual([1, "b"]);
   next.store.put(put("a", "v", { lease: 2n }));
-  expect([...next.leases.keys.get(2n)!].sort()).toEqual(["a", "b"]);
+  expect([...next.store.keysOf(2n)].sort()).toEqual(["a", "b"]);
 });

@@ -184,7 +184,7 @@ test("a lease that ended while the standby was away goes after its keys", () => 
   apply(state, { $case: "revisions", value: { part: 101n, revisions, revision: 4n } });
   apply(state, { $case: "records", value: { ...all, part: 102n, isExact: true } });
   apply(state, { $case: "taken", value: headOf({ revision: 4n, firstPart: 103n }) });
-  expect([...state.leases.all()].map(({ id, keys }) => [id, keys])).toEqual([[8n, ["b"]]]);
+  expect([...state.leases.all()].map(({ id }) => [id, [...state.store.keysOf(id)]])).toEqual([[8n, ["b"]]]);
 });
 
 test("a standby applies the writes that the primary has applied around two switchovers at once", () => {

@@ -20,6 +20,7 @@ import { messagesOf } from "../../../src/net/api/json/messages.js";
 import { LeaderLoss } from "../../../src/net/api/leader-loss.js";
 import { served } from "../../../src/net/api/service.js";
 import { nodeClock } from "../../../src/server/process/node-clock.js";
+import { put as putOf } from "../../core/mvcc/fakes.js";
 import { freshAccess, identificationOf } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
 import { oneCluster } from "../../support/one-cluster.js";
@@ -42,7 +43,7 @@ function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
   auth.enable();
   for (const name of ["root", "app"]) auth.logIn(name, name);
   leases.grant(lease, 60);
-  leases.attach(lease, "a/");
+  access.store.put(putOf("a/", "", { lease }));
   const reads: Later<void>[] = [];
   const waitsMs: number[] = [];
   const watches: unknown[] = [];

@@ -55,7 +55,7 @@ test.each([0, -1])(
   "a delete is accepted exactly if as much again fits, for its compaction or for small deletes (%i bytes to spare)",
   async (spareBytes) => {
     const keys = Array.from({ length: 2_000 }, (_, number) => `k${1_000 + number}`);
-    const flushBytes = keys.length * (directoryEntryBytes + tombstoneBytes(keys[0]!));
+    const flushBytes = keys.length * (directoryEntryBytes + tombstoneBytes(keys[0]!.length));
     const { mvcc, headroom, remove } = await memberWith(1 + (2 * flushBytes + spareBytes) / mib);
     for (const key of keys) mvcc.put(put(key, ""));
     expect(headroom.fits(2 * flushBytes, "used")).toBe(spareBytes === 0);

@@ -35,6 +35,7 @@ import {
   spareLease,
   users,
 } from "../../access/calls.js";
+import { put as putOf } from "../../core/mvcc/fakes.js";
 import { freshAccess, identificationOf, type TestAccess } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
 import { oneCluster } from "../../support/one-cluster.js";
@@ -129,7 +130,7 @@ beforeEach(() => {
   for (const name of users) auth.logIn(name, `token of ${name}`);
   for (const id of [lease, spareLease]) {
     leases.grant(id, 60);
-    leases.attach(id, `a${id}`);
+    access.store.put(putOf(`a${id}`, "", { lease: id }));
   }
 });
 

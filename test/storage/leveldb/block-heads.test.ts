@@ -1,8 +1,10 @@
 /** The heads of long values. Without them, a start, a hash and a compaction of 100 GB would read 100 GB. */
+
 import { afterEach, describe, expect, it } from "vitest";
 import { DamageError } from "../../../src/base/etcd/errors.js";
 import { limits } from "../../../src/base/limits.js";
 import { RevisionHash } from "../../../src/core/mvcc/compaction-hash.js";
+import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
 import { KeyValueHead } from "../../../src/core/mvcc/key-value.js";
 import type { LevelRevisionStore } from "../../../src/storage/leveldb/revision-store.js";
 import { MemoryOrderedStore } from "../../support/memory-ordered-store.js";
@@ -51,7 +53,8 @@ async function storeWithoutHeads(): Promise<MemoryOrderedStore> {
 it("long keys are not stored again as heads, for which a flush on a full disk has no room", async () => {
   const ordered = new MemoryOrderedStore();
   const store = await openOn(ordered);
-  store.appendTombstone(2, 0, "k".repeat(500_000));
+  const index = new KeyIndex();
+  store.appendTombstone(2, 0, index.restore("k".repeat(500_000), 2, 0, 0, 0, 0), index);
   store.seal({ index: 2, term: 1 });
   await store.flush();
   expect(store.sizeBytes).toBeLessThan(600_000);
