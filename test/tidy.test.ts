@@ -6,6 +6,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
+import type { MemoryBudget } from "../src/memory/budget.js";
+import type { BufferPool } from "../src/memory/port.js";
 
 const root = resolve(import.meta.dirname, "..");
 
@@ -27,10 +29,16 @@ const layers = [
   "cli",
 ];
 
+/** The port has only types, so the simulator decides what memory these layers get. */
+const beyondMemoryPort = "src/memory/(?!port\\.js)";
+
 /** Folders that must also not see some of those above them. */
 const forbidden: Readonly<Record<string, readonly string[]>> = {
   "src/base/": ["src/gen/", "src/base/runtime/"],
   "src/http2/": ["src/gen/"],
+  "src/core/": [beyondMemoryPort],
+  "src/member/": [beyondMemoryPort],
+  "src/storage/": [beyondMemoryPort],
   "src/core/raft/": ["src/gen/", "src/base/etcd/", "src/core/(?!raft/)"],
   "src/core/lease/": ["src/core/(?!lease/)"],
   "src/core/auth/": ["src/core/(?!auth/)"],
@@ -210,6 +218,16 @@ describe("layers", () => {
     expect(broken).toEqual([]);
   });
 
+  test("memory is built in one place, and only entry points take it from there", () => {
+    const builder = "src/server/process/process-memory.ts";
+    const builds = /\bnew (?:Memory|MemoryBudget|BufferPool)\(|(?<!function )\bhearAllocations\(/;
+    expect(sources.filter((file) => builds.test(code(file)))).toEqual(["src/memory/memory.ts", builder]);
+    const entryPoints =
+      /^src\/(?:cli\/|extensions\/proxy\/|server\/(?:run-server|embed|data-dir\/closed-store)\.ts)/;
+    const takers = sources.filter((file) => /\bmemoryOfProcess\b/.test(code(file)));
+    expect(takers.filter((file) => !entryPoints.test(file))).toEqual([builder]);
+  });
+
   test("only one file knows the LevelDB package, and none another gRPC library", () => {
     const importers = (name: string): string[] =>
       sources.filter((file) => new RegExp(`(from|import\\()\\s*"${name}"`).test(code(file)));
@@ -381,6 +399,13 @@ describe("files", () => {
     const tests = tracked("test/*.test.ts").filter((file) => existsSync(join(root, file)));
     // `expect.poll` and vitest.config.ts have a long one for all.
     expect(tests.filter((file) => ownLimits.some((limit) => limit.test(read(file))))).toEqual([]);
+  });
+
+  test("a test that replaces a module, the timers or a variable asks for modules of its own", () => {
+    const replacing = tracked("test/*.test.ts").filter(
+      (file) => existsSync(join(root, file)) && /\bvi\.(?:mock|useFakeTimers|stubEnv)\(/.test(code(file)),
+    );
+    expect(replacing.filter((file) => importsOf(file)[0] !== "test/support/own-modules.js")).toEqual([]);
   });
 
   test("no path of one machine stands in the tree", () => {

@@ -1,4 +1,5 @@
 /** If these fail, calls that hang at a stalled disk fill the thread pool, or new connections wait for that disk. */
+import "../support/own-modules.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { Later } from "../../src/base/later.js";
 import { nextTurn } from "../../src/base/next-turn.js";

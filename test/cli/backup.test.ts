@@ -1,4 +1,5 @@
 /** If these fail, an operator trusts backups that do not restore. */
+import "../support/own-modules.js";
 import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";

@@ -1,3 +1,4 @@
+import "../support/own-modules.js";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { newMessage } from "../../src/base/new-message.js";
 import { ClosedError, GrpcCode } from "../../src/client/errors.js";

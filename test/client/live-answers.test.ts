@@ -1,4 +1,5 @@
 /** Live copies of members that answer too early or with older data. No real member can be made to do so at the right moment. */
+import "../support/own-modules.js";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { KeyRange } from "../../src/client/bytes.js";
 import { GrpcCode, unsent } from "../../src/client/errors.js";

@@ -1,4 +1,5 @@
 /** When a client gives a member up. Too late, and its calls fail; too early, and a busy cluster has its clients move all the time. */
+import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { pause } from "../../src/base/timers.js";
 import type { EndpointChannel } from "../../src/client/endpoint-channel.js";

@@ -1,5 +1,6 @@
 /** Which servers the client trusts, and what it says when TLS fails. */
 
+import "../support/own-modules.js";
 import { X509Certificate } from "node:crypto";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";

@@ -1,4 +1,5 @@
 /** A fault of `mix` that changes the files of a member can outlast its bout. A member that is started meanwhile finds half of them. */
+import "../support/own-modules.js";
 import { afterEach, expect, test, vi } from "vitest";
 import type { Field } from "../../cluster-test/mix/faults/kind.js";
 import { Nemesis } from "../../cluster-test/mix/nemesis.js";

@@ -1,4 +1,5 @@
 /** How the gRPC client gets a connection and a stream. If these fail, one dead address or a busy server keeps programs out. */
+import "../support/own-modules.js";
 import { createServer, type Server } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { connectGrpc, type GrpcChannel, type GrpcChannelOptions } from "../../src/http2/client.js";

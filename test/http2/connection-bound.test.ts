@@ -2,6 +2,7 @@
  * The limit on the connections of a process. If this fails, clients can use up all file descriptors of a member just
  * by connecting.
  */
+import "../support/own-modules.js";
 import { once } from "node:events";
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
 import { Socket } from "node:net";

@@ -2,6 +2,7 @@
  * Peers that break the rules get the error that the RFC defines, and a correct connection at the same time is not
  * disturbed. If these fail, one hostile client can stop a member.
  */
+import "../support/own-modules.js";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { ErrorCode } from "../../src/http2/protocol.js";
 import { makeCertificates } from "../support/certificates.js";

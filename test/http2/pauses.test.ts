@@ -2,6 +2,7 @@
  * The process pauses for longer than a peer may be silent, while the peer's bytes are already in the kernel. If these
  * tests fail, a busy machine drops healthy connections.
  */
+import "../support/own-modules.js";
 import { type AddressInfo, createServer } from "node:net";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { connectGrpc } from "../../src/http2/client.js";

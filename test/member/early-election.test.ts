@@ -1,4 +1,5 @@
 /** When a voter gives up a leader that seems dead. If it is too early, two members decide about leases at once. */
+import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { MemberId } from "../../src/base/brand.js";
 import { silentLogger } from "../../src/base/logger.js";

@@ -18,6 +18,7 @@ import { StoreKeeper, type StoreKeeperDeps } from "../../src/member/store-keeper
 import { nodeClock } from "../../src/server/process/node-clock.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
 import { patientClient } from "../support/callers.js";
+import { testMemory } from "../support/test-memory.js";
 import { fakeDriver, type Parts } from "./fakes.js";
 
 afterEach(() => {
@@ -228,6 +229,7 @@ test("a member that cuts its own log reaches no failpoint of a received snapshot
       flush: () => {},
       logger: silentLogger,
       headroom: ampleRoom,
+      memory: testMemory,
     } as unknown as Parts;
     const keeper = new StoreKeeper(store as unknown as RevisionStore, context as unknown as StoreKeeperDeps);
     Object.assign(driver, { turnNow: () => {} });

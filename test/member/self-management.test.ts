@@ -1,4 +1,5 @@
 /** The guards around the leader's decisions. If these fail, a stranger joins, a healthy cluster is forced, or a rollback becomes impossible. */
+import "../support/own-modules.js";
 import { afterEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";
 import { ownFeatureVersion } from "../../src/core/apply/own-requests.js";

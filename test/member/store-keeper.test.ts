@@ -14,6 +14,7 @@ import { noBackups } from "../../src/member/ports.js";
 import { StoreKeeper, type StoreKeeperDeps } from "../../src/member/store-keeper.js";
 import { LocalUpkeep } from "../../src/member/upkeep/local-upkeep.js";
 import { CoreCluster } from "../core/lease/core-cluster.js";
+import { testMemory } from "../support/test-memory.js";
 import { type FakeDriver, fakeDriver, type Parts } from "./fakes.js";
 
 /** A leader's store keeper with `store`. Errors that must stop the member go to `failures`. */
@@ -31,6 +32,7 @@ function keeperOf(
   const failures: unknown[] = [];
   const driver = fakeDriver();
   const deps: Partial<StoreKeeperDeps> = {
+    memory: testMemory,
     core: cluster.leader.core,
     driver,
     peers: peers as Parts["peers"],
@@ -187,6 +189,7 @@ test("`etcdctl defrag` at a member that is receiving another store defragments t
   };
   const installed = keeper.install(received, () => {});
   const deps: Partial<Parts> = {
+    memory: testMemory,
     keeper,
     headroom: ampleRoom,
     compactor: { finished: async () => {} } as Parts["compactor"],

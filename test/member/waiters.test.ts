@@ -1,4 +1,5 @@
 /** If these fail, a client waits forever, or gets the answer to another client's request. */
+import "../support/own-modules.js";
 import { describe, expect, test, vi } from "vitest";
 import { isStoreError, storeError } from "../../src/base/etcd/errors.js";
 import type { Clock } from "../../src/core/ports/clock.js";
@@ -6,8 +7,8 @@ import { LeaderWatch } from "../../src/member/cluster/leader-watch.js";
 import { Waiter, WaitTable } from "../../src/member/requests/waiters.js";
 
 vi.mock("../../src/base/limits.js", async (original) => {
-  const { limits } = (await original()) as typeof import("../../src/base/limits.js");
-  return { limits: { ...limits, waitPlacesMax: 8_192 } };
+  const real = (await original()) as typeof import("../../src/base/limits.js");
+  return { ...real, limits: { ...real.limits, waitPlacesMax: 8_192 } };
 });
 
 function waitIn<Value>(table: WaitTable<Value>, untilMs: number): Waiter<Value> {

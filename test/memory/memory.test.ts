@@ -1,4 +1,5 @@
 /** If this fails, the members of one program outgrow its container together, or a member outgrows a container that has shrunk. */
+import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { Pressure } from "../../src/memory/gauge.js";
 import { Memory } from "../../src/memory/memory.js";

@@ -2,6 +2,7 @@
  * If this fails, operators install a Node.js that gets no security fixes any more, or members do not run with a Node.js that the package
  * allows.
  */
+import "../support/own-modules.js";
 import { dirname, join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
 // @ts-expect-error: a program of the build, without types.

@@ -1,4 +1,5 @@
 /** If these fail, a member with few requests stays slow for an hour after its start, or a busy one waits for V8's compiler. */
+import "../support/own-modules.js";
 import { execFileSync } from "node:child_process";
 import { afterEach, expect, it, vi } from "vitest";
 import type { Thresholds } from "../../src/base/runtime/early-optimizer.js";

@@ -3,6 +3,7 @@
  * at each start.
  */
 
+import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { addUsers, User } from "../../cluster-test/greedy/users.js";
 import { newMessage } from "../../src/base/new-message.js";

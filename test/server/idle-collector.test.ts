@@ -2,6 +2,7 @@
  * If these fail, an idle member keeps the garbage of a busy time in memory, or a busy member pauses its clients to collect
  * garbage.
  */
+import "../support/own-modules.js";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import v8 from "node:v8";

@@ -1,3 +1,4 @@
+import "../support/own-modules.js";
 import { execFileSync } from "node:child_process";
 import {
   closeSync,

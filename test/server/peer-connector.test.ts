@@ -1,4 +1,5 @@
 /** How long a member waits for another one. On a busy machine, members that give up too early begin again for ever. */
+import "../support/own-modules.js";
 import { connect, createServer, type Server } from "node:net";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { silentLogger } from "../../src/base/logger.js";

@@ -1,4 +1,5 @@
 /** If these fail, members on a starved machine never connect to each other, and the cluster has no leader. */
+import "../support/own-modules.js";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { PeerHandshakes } from "../../src/server/network/peer-handshakes.js";
 

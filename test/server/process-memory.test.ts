@@ -1,4 +1,5 @@
 /** If this fails, a nearly full container dies of garbage that nobody has measured, or each embedded member takes all of it. */
+import "../support/own-modules.js";
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import {

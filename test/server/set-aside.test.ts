@@ -1,4 +1,5 @@
 /** If these fail, a repair deletes the only copy of some data, or a member fills its disk with old data for ever. */
+import "../support/own-modules.js";
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { beforeEach, expect, test, vi } from "vitest";

@@ -2,6 +2,7 @@
  * Which certificates are accepted, and how they are renewed. If these fail, a member accepts connections that it must
  * refuse, or a renewed certificate needs a restart.
  */
+import "../support/own-modules.js";
 import { X509Certificate } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

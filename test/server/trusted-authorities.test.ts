@@ -2,6 +2,7 @@
  * As in etcd, each certificate in a CA file is trusted, also one that is not a root. If this fails, a cluster
  * that has only the certificate of an intermediate CA cannot use TLS, or an expired one locks everybody out.
  */
+import "../support/own-modules.js";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,7 +1,7 @@
 /** A store or a log that is kept in a file for a while. If these fail, a standby serves values that nobody has written. */
+import "../support/own-modules.js";
 import { readdir, readFile, stat, truncate, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { DamagedParts, PartLog, readParts, saveParts } from "../../src/storage/file-parts.js";
 import { makeTempDir, type TempDir } from "../support/temp-dir.js";
@@ -10,6 +10,7 @@ import { makeTempDir, type TempDir } from "../support/temp-dir.js";
 const disk = vi.hoisted(() => ({ roomBytes: Number.POSITIVE_INFINITY }));
 vi.mock("node:fs", async (original) => {
   const real = await original<typeof import("node:fs")>();
+  const { promisify } = await import("node:util");
   const write = promisify(real.writev);
   const writeWhatFits = async (file: number, parts: readonly Uint8Array[], at: number) => {
     if (disk.roomBytes === 0) throw new Error("ENOSPC: no space left on device, write");

@@ -15,6 +15,7 @@ import { everyMethod } from "../../net/api/every-method.js";
 import { freshAccess } from "../../support/access.js";
 import { patientCall, patientClient, sameCaller } from "../../support/callers.js";
 import { schema } from "../../support/schema.js";
+import { testMemory } from "../../support/test-memory.js";
 import { RandomEncodings } from "./unusual-encoding.js";
 
 const logged = schema.getMessage("etcdserverpb.InternalRaftRequest")!.fields;
@@ -71,6 +72,7 @@ const member = {
       throw new Error("proposed");
     },
   },
+  memory: testMemory,
 } as unknown as Member;
 
 const proposing = everyMethod(member).flatMap((method) => {

@@ -148,6 +148,14 @@ describe("a proposal is dropped", () => {
     expect(outcome).toEqual({ kind: "dropped", reason: "malformed" });
   });
 
+  it("if the share for uncommitted bytes has shrunk since the election", () => {
+    const shares = { ...etcdShares };
+    const { node } = leader({ shares });
+    for (const text of ["a", "b"]) expect(node.propose(payload(text)).kind).toBe("accepted");
+    shares.uncommittedBytesMax = 1;
+    expect(node.propose(payload("c"))).toEqual({ kind: "dropped", reason: "uncommittedBytes" });
+  });
+
   it("if there are too many uncommitted bytes; a first proposal and empty ones are always accepted", () => {
     const peer = leader({ shares: { ...etcdShares, uncommittedBytesMax: 10 } });
     const big = [new Uint8Array(100)];

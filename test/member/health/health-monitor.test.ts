@@ -5,6 +5,7 @@ import { silentLogger } from "../../../src/base/logger.js";
 import { healthFigures } from "../../../src/core/health/detector.js";
 import { HealthMonitor } from "../../../src/member/health/health-monitor.js";
 import { network } from "../../core/raft/network.js";
+import { testMemory } from "../../support/test-memory.js";
 
 /** Leads three members that are 600 ms apart. Its write to the log has begun at time 0, and does not end. */
 async function stalledLeader(degradedMitigation = true) {
@@ -19,6 +20,7 @@ async function stalledLeader(degradedMitigation = true) {
   const vitals = { syncMs: 1, cpuWaitMs: 0, applied, hasLeader: true, wasDegraded: false };
   const nothing = (): void => {};
   const deps = {
+    memory: testMemory,
     core: { raft, applied, state: { records: { pendingBytes: 0 } } },
     driver: {
       onTick: (listener: typeof tick) => (tick = listener),

@@ -24,6 +24,7 @@ import { put as putOf } from "../../core/mvcc/fakes.js";
 import { freshAccess, identificationOf } from "../../support/access.js";
 import { patientCall } from "../../support/callers.js";
 import { oneCluster } from "../../support/one-cluster.js";
+import { testMemory } from "../../support/test-memory.js";
 import { everyMethod } from "./every-method.js";
 
 const key = utf8Bytes("a/");
@@ -69,6 +70,7 @@ function setUp({ isWithoutLeader = false, arrived = 0 } = {}) {
     leases: { renew: () => Later.of(60) },
     header: () => ({ clusterId: 1n, memberId: 2n, revision: 3, raftTerm: 4 }),
     identity: oneCluster,
+    memory: testMemory,
   } as unknown as Member;
   const admitted: string[] = [];
   const declared = everyMethod(member).map((method) => heard(method, () => void admitted.push(method.path)));

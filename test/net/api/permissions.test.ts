@@ -40,6 +40,7 @@ import { freshAccess, identificationOf, type TestAccess } from "../../support/ac
 import { patientCall } from "../../support/callers.js";
 import { oneCluster } from "../../support/one-cluster.js";
 import { requestStream } from "../../support/request-stream.js";
+import { testMemory } from "../../support/test-memory.js";
 import { everyMethod } from "./every-method.js";
 
 const callers = ["nobody", "wrong token", ...users] as const;
@@ -64,6 +65,7 @@ function methodsOf(
     identity: oneCluster,
     access,
     requests: { linearize: async () => catchUp() },
+    memory: testMemory,
   } as unknown as Member;
   return serveAll(everyMethod(member).map(withoutWork).map(wrapped), member);
 }

@@ -115,6 +115,7 @@ describe("a learner", () => {
     header: () => ({ clusterId: 1n, memberId: 2n, raftTerm: 3, revision: store.revision }),
     identity: oneCluster,
     lifecycle: { report: () => undefined },
+    memory: testMemory,
   } as unknown as Member;
   const registry = new MetricRegistry();
   const leases = { ttlSecondsMin: 1 };

@@ -1,4 +1,5 @@
 /** Credentials, endpoints and CAs. STS and the metadata services are mocks on loopback, before a bucket that needs no signature. */
+import "../../support/own-modules.js";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { inspect } from "node:util";

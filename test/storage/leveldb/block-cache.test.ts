@@ -15,13 +15,15 @@ function blockAt(main: number, sizeBytes = blockBytes): Block {
 /** An index of blocks that start at the revisions 0 to `count` − 1, and a cache for them. */
 function cacheOf(bytesMax: number, count: number) {
   const index = new BlockIndex();
-  const cache = new BlockCache({ blockCacheBytesMax: bytesMax });
+  const share = { blockCacheBytesMax: bytesMax };
+  const cache = new BlockCache(share);
   const keys = Array.from({ length: count }, (_, main) => {
     return indexedBlock({ main, sub: 0, sizeBytes: blockBytes, checksum: 0 }, undefined);
   });
   index.replace(0, 0, keys);
   return {
     cache,
+    share,
     add: (main: number, block = blockAt(main)) => cache.add(index.at(main), block),
     read: (main: number) => {
       index.at(main).wasRead = true;
@@ -31,6 +33,17 @@ function cacheOf(bytesMax: number, count: number) {
 }
 
 describe("the block cache", () => {
+  it("shrinks with its share, although all blocks are in use", () => {
+    const { cache, share, add, read } = cacheOf(10 * blockBytes, 10);
+    for (let main = 0; main < 10; main++) {
+      add(main);
+      read(main);
+    }
+    share.blockCacheBytesMax = 4 * blockBytes;
+    cache.dropUnread();
+    expect(cache.sizeBytes).toBe(4 * blockBytes);
+  });
+
   it("stays within its budget and keeps blocks that are read often", () => {
     const { cache, add, read, cached } = cacheOf(10 * blockBytes, 100);
     for (let main = 0; main < 100; main++) {

@@ -2,15 +2,16 @@
  * Like hub.property.test.ts, with limits so small that every batch is cut and every step ends before its work
  * is done.
  */
+import "../../../support/own-modules.js";
 import fc from "fast-check";
 import { test, vi } from "vitest";
 import { runs } from "../../../support/runs.js";
 import { watchesStayCorrect } from "./random-runs.js";
 
 vi.mock("../../../../src/base/limits.js", async (original) => {
-  const { limits } = await original<typeof import("../../../../src/base/limits.js")>();
+  const real = await original<typeof import("../../../../src/base/limits.js")>();
   const small = { sliceKeysMax: 3, watchSliceBytes: 25, watchSendsPerStep: 2, watchNearRevisions: 3 };
-  return { limits: { ...limits, ...small } };
+  return { ...real, limits: { ...real.limits, ...small } };
 });
 
 test("watches get every event once and in order if slices have three revisions and steps send two answers", () => {
