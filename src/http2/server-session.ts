@@ -43,7 +43,6 @@ export class ServerSession implements ConnectionOwner {
     const { socket, service, holdBack, pool } = deps;
     const peer = formatRemoteAddress(socket);
     const identity = connectionIdentity(socket);
-
     this.connection = new Connection(options, { socket, owner: this, pool });
     this.session = { service, connection: this.connection, peer, identity, holdBack, pool };
   }

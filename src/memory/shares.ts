@@ -78,9 +78,3 @@ export function divideMemory(containerBytes: number, members = 1) {
 }
 
 export type MemoryShares = ReturnType<typeof divideMemory>;
-
-/** Only core/mvcc/restore.ts still uses these. */
-export const memoryShares = divideMemory(0);
-export function fitShares(containerBytes: number): void {
-  Object.assign(memoryShares, divideMemory(containerBytes));
-}

@@ -140,7 +140,6 @@ async function openAll(
   const common = { ...context, host, comesAs, requestTimes, removed, restartForced, instances, addresses };
   const calls = { registry, withDurations: config.metrics === "extensive" };
   // Their ports open last. They close after the member, because its last answers are errors for the requests that it gave up.
-
   const listeners = new Listeners(config.tlsPolicy, { ...host, log: logger, resolver: addresses });
   opened.add({ close: () => listeners.close({ graceMs: closeGraceMs }) });
   const { member, bootstrap, storeDeps, dialers } = opened.add(await openMember(config, common));

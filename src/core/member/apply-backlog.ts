@@ -17,7 +17,7 @@ export class ApplyBacklog {
 
   constructor(
     private readonly log: RaftLog,
-    private readonly shares: MemoryShares,
+    private readonly shares: Pick<MemoryShares, "uncommittedBytesMax">,
   ) {}
 
   /** Only committed entries count: they can be applied without any further message. */

@@ -27,7 +27,7 @@ import { FetchAhead } from "./fetch-ahead.js";
 import type { ReplicatedState } from "./replicated-state.js";
 
 export interface ApplyQueueDeps {
-  readonly shares: MemoryShares;
+  readonly shares: Pick<MemoryShares, "pendingRevisionBytesMax">;
   readonly raft: RaftNode;
   readonly observer: ApplyObserver;
   /** False while committed entries must wait (member/failpoints.ts); asked once for each page of them. */

@@ -21,7 +21,7 @@ export class ForwardedProposals {
   constructor(
     private readonly raft: RaftNode,
     private readonly hasEtcd: () => boolean,
-    private readonly shares: MemoryShares,
+    private readonly shares: Pick<MemoryShares, "uncommittedBytesMax">,
   ) {}
 
   /** True while an etcd member is there or comes in. */

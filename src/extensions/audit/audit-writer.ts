@@ -17,7 +17,7 @@ import { auditLimits } from "./limits.js";
 import type { GapLine } from "./line.js";
 
 interface AuditWriterDeps {
-  readonly shares: MemoryShares;
+  readonly shares: Pick<MemoryShares, "extensionBacklogBytesMax">;
   readonly output: AuditOutput;
   readonly clock: Pick<Clock, "after">;
   readonly timestamp: () => string;

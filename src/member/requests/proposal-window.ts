@@ -16,7 +16,7 @@ export class ProposalWindow {
   private bytesSinceSweep = 0;
 
   constructor(
-    private readonly shares: MemoryShares,
+    private readonly shares: Pick<MemoryShares, "proposedBytesMax">,
     private readonly propose: (id: RequestId, data: Uint8Array) => void,
   ) {}
 
