@@ -283,6 +283,8 @@ export class Backups implements MemberBackups {
     } else if (!isAstray) await archiver.relabel(label);
     // After a change of the recipients, the new keys alone must soon be enough.
     const hasOtherKeys = (newest?.summary?.fingerprint ?? "") !== archive.codec.fingerprint;
+    if (hasOtherKeys && archive.codec.fingerprint === "")
+      logger.warn(caller, "encrypted backups continue in plaintext: --backup-recipients-file is not set");
     const isScheduled = newest === undefined || isAstray || hasOtherKeys || this.isSnapshotOld;
     if (!isScheduled && archiver.isActive) this.listed = { identity, atMs: clock.monotonicMs() };
     else if (attempts.tryToBegin({ isScheduled })) await this.saveSnapshot(series);

@@ -239,6 +239,7 @@ describe("encryption", () => {
     ]) {
       cluster.put();
       await (await cluster.start({ ...options, recipientsFile })).write(1);
+      expect(cluster.warnings.some((text) => text.includes("in plaintext"))).toBe(recipientsFile === "");
       expect(await cluster.restore(undefined, identityFile)).toMatchObject({
         revision: cluster.log.revision,
       });
