@@ -1,6 +1,6 @@
 /**
  * A member in a real container is filled until it refuses, and is then killed and started, backed up, emptied, compacted, and started again.
- * It must survive all of that. Other programs run beside it for comparison, and it must accept what they accepted and kept.
+ * It must survive all of that. It must also survive it with what an earlier release has stored, and accept as much ordinary data.
  */
 
 import { NOTFOUND, Resolver } from "node:dns/promises";
@@ -30,7 +30,7 @@ export interface ContainerRun {
 }
 
 const sampleMs = 50;
-/** Other programs are asked for so much more than ours accepted. The point of refusal depends on when garbage is collected. */
+/** An earlier release may accept so much more ordinary data. The point of refusal depends on when garbage is collected. */
 const comparedFactor = 1.03;
 
 export const container: Scenario = {
@@ -51,13 +51,16 @@ export const container: Scenario = {
         for (const limitMib of sizes)
           for (const name of faults) {
             const title = `${name} in ${limitMib} MiB`;
-            // A program that never refuses would die in the end, although it serves more.
+            const workload = workloads[name]!;
             const itemsMax = Math.ceil((ownItems.get(title) ?? Number.POSITIVE_INFINITY) * comparedFactor);
-            const run = await runInContainer(server.binary, workloads[name]!, limitMib, itemsMax);
+            // Etcd never refuses, and would die in the end. It keeps users and old revisions on disk, so it is only shown.
+            const run = await (program === "etcd"
+              ? runInContainer(server.binary, workload, limitMib, { itemsMax })
+              : runInContainer(binary, workload, limitMib, { filler: server.binary }));
             if ("missing" in run) return run.missing;
-            log(`${program}, ${title}: ${run.items} ${workloads[name]!.unit}, ${JSON.stringify(run)}`);
+            log(`${program}, ${title}: ${run.items} ${workload.unit}, ${JSON.stringify(run)}`);
             if (program === ours) ownItems.set(title, run.items);
-            const problem = problemOf(program, workloads[name]!, run, itemsMax);
+            const problem = problemOf(program, workload, run, itemsMax);
             if (problem !== undefined) problems.push(`${title}: ${problem}`);
           }
       } finally {
@@ -69,7 +72,6 @@ export const container: Scenario = {
   },
 };
 
-/** Data with which a program dies or cannot start was not served. Etcd keeps users and old revisions on disk, so it is only shown. */
 function problemOf(
   program: string,
   workload: Workload,
@@ -77,25 +79,26 @@ function problemOf(
   itemsMax: number,
 ): string | undefined {
   if (program === ours) return failure;
-  const isServed = !["fill", "restart", workload.keepsRoomFor].some((step) =>
-    failure?.startsWith(`${step}:`),
-  );
-  if (program === "etcd" || !isServed || items < itemsMax) return undefined;
-  return `${program} served ${items}, which is more than ${ours} accepted`;
+  if (program === "etcd" || failure?.startsWith("fill:")) return undefined;
+  if (failure !== undefined) return `with the data of ${program}: ${failure}`;
+  return workload.isOrdinary && items > itemsMax
+    ? `${program} accepted ${items}, more than ${ours}`
+    : undefined;
 }
 
+/** `filler` stores the data, and `binary` does all the rest. */
 export async function runInContainer(
   binary: ServerBinary,
   workload: Workload,
   limitMib: number,
-  itemsMax = Number.POSITIVE_INFINITY,
+  { itemsMax = Number.POSITIVE_INFINITY, filler = binary } = {},
 ): Promise<ContainerRun | Missing> {
   const group = await MemoryGroup.create(limitMib);
   if ("missing" in group) return group;
   const plan = await planCluster(1);
   const life = new MemberLife(binary, { plan, group }, workload);
   try {
-    return await life.run(Math.min(itemsMax, (workload.itemsPerMibMax ?? itemsMax) * limitMib));
+    return await life.run(filler, Math.min(itemsMax, (workload.itemsPerMibMax ?? itemsMax) * limitMib));
   } finally {
     await life.kill();
     group.remove();
@@ -114,9 +117,9 @@ class MemberLife {
     private readonly workload: Workload,
   ) {}
 
-  async run(itemsMax: number): Promise<ContainerRun> {
+  async run(filler: ServerBinary, itemsMax: number): Promise<ContainerRun> {
     const phases: Readonly<Record<string, () => Promise<unknown>>> = {
-      fill: () => this.restart().then(() => this.fill(itemsMax)),
+      fill: () => this.restart(filler).then(() => this.fill(itemsMax)),
       restart: () => this.restart().then(() => this.expectItems((count) => count >= this.items)),
       put: () => this.putBeside(),
       snapshot: () => this.user.snapshot(),
@@ -156,16 +159,16 @@ class MemberLife {
     return this.running!.user!;
   }
 
-  private async restart(): Promise<void> {
+  private async restart(binary = this.binary): Promise<void> {
     await this.kill();
     const { plan, group } = this.site;
     const own = plan.members[0]!;
     // A request times out after two election timeouts, and a large deletion on a busy machine needs more than the default.
     const timers = ["--heartbeat-interval=500", "--election-timeout=50000"];
-    const [dnsPort] = this.workload.hasDns && this.binary.ours ? await freePorts(1) : [];
+    const [dnsPort] = this.workload.hasDns && binary.ours ? await freePorts(1) : [];
     const dns = dnsPort === undefined ? [] : [`--dns-listen=127.0.0.1:${dnsPort}`];
-    const args = [...memberArgs(this.binary, own, plan.members), ...timers, ...dns];
-    const process = group.start(this.binary.path, args);
+    const args = [...memberArgs(binary, own, plan.members), ...timers, ...dns];
+    const process = group.start(binary.path, args);
     const member = new RunningMember(own, process);
     this.running = { member };
     // The health of a full member reports that it is full.

@@ -1,4 +1,5 @@
 /** The kinds of data with which a member is filled. Each is written in numbered steps, and can be counted and deleted. */
+import { createHash } from "node:crypto";
 import { utf8Bytes } from "../../src/base/bytes.js";
 import { newMessage } from "../../src/base/new-message.js";
 import { Permission_Type } from "../../src/gen/auth.js";
@@ -15,8 +16,8 @@ export interface Workload {
   readonly itemsPerMibMax?: number;
   /** When these items are refused, a put must still be accepted. */
   readonly leavesRoomForKeys?: true;
-  /** These items are refused early to keep room for this step. So a control has not served them if it dies there. */
-  readonly keepsRoomFor?: "snapshot" | "delete";
+  /** As many of these items must fit as in earlier releases. */
+  readonly isOrdinary?: true;
   /** The member answers DNS, and so keeps a copy of the records. */
   readonly hasDns?: true;
   write(user: User, step: number): Promise<unknown>;
@@ -28,6 +29,12 @@ export interface Workload {
 const putsPerTxn = 128;
 const allKeys = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const numbered = (number: number, bytes: number): string => String(number).padStart(bytes, "0");
+
+/** Longer keys have neither an order nor a common prefix, which is the worst for the key index. */
+function keyOf(number: number, bytes: number): string {
+  if (bytes < 64) return numbered(number, bytes);
+  return createHash("sha256").update(String(number)).digest("hex").padEnd(bytes, "0");
+}
 
 function putAll(user: User, puts: readonly Partial<pb.PutRequest>[]): Promise<unknown> {
   const success = puts.map(
@@ -46,7 +53,7 @@ function keys(
   value: Uint8Array = Uint8Array.of(1),
   prefix = "",
 ): Workload {
-  const put = (number: number) => ({ key: utf8Bytes(prefix + numbered(number, keyBytes)), value });
+  const put = (number: number) => ({ key: utf8Bytes(prefix + keyOf(number, keyBytes)), value });
   return {
     unit: "keys",
     itemsPerStep: perStep,
@@ -68,6 +75,7 @@ const historyPuts = times(putsPerTxn, (at) => ({
 
 const longHistories: Workload = {
   unit: "revisions",
+  isOrdinary: true,
   itemsPerStep: putsPerTxn,
   writers: 8,
   write: (user) => putAll(user, historyPuts),
@@ -84,6 +92,7 @@ const largeLease = 1n;
 
 const leases: Workload = {
   unit: "leased keys",
+  isOrdinary: true,
   itemsPerStep: 16,
   writers: 64,
   write: async (user, step) => {
@@ -104,6 +113,7 @@ const leases: Workload = {
 
 const leakedLeases: Workload = {
   unit: "leases",
+  isOrdinary: true,
   itemsPerStep: 1,
   writers: 256,
   leavesRoomForKeys: true,
@@ -156,31 +166,25 @@ const roleNames = async (user: User): Promise<readonly string[]> =>
 const leasedKeys = (keyBytes: number): Workload => ({
   ...keys(keyBytes, 1),
   write: async (user, step) => {
-    const key = utf8Bytes(numbered(step, keyBytes));
+    const key = utf8Bytes(keyOf(step, keyBytes));
     const { ID: lease } = await user.call(pb.LeaseDefinition, "leaseGrant", { TTL: 86_400n });
     await user.call(pb.KVDefinition, "put", { key });
     await user.call(pb.KVDefinition, "put", { key, lease });
   },
 });
 
-const longestNames: Workload = {
+const names = (nameBytes: number, writers: number): Workload => ({
   unit: "roles",
   itemsPerStep: 1,
-  writers: 8,
+  writers,
   leavesRoomForKeys: true,
-  write: (user, step) => user.call(pb.AuthDefinition, "roleAdd", { name: numbered(step, longestBytes) }),
+  write: (user, step) => user.call(pb.AuthDefinition, "roleAdd", { name: numbered(step, nameBytes) }),
   count: async (user) => (await roleNames(user)).length,
   deleteAll: deleteRoles,
-};
-
-const shortNames: Workload = {
-  ...longestNames,
-  writers: 256,
-  write: (user, step) => user.call(pb.AuthDefinition, "roleAdd", { name: numbered(step, 20) }),
-};
+});
 
 const longPermissions: Workload = {
-  ...longestNames,
+  ...names(0, 8),
   write: async (user, step) => {
     const name = `role-${step}`;
     const key = utf8Bytes(numbered(step, 100_000));
@@ -200,21 +204,23 @@ function dnsRecords(textBytes: number, perStep: number): Workload {
 }
 
 export const workloads: Readonly<Record<string, Workload>> = {
-  "tiny-keys": keys(8, putsPerTxn),
+  "tiny-keys": { ...keys(8, putsPerTxn), isOrdinary: true },
+  "random-keys": { ...keys(100, putsPerTxn), isOrdinary: true },
   "long-keys": keys(4_000, 32),
-  // V8 keeps only one of these in a page of twice its size.
-  "half-page-keys": leasedKeys(130_500),
-  "longest-keys": { ...keys(longestBytes, 1), keepsRoomFor: "snapshot" },
+  "long-leased-keys": leasedKeys(130_500),
+  "longest-keys": keys(longestBytes, 1),
   "longest-leased-keys": leasedKeys(longestBytes),
   "long-histories": longHistories,
   "large-values": { ...keys(8, 1, new Uint8Array(1_500_000).fill(1)), itemsPerMibMax: 1 },
   leases,
   "leaked-leases": leakedLeases,
   "users-with-roles": usersWithRoles,
-  "short-names": { ...shortNames, keepsRoomFor: "snapshot" },
-  "longest-names": { ...longestNames, keepsRoomFor: "snapshot" },
-  "long-permissions": { ...longPermissions, keepsRoomFor: "snapshot" },
-  "dns-records": { ...dnsRecords(10, putsPerTxn), keepsRoomFor: "delete" },
+  "short-names": names(20, 256),
+  // V8 keeps only one of these in a page of twice its size.
+  "half-page-names": names(130_500, 8),
+  "longest-names": names(longestBytes, 8),
+  "long-permissions": longPermissions,
+  "dns-records": dnsRecords(10, putsPerTxn),
   "long-dns-records": dnsRecords(10_000, 8),
 };
 

@@ -14,7 +14,7 @@ import { type Random, seededRandom } from "../../src/base/prng.js";
 import * as pb from "../../src/gen/etcdserver.js";
 import { LostStatus } from "../../src/http2/client-call.js";
 import { RpcStatus, StatusCode } from "../../src/http2/rpc.js";
-import { passingShortage } from "../../src/member/context.js";
+import { passingShortage } from "../../src/memory/admission.js";
 import { until } from "../../test/net/api/raw-client.js";
 import { TestProcess } from "../../test/support/child-process.js";
 import { memberArgs, planCluster, RunningMember } from "../../test/support/cluster.js";

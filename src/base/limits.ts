@@ -7,7 +7,7 @@ const mib = 1024 * kib;
 
 /** The parts of a limit at which memory is tight, full and critical (memory/gauge.ts). */
 export const pressureParts = {
-  /** Keys fill at most two thirds. Above four fifths, V8 spends most of the time on collections. */
+  /** Above four fifths, V8 spends most of the time on collections. */
   heap: [0.72, 0.8, 0.88],
   /** The rest is for the kernel and for what comes between two measurements: one JSON request of 2 MB can take 10 MB. */
   container: [0.75, 0.85, 0.89],

@@ -34,7 +34,7 @@ export interface ServerEvents {
 
 /**
  * One member of a cluster, or a cluster of one. Several can run in one process, with ports of their own. All keys are in the
- * memory of the process; when its heap is nearly full, requests that add data are refused. The program must not block the event
+ * memory of the process; when that is nearly full, requests that add data are refused. The program must not block the event
  * loop for longer than half of `electionTimeout`.
  */
 export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDisposable {
@@ -69,7 +69,7 @@ export class QuorateServer extends EventEmitter<ServerEvents> implements AsyncDi
       turned: () => this.noticeChanges(),
       reach: (ordinary) => ordinary,
       alone: false,
-      guardsHeap: true,
+      guardsMemory: true,
       stopSignal: this.giveUp.signal,
     });
     // After a failure, for example a port in use, the program may try again.

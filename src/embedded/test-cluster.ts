@@ -224,7 +224,7 @@ class EmbeddedMember implements TestMember {
       turned: () => {},
       reach: this.cluster.links.from(peerUrl),
       alone: false,
-      guardsHeap: false,
+      guardsMemory: false,
     });
   }
 

@@ -61,7 +61,7 @@ async function start(flags: ServerFlags): Promise<TestServer> {
       turned: () => {},
       reach: (connect) => connect,
       alone: flags.listenPeerUrls === undefined,
-      guardsHeap: false,
+      guardsMemory: false,
     });
     await server.ready;
     return new RunningTestServer(server, removeData);

@@ -15,16 +15,8 @@ import type { DurableLog } from "../core/ports/durable-log.js";
 import type { ClusterDirectory, PeerAsker } from "../core/ports/peer-rpcs.js";
 import type { PeerTransport } from "../core/ports/peer-transport.js";
 import type { NextStores } from "../core/ports/snapshot-store.js";
-import type { MemoryPort } from "../memory/port.js";
+import type { DataKind, MemoryPort } from "../memory/port.js";
 import type { Driver } from "./driver.js";
-
-/** In the order in which a member with little memory refuses them. Records are leases, users and roles; many are those of a connection that keeps adding them. */
-export const dataKinds = ["manyRecords", "records", "keys"] as const;
-/** "auth": users and roles. They are records whose names a snapshot holds all at once. */
-export type DataKind = (typeof dataKinds)[number] | "auth";
-/** The one shortage that ends without a deletion: the data fits, but work in progress fills the container. */
-export const passingShortage =
-  "too many requests for the memory of this member: its container is nearly full";
 
 export interface MemberPeers extends PeerTransport, PeerAsker {
   /** Peers whose link is up. */

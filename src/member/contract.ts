@@ -37,8 +37,7 @@ import type { RevisionStore, StoreView } from "../core/ports/revision-store.js";
 import type { ReplicationState } from "../core/replication/state.js";
 import type { History } from "../core/replication/timelines.js";
 import type { MembershipReport } from "../gen/trouble.js";
-import type { MemoryPort } from "../memory/port.js";
-import type { DataKind } from "./context.js";
+import type { DataKind, MemoryPort } from "../memory/port.js";
 
 /** Fields of etcdserverpb.ResponseHeader. */
 export interface HeaderFields {

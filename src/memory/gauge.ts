@@ -24,8 +24,6 @@ export interface MemorySource {
 }
 
 interface Clients {
-  /** What they hold, roughly. */
-  readonly usedBytes: number;
   /** False if nothing would be refused anyway. Then a full heap is not collected: it may be that of an embedding program. */
   readonly areClientsTheCause: boolean;
 }
@@ -38,8 +36,6 @@ const notedBytesMax = 4 * 1024 * 1024;
 const confirmingRest = 4;
 const repeatingRest = 20;
 const repeatingRestMsMin = 500;
-/** When clients have freed this part of the heap, the figure of the last collection is outdated. */
-const freedPartMax = 1 / 32;
 
 /** One of the two figures. */
 class Figure {
@@ -83,7 +79,8 @@ export class MemoryGauge {
   private bytesToMeasurement = 0;
   /** What the last collection found. */
   private confirmed: Pressure = Pressure.None;
-  private collection = { endedMs: Number.NEGATIVE_INFINITY, pauseMs: 0, heapBytes: 0, clientBytes: 0 };
+  private collection = { endedMs: Number.NEGATIVE_INFINITY, pauseMs: 0 };
+  private readonly confirming = new Set<() => void>();
   private isCollecting = false;
 
   constructor(
@@ -107,12 +104,19 @@ export class MemoryGauge {
     if (this.isCollectionDue()) this.collect();
   }
 
-  /** The heap without garbage. It is collected now, unless that has just been done, and clients have freed little since. */
-  liveHeapBytes(): number {
-    const freedBytes = this.collection.clientBytes - this.clients.usedBytes;
-    if (this.hasRested(confirmingRest) || freedBytes > freedPartMax * this.source.heapLimitBytes)
-      this.collect();
-    return this.collection.heapBytes;
+  /** As of the last measurement. */
+  get heapBytes(): number {
+    return this.heap.bytes;
+  }
+
+  get residentBytes(): number {
+    return this.resident.bytes;
+  }
+
+  /** Calls `done` when both figures are free of garbage: after a collection now, or after the next one if the last was too recent. */
+  confirm(done: () => void): void {
+    this.confirming.add(done);
+    if (this.heap.hasGrown || this.hasRested(repeatingRest, repeatingRestMsMin)) this.collect();
   }
 
   /** Much memory was given up, so only the next collection can show that it is still critical. */
@@ -146,8 +150,9 @@ export class MemoryGauge {
       // The work that has left this garbage continues, and a container that overflows gets no second chance.
       if (before === Pressure.Critical && this.resident.pressure === Pressure.Full)
         this.pressure = Pressure.Critical;
-      const [heapBytes, clientBytes] = [this.heap.bytes, this.clients.usedBytes];
-      this.collection = { endedMs: this.source.nowMs(), pauseMs, heapBytes, clientBytes };
+      this.collection = { endedMs: this.source.nowMs(), pauseMs };
+      for (const done of this.confirming) done();
+      this.confirming.clear();
     });
   }
 

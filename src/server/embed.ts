@@ -8,6 +8,7 @@ import { ownServer } from "../core/auth/caller.js";
 import * as pb from "../gen/etcdserver.js";
 import type { Member } from "../member/contract.js";
 import { endAlarm } from "../member/upkeep/alarm-request.js";
+import { DataAdmission } from "../memory/data-admission.js";
 import type { RunningServer } from "./compose.js";
 import { prepareDataDir } from "./data-dir/data-dir.js";
 import { extensions } from "./extensions.js";
@@ -15,7 +16,6 @@ import { ConfigError } from "./flags/config-error.js";
 import { loadConfig } from "./flags/load-config.js";
 import type { ServerConfig } from "./flags/server-config.js";
 import type { Host } from "./host.js";
-import { DataAdmission } from "./process/data-admission.js";
 import { memoryOfProcess } from "./process/process-memory.js";
 import { endOf, type MemberEnd, type Restart, startMember, stopFor } from "./restarts.js";
 import { withAutoTls } from "./tls/auto-tls.js";
@@ -26,8 +26,8 @@ interface EmbedDeps extends Pick<Host, "clock" | "holdsProcess" | "turned" | "re
   readonly logger: Logger;
   /** A lone member opens no port for other members. */
   readonly alone: boolean;
-  /** Refuses requests that add data when the heap of the program is nearly full. */
-  readonly guardsHeap: boolean;
+  /** Refuses requests that add data when the memory of the program is nearly full. */
+  readonly guardsMemory: boolean;
   /** Ends the wait of a self-managed member for its place. */
   readonly stopSignal?: AbortSignal;
 }
@@ -49,8 +49,8 @@ export async function embedMember(
   prepareDataDir(config.dataDir, logger);
   const listenPeerUrls = deps.alone ? [] : config.listenPeerUrls;
   const memory = memoryOfProcess();
-  const heap = deps.guardsHeap ? new DataAdmission("program", logger, memory) : undefined;
-  const host = { ...deps, memory, heap, stopSignal: deps.stopSignal ?? new AbortController().signal };
+  const admission = deps.guardsMemory ? new DataAdmission("program", memory, logger) : undefined;
+  const host = { ...deps, memory, admission, stopSignal: deps.stopSignal ?? new AbortController().signal };
   const started = withAutoTls({ ...config, listenPeerUrls }, logger);
   const start = async (after: Restart | undefined): Promise<EmbeddedServer> => {
     const server = await startMember(started, host, logger, after);

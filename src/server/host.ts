@@ -3,16 +3,16 @@
  * program that embeds members handles its own signals, and may end while members run.
  */
 import type { Clock } from "../core/ports/clock.js";
+import type { DataAdmission } from "../memory/data-admission.js";
 import type { Memory } from "../memory/memory.js";
 import type { ConnectPeer } from "../net/peer/lane.js";
-import type { DataAdmission } from "./process/data-admission.js";
 
 export interface Host {
   readonly clock: Clock;
   /** The members of one process share it. */
   readonly memory: Memory;
-  /** Notices when keys nearly fill V8's heap. Undefined in a test. */
-  readonly heap: DataAdmission | undefined;
+  /** Refuses data before it fills the memory. Undefined in a test. */
+  readonly admission: DataAdmission | undefined;
   /** False: the open ports and connections of the member do not keep the process alive. */
   readonly holdsProcess: boolean;
   /** Ends waits of a member that is still starting. */

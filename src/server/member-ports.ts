@@ -18,7 +18,7 @@ import { urlTexts } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import type { PeerDialers } from "./network/peer-connector.js";
 import { hashAtOnce } from "./password-hasher.js";
-import { appliedNotes, recordBytes, showMemory } from "./process/member-memory.js";
+import { appliedNotes, dataSizes, showMemory } from "./process/member-memory.js";
 import { promotionFailureText, showMember } from "./show-metrics.js";
 
 export interface MemberPortsDeps {
@@ -41,12 +41,12 @@ export function memberPorts(
   deps: MemberPortsDeps,
 ): MemberPorts<PeerLinks<EtcdLink>> {
   const { host, random, logger, registry, instances, bootstrap, dialers, removed, fail } = deps;
-  const { clock, heap, memory } = host;
+  const { clock, admission, memory } = host;
   return {
     ...storage,
     backups: instances.find(({ backups }) => backups !== undefined)?.backups ?? (() => noBackups),
     memory,
-    memoryShortage: (kind) => heap?.shortage(kind),
+    memoryShortage: (kind) => admission?.shortage(kind),
     describeAt: (url) => bootstrap.describeAt(url),
     initialMembers: (own) => bootstrap.initialMembers(own),
     peers: (identity, { feedsEtcd, timers, ...asked }) =>
@@ -118,17 +118,7 @@ function memberObserver({
           quorumIndex: Math.max(committed, decided),
         };
       };
-      host.heap?.watch({
-        keys: () => parts.core.state.mvcc.index.live,
-        keyBytes: () => parts.core.state.mvcc.index.liveKeyBytes,
-        addedKeyBytes: () => parts.core.state.mvcc.index.pageBytes,
-        externalKeyBytes: () => parts.core.state.mvcc.index.pageBytes,
-        gapBytes: () => parts.core.state.auth.gapBytes,
-        permissionBytes: () => parts.core.state.auth.permissionBytes,
-        recordBytes: () => recordBytes(parts.core),
-        nameBytes: () => parts.core.state.auth.nameCharacters,
-        storedBytes: () => parts.keeper.store.sizeInUseBytes + parts.keeper.store.pendingBytes,
-      });
+      host.admission?.watch(() => dataSizes(parts.core, parts.keeper.store, host.memory.copiedBytes));
       showMemory(registry, parts.core, host.memory.budget);
       noteApplied = appliedNotes(parts.core, host.memory);
     },

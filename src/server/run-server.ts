@@ -8,6 +8,7 @@ import { setOptimization } from "../base/runtime/early-optimizer.js";
 import { garbageCollector } from "../base/runtime/garbage-collector.js";
 import { letHeapDouble, letThreadsSizeYoungGeneration } from "../base/runtime/heap-growth.js";
 import { shownArguments } from "../base/shown-arguments.js";
+import { DataAdmission } from "../memory/data-admission.js";
 import type { Memory } from "../memory/memory.js";
 import { CpuWait } from "../storage/wal/cpu-wait.js";
 import type { RunningServer } from "./compose.js";
@@ -24,7 +25,6 @@ import { urlTexts, usesTls } from "./flags/urls.js";
 import type { Host } from "./host.js";
 import { type LogWriter, openLogWriter } from "./log/log-writer.js";
 import { findDefaultHost } from "./network/default-host.js";
-import { DataAdmission } from "./process/data-admission.js";
 import { startEarlyOptimization } from "./process/early-optimization.js";
 import { startIdleCollector } from "./process/idle-collector.js";
 import { nodeClock } from "./process/node-clock.js";
@@ -148,7 +148,7 @@ async function announce(config: ServerConfig, life: ProcessLife, log: LogWriter)
 function processHost(life: ProcessLife, log: LogWriter, memory: Memory): Host {
   return {
     clock: nodeClock,
-    heap: new DataAdmission("member", log, memory),
+    admission: new DataAdmission("member", memory, log),
     memory,
     holdsProcess: true,
     stopSignal: life.ending,

@@ -124,7 +124,13 @@ async function startMember(flags: ServerFlags, probe: Probe, turned: () => void)
   const loaded = await loadConfig({ args, environment: {}, defaultHost: undefined, extensions });
   if (loaded.kind !== "run") throw new Error(JSON.stringify(loaded));
   prepareDataDir(loaded.config.dataDir, silentLogger);
-  const host = { memory: memoryOfProcess(), clock: nodeClock, heap: undefined, holdsProcess: true, turned };
+  const host = {
+    memory: memoryOfProcess(),
+    clock: nodeClock,
+    admission: undefined,
+    holdsProcess: true,
+    turned,
+  };
   const stopSignal = new AbortController().signal;
   return startServer(loaded.config, { ...host, stopSignal, reach: (dial) => dial }, silentLogger);
 }

@@ -6,14 +6,14 @@ import { isLeftOut } from "../support/leave-out.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
 test.for([
-  ["long-keys", 100],
-  ["half-page-keys", 400],
+  ["long-keys", 15_000],
+  ["long-leased-keys", 400],
   ["large-values", 100],
   ["longest-keys", 56],
   ["longest-leased-keys", 48],
-  ["longest-names", 20],
-  ["long-permissions", 300],
-  ["users-with-roles", 1_700],
+  ["longest-names", 8],
+  ["long-permissions", 250],
+  ["users-with-roles", 600],
 ] as const)(
   "a member in 256 MiB that is filled with %s restarts, saves a snapshot, deletes them and compacts",
   async ([name, itemsMin], { skip }) => {

@@ -1,4 +1,4 @@
-/** A program whose own data takes almost half of its heap, with a member that gets more keys than the rest holds. */
+/** A program whose own data takes almost half of its heap, with a member that gets more keys than a process with that heap should hold. */
 import { put } from "quorate/client";
 import { startServer } from "quorate/server";
 
@@ -19,7 +19,7 @@ const client = server.client({ timeouts: { callMs: 60_000 } });
 let count = 0;
 let refusal;
 while (refusal === undefined) {
-  const puts = Array.from({ length: keysPerTxn }, (_, at) => put(`${count + at}`, ""));
+  const puts = Array.from({ length: keysPerTxn }, (_, at) => put(`${count + at}`.padEnd(500), ""));
   const written = client
     .txn()
     .then(...puts)

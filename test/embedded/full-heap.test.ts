@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { runToEnd } from "../support/child-process.js";
 import { makeTempDir } from "../support/temp-dir.js";
 
-test("a program whose heap is nearly full refuses keys and goes on", async () => {
+test("a program without a container limits its keys by the size of its heap", async () => {
   const directory = await makeTempDir("full-heap");
   try {
     const program = join(import.meta.dirname, "full-heap.mjs");

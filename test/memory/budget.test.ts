@@ -44,27 +44,6 @@ test("garbage is no reason to refuse", () => {
   expect([account.isRefused, budget.pressure, memory.collections]).toEqual([false, Pressure.None, 1]);
 });
 
-test("whoever asks for the live heap shares the rest after a collection", () => {
-  const { memory, budget } = heapOf100();
-  memory.live.heap = 60 * mib;
-  memory.garbageBytes = 10 * mib;
-  const asked = () => [budget.gauge.liveHeapBytes() / mib, memory.collections];
-  expect(asked()).toEqual([60, 1]);
-  memory.live.heap += mib;
-  expect(asked()).toEqual([60, 1]);
-  memory.timeMs += 1_000;
-  expect(asked()).toEqual([61, 2]);
-});
-
-test("what a client has freed since the last collection is no part of the live heap", () => {
-  const { budget, open, hold } = heapOf100();
-  const account = open();
-  hold(account, 40 * mib);
-  const before = budget.gauge.liveHeapBytes();
-  hold(account, -40 * mib);
-  expect(before - budget.gauge.liveHeapBytes()).toBe(40 * mib);
-});
-
 test("dead buffers are collected before they fill the container", () => {
   const { memory, budget } = heapOf100();
   memory.live.outside = 120 * mib;

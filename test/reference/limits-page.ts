@@ -7,6 +7,7 @@ import { dnsLimits } from "../../src/extensions/dns/limits.js";
 import { keyListLimits } from "../../src/extensions/keys/limits.js";
 import { rebootLimits } from "../../src/extensions/reboots/limits.js";
 import { http2Limits } from "../../src/http2/limits.js";
+import { dataRoomBytes } from "../../src/memory/admission.js";
 import { divideMemory, type MemoryShares } from "../../src/memory/shares.js";
 import { standbyLimits } from "../../src/replication/standby/limits.js";
 import { configOf } from "../server/flags/loaded.js";
@@ -38,8 +39,10 @@ function size(bytes: number): string {
   return `${count(Math.round((100 * bytes) / 1024 ** power) / 100)} ${["bytes", "KiB", "MiB", "GiB"][power]}`;
 }
 
-const smallest = (share: keyof MemoryShares): string => size(divideMemory(256 * 2 ** 20)[share]);
-const largest = (share: keyof MemoryShares): string => size(divideMemory(Number.POSITIVE_INFINITY)[share]);
+const share = (name: keyof MemoryShares): string =>
+  `${size(divideMemory(256 * 2 ** 20)[name])} of 256 MiB, at most ${size(divideMemory(Number.POSITIVE_INFINITY)[name])}`;
+const dataRoom = (containerMib: number): string =>
+  `${count(Math.floor(dataRoomBytes(containerMib * 2 ** 20) / 2 ** 20))} MiB`;
 
 type Row = readonly [limit: string, value: string, beyond: string];
 
@@ -87,7 +90,7 @@ const data: readonly Row[] = [
   ["live data (`--quota-backend-bytes`)", size(quotaBytes), error("NoSpace")],
   [
     "keys, leases, users and roles",
-    "about two thirds of the heap",
+    "[by memory](#the-memory-budget)",
     "the same, with `the memory for keys is nearly full`",
   ],
   [
@@ -215,70 +218,38 @@ ${limitTable(data)}
 
 ## The memory budget
 
-A member measures two figures: its resident anonymous memory against the limit of its container or host, and the JavaScript heap against its
-own limit. That is 60 % of the container, or \`NODE_OPTIONS=--max-old-space-size=<MiB>\`; a lower one makes the member assume a smaller
-container, down to 256 MiB. An embedded member measures the whole program. Work is slowed down before any is refused:
-
-| Memory is | Container | Heap | What happens |
-|---|---|---|---|
-| tight | ${pressureCells(0)} | Large work takes turns, with equal shares for all connections: requests from ${size(member.turnBytesMin)}, HTTP/1.1 headers from ${size(http2.narrowWindowBytes)}, WebSocket messages from ${size(member.largeAccountBytes)}, long ranges, sorts. HTTP/2 windows narrow to ${size(http2.narrowWindowBytes)}, unless that stops all streams of a proxy, as with HAProxy. A connection that had already sent much is not read until its turn, so its small calls wait too. One with a keep-alive stream is always read. Ranges are read as fast as each client takes them. |
-| full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call. Its new watches wait; after ${member.watchWaitMsMax / 1_000} s, or beyond ${size(http2.earlyMessageBytesMax)} of requests, their stream ends. |
-| critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The connections that hold most are closed, and the member logs their addresses. Of new connections, the newest ${member.lateConnectionsMax} stay open. |
-
-Work also takes turns while requests and answers on their way exceed ${percent(member.passingPart)} of the heap's limit, or ${size(member.passingBytesMax)}. Memory is full or
-critical only if a garbage collection confirms it, and if clients hold at least a 32nd of that limit. A container that garbage has made
-critical counts as critical if it is still full without it. After such a collection, the member returns the free pages of glibc to the system. That needs
-the optional package \`ffi-rs\`: do not install with \`--omit=optional\`. Before a collection in a full container, a member that is not embedded
-empties its block cache.
-
-A refused call had no effect. It gets Unavailable (JSON: status 503), after which Go's clients repeat reads and open watches again. Python's pass the error on:
-
-\`\`\`
-etcdserver: too many requests for the memory of this member: this connection holds about 34.0 MiB
-\`\`\`
-
-Go's clientv3 gets \`there is no connection available\` instead, after which it also repeats writes. **Never refused** for memory are probes, metrics,
-\`Status\`, \`Alarm\`, keep-alives, \`LeaseRevoke\`, \`DeleteRange\` and \`Compact\`. They end only with their connection.
-
-If work that no connection holds, such as a backlog of long transactions, makes the container's memory critical, all requests that add data get
-Unavailable until it has passed. Go's clientv3 repeats them, except \`Lock\`, \`Campaign\` and \`Proclaim\`.
-
-| Always bounded | How |
+| The error says | Do this |
 |---|---|
-| requests of an HTTP/1.1 connection | one at a time; the next begins when the answer to the last is sent |
-| events for a client that does not read | they stay in the history |
-| the events of one revision | above ${percent(member.watchKeptHeapPart)} of the heap, they are read from the store while they are sent; the watch gets one response, or fragments |
-| a transaction, at ${member.txnOpBytes} bytes for each operation plus the values that it keeps | half of the heap; beyond it ResourceExhausted: \`the transaction is too large for the memory of this member\` |
-| keys, leases, users and roles | see Data above. A connection that keeps adding leases, users or roles is refused first, then other connections that add them, and keys last. DNS records count with their values |
-| the deletion of a role | if its holders take more than a quarter of the heap, the role is first revoked from them one by one. After a failure, delete it again |
-| the values of all reboot groups | 10 MiB in a container of 256 MiB, up to 256 MiB; beyond it, their metrics and the warnings about overdue machines are missing |
-| snapshots that are sent at once, each with the names of the users and roles, ${smallest("snapshotRecordBytesMax")} to ${largest("snapshotRecordBytesMax")} of their content at most, and 512 KiB, or 2 MiB if it began while memory was tight | as for requests and answers on their way; further ones wait. While memory is not tight, one more begins every ${member.snapshotWaitMs / 1_000} s |
-| the log in memory | ${smallest("lateFollowerBytesMax")} in a container of 256 MiB, up to ${largest("lateFollowerBytesMax")}; beyond it, a lagging follower gets a snapshot |
-| log entries that are not applied | ${smallest("uncommittedBytesMax")} there, up to ${largest("uncommittedBytesMax")}; further writes wait |
-| revisions that are not flushed | ${smallest("pendingRevisionBytesMax")} there, up to ${largest("pendingRevisionBytesMax")}; applying waits |
-| the block cache | ${smallest("blockCacheBytesMax")} there, up to ${largest("blockCacheBytesMax")} |
-| what long ranges read ahead | another ${percent(member.readAheadCachePart)} of that; beyond it, they read ${size(member.fetchShortBytesMax)} at a time |
+| \`the memory for keys is nearly full\`, or for \`leases, users and roles\` | [Delete data, or add memory](../operate/space.md#out-of-memory). |
+| \`too many requests for the memory of this member\` (Unavailable; JSON: 503) | Retry with back-off: the call had no effect. If it lasts, look for a client that leaks watches or does not read its answers, or add memory. Go's clientv3 gets \`there is no connection available\`, and retries by itself. |
+| \`the transaction is too large for the memory of this member\` | Split it. At ${count(member.txnOpBytes)} bytes for each operation, plus its values, it may take half of the heap. |
 
-**Not bounded** by the member:
+Give all members the same memory: each must hold what another has accepted. Probes, metrics, \`Status\`, \`Alarm\`, keep-alives, \`LeaseRevoke\`,
+\`DeleteRange\` and \`Compact\` are never refused for memory.
 
-- What arrives between two measurements, and TLS handshakes until they end.
-- What Node.js has read ahead on an HTTP/1.1 connection that waits: up to 192 KiB each.
-- The socket buffers of the kernel, which cgroup v2 counts for the container. Only the socket itself counts here, as ${size(http2.connectionBytes / 4)}.
-- The CPU time of a transaction, as in etcd. Nested ones can compare thousands of ranges, and later writes wait for them.
-- Data that another member with more memory has accepted. Give all members the same.
-- Leases with their keys, users and roles while a member loads a snapshot, and DNS records while it reads them all again. The old ones
-  stay in memory until then. A full member may exit at that point, and starts again with the new data.
-- The same records during the full resync of a standby, and in a snapshot from an etcd member. The heap needs room for the old and the new ones.
-- The names of users and roles while a snapshot is saved. A member refuses new ones early enough to leave room for two copies, and keys early enough for one.
-- Watches of keys of 50 to 128 KB at a member that is full of such keys: V8 leaves gaps beside them, and only those of one kind count at a time.
-- The keys of a lease for an etcd member that asks this one as its leader.
-- The memory of an embedding program. Once a member has forced a garbage collection, V8 no longer ends the program early for
-  "ineffective mark-compacts", but only when its heap is full.
+A member's limit is that of its container, or the memory of its host. It follows a lowered limit within a second, and a raised one after a restart. The JavaScript heap may
+take 60 % of it. On a shared host, set \`MemoryMax=\` or \`NODE_OPTIONS=--max-old-space-size=<MiB>\`: with a smaller heap, the member assumes a smaller container.
 
-\`quorate_client_memory_used_bytes\` is a rough account that only chooses whom to slow down: a watch counts as ${member.watchBytes} bytes plus its keys, a call
-as ${size(http2.streamBytes)} plus its request, a connection as ${size(http2.connectionBytes)}, and an unsent event once for each watcher. \`quorate_client_memory_budget_bytes\` is that
-plus what is free until memory is full. \`quorate_client_memory_refusals_total\` and \`quorate_client_memory_evictions_total\` count refusals and
-closed connections.
+| Threshold | Of the container | Of the heap | Beyond it |
+|---|---|---|---|
+| keys, leases, users and roles, with room to delete them | ${dataRoom(256)} of 256 MiB, and two thirds of the rest | ${percent(pressureParts.heap[1])} | Requests that add data are refused. A connection that keeps adding leases, users or roles is refused a tenth earlier. |
+| requests and answers in transit | | ${percent(member.passingPart)}, at most ${size(member.passingBytesMax)} | Requests from ${size(member.turnBytesMin)}, long ranges and snapshots take turns. |
+| all memory: tight | ${pressureCells(0)} | The same. |
+| full | ${pressureCells(1)} | A connection that holds more than ${size(member.largeAccountBytes)} gets no new call or watch. |
+| critical | ${pressureCells(2)} | The same from ${size(member.smallAccountBytes)}. The largest connections are closed and logged. If clients hold little, writes are refused instead. |
+| the log in memory | ${share("lateFollowerBytesMax")} | | A lagging follower gets a snapshot. |
+| the block cache | ${share("blockCacheBytesMax")} | | Values are read from disk. |
+| the values of all reboot groups | ${share("rebootGroupBytesMax")} | | Their metrics and warnings are missing. |
+
+All memory means resident anonymous memory, plus socket buffers with cgroup v2. Other processes and tmpfs files in the container lower its limit. An
+embedded member measures the whole program. The [metrics](metrics.md) \`quorate_client_memory_*\` show what clients hold, and count refusals.
+
+Leave headroom for what a member cannot refuse:
+
+- Bursts of new connections, with their TLS handshakes.
+- Leases, users, roles and DNS records can be in memory twice while a member loads a snapshot, or a standby resyncs. A full member may exit then.
+
+A role whose holders take over a quarter of the heap is deleted in several steps. After a failure, delete it again.
 
 ## Connections
 

@@ -1,5 +1,5 @@
 /**
- * A member with a small heap gets more keys than it can hold. If this fails, too many keys end the member, and end it again
+ * A member with a small heap, and so with little room for data, gets more keys than it can hold. If this fails, too many keys end the member, and end it again
  * at each start.
  */
 
@@ -16,7 +16,7 @@ import { requireOurBinary } from "../support/server-binary.js";
 
 const heapMib = 48;
 const keysPerTxn = 2_000;
-const txnsMax = 500;
+const keyBytes = 300;
 
 const binary = requireOurBinary();
 let plan: ClusterPlan;
@@ -41,28 +41,22 @@ async function start(): Promise<void> {
   client = await RawClient.connect(member.endpoint);
 }
 
-/** Adds small keys until the member refuses them. Returns their number. */
-async function fill(prefix: string): Promise<number> {
-  for (let txn = 0; txn < txnsMax; txn++) {
+async function add(prefix: string, keys: number): Promise<void> {
+  for (let first = 0; first < keys; first += keysPerTxn) {
     const success = Array.from({ length: keysPerTxn }, (_, at) => {
-      const key = Buffer.from(`${prefix}${txn * keysPerTxn + at}`);
+      const key = Buffer.from(`${prefix}${first + at}`.padEnd(keyBytes));
       return { request: { $case: "requestPut" as const, value: newMessage(pb.PutRequest, { key }) } };
     });
     const request = newMessage(pb.TxnRequest, { success });
-    try {
-      await client.call("/etcdserverpb.KV/Txn", pb.TxnRequest, pb.TxnResponse, request);
-    } catch (error) {
-      const message = expect.stringContaining("database space exceeded: the memory for keys is nearly full");
-      expect(error).toMatchObject({ message });
-      return txn * keysPerTxn;
-    }
+    await client.call("/etcdserverpb.KV/Txn", pb.TxnRequest, pb.TxnResponse, request);
   }
-  throw new Error("the member took more keys than its heap holds");
 }
 
-test("a member with a full heap refuses keys, starts again, and continues when the keys are deleted", async () => {
+test("a member with full memory refuses keys, starts again, and continues when the keys are deleted", async () => {
   await start();
-  const count = await fill("a");
+  const refusal = await add("a", 1_000_000).catch(String);
+  expect(refusal).toContain("database space exceeded: the memory for keys is nearly full");
+  const count = Number(/(\d+) keys/.exec(String(refusal))![1]);
   expect(count).toBeGreaterThan(50_000);
   const health = await member.get("/health");
   expect([health.status, health.body]).toEqual([
@@ -77,16 +71,17 @@ test("a member with a full heap refuses keys, starts again, and continues when t
 
   await member.process.kill();
   await start();
-  const all = newMessage(pb.DeleteRangeRequest, { key: Buffer.from("a"), rangeEnd: Buffer.from("b") });
-  const paths = { delete: "/etcdserverpb.KV/DeleteRange", compact: "/etcdserverpb.KV/Compact" } as const;
-  const deletion = await client.call(paths.delete, pb.DeleteRangeRequest, pb.DeleteRangeResponse, all);
+  const user = await User.connect(member.endpoint);
+  const compactAfter = ({ header }: Pick<pb.PutResponse, "header">) =>
+    user.call(pb.KVDefinition, "compact", { revision: header!.revision, physical: true });
+  const key = Buffer.from("a");
+  const deletion = await user.call(pb.KVDefinition, "deleteRange", { key, rangeEnd: Buffer.from("b") });
   expect(deletion.deleted).toBe(BigInt(count));
-  const compaction = newMessage(pb.CompactionRequest, {
-    revision: deletion.header!.revision,
-    physical: true,
-  });
-  await client.call(paths.compact, pb.CompactionRequest, pb.CompactionResponse, compaction);
-  expect(await fill("b")).toBeGreaterThan(20_000);
+  await compactAfter(deletion);
+  // Tombstones go only with a compaction above their revision.
+  await compactAfter(await user.call(pb.KVDefinition, "put", { key }));
+  user.close();
+  await add("b", 20_000);
   expect(member.process.running).toBe(true);
 });
 
@@ -102,7 +97,7 @@ test("leaked leases are refused before they fill the heap, and then users too, b
   await modest.call(pb.AuthDefinition, "userAdd", user);
   await modest.call(pb.LeaseDefinition, "leaseGrant", { TTL: 3_600n });
   modest.close();
-  expect(await fill("a")).toBeGreaterThan(5_000);
+  await add("a", 6_000);
 });
 
 test("long names are refused also over short connections, while they can still be listed and leases are granted", async () => {

@@ -32,7 +32,7 @@ test("an idle member fires few timers, and none for a standby that it does not h
   const server = await embedMember(
     { "data-dir": path, "listen-client-urls": url, "advertise-client-urls": url },
     {
-      ...{ clock, logger: silentLogger, holdsProcess: false, alone: true, guardsHeap: false },
+      ...{ clock, logger: silentLogger, holdsProcess: false, alone: true, guardsMemory: false },
       turned: () => {},
       reach: (connect) => connect,
     },

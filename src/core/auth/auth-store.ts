@@ -26,7 +26,7 @@ import {
   type User,
 } from "./records.js";
 import type { Sessions } from "./sessions.js";
-import { StoredTable, sortedNames } from "./stored-table.js";
+import { itemBytes, StoredTable, sortedNames } from "./stored-table.js";
 
 /** The user that authentication needs, and the role that may do everything. */
 export const rootName = "root";
@@ -41,11 +41,13 @@ const rootPermission: Permission = {
 /** The first one; every cluster begins with it. */
 const firstAuthRevision: Revision = 1;
 
-const userCodec = { encode: encodeUser, listed: ({ roles }: User) => roles.length };
+/** A reference, and the header of a string. */
+const roleNameBytes = 32;
+const userCodec = { encode: encodeUser, listBytes: ({ roles }: User) => roleNameBytes * roles.length };
 const roleCodec = {
   encode: encodeRole,
   decode: decodeRole,
-  listed: ({ permissions }: Role) => permissions.length,
+  listBytes: ({ permissions }: Role) => itemBytes * permissions.length,
 };
 
 export interface AuthStoreDeps {
@@ -102,16 +104,6 @@ export class AuthStore {
   /** Of the users and roles together. */
   get nameCharacters(): number {
     return this.users.nameCharacters + this.roles.nameCharacters;
-  }
-
-  /** What their long names and records leave empty in the pages of the heap. */
-  get gapBytes(): number {
-    return this.users.gapBytes + this.roles.gapBytes;
-  }
-
-  /** About those of the keys in all permissions, which lie outside the heap. */
-  get permissionBytes(): number {
-    return this.roles.bodyBytes;
   }
 
   user(name: string): User | undefined {

@@ -1,42 +1,31 @@
 /** Users or roles by name, each with its record in the store. */
 import { assert } from "../../base/assert.js";
 import type { Revision } from "../../base/brand.js";
-import { pageGapBytes } from "../../base/heap-pages.js";
 import type { StateRecords } from "../../base/state-records.js";
 
 interface Row<Item> {
   readonly item: Item;
   readonly recordKey: string;
   readonly memoryBytes: number;
-  readonly bodyBytes: number;
 }
 
 export interface RecordCodec<Item> {
   readonly encode: (item: Item) => Uint8Array;
   readonly decode: (bytes: Uint8Array) => Item;
-  /** The number of its roles or permissions. */
-  readonly listed: (item: Item) => number;
+  /** The memory of its list of roles or permissions, beside their names and keys. */
+  readonly listBytes: (item: Item) => number;
 }
 
 /** A user, a role or a permission, beside its names and keys. */
-const itemBytes = 600;
-
-/** Estimates the memory of `items` users, roles or permissions with so many encoded bytes: they are kept encoded and decoded. */
-function authMemoryBytes(items: number, encodedBytes: number): number {
-  return items * itemBytes + 3 * encodedBytes;
-}
+export const itemBytes = 600;
 
 export class StoredTable<Item extends { readonly name: string }> {
   private readonly rows = new Map<string, Row<Item>>();
   private sorted: readonly string[] | undefined;
-  /** Of all items, for the metrics, and to know when to measure the heap again. */
+  /** Of all items, for admission and the metrics. */
   memoryBytes = 0;
   /** Of all names. */
   nameCharacters = 0;
-  /** Of all records, without the names. */
-  bodyBytes = 0;
-  /** What long names and records leave empty in the pages of the heap. */
-  gapBytes = 0;
 
   constructor(
     private readonly prefix: string,
@@ -87,8 +76,9 @@ export class StoredTable<Item extends { readonly name: string }> {
   }
 
   private keep(item: Item, recordKey: string, encoded: Uint8Array): void {
-    const memoryBytes = authMemoryBytes(1 + this.codec.listed(item), encoded.length);
-    const row = { item, recordKey, memoryBytes, bodyBytes: encoded.length - item.name.length };
+    // It is kept encoded and decoded, and a decoded character can take two bytes.
+    const memoryBytes = itemBytes + this.codec.listBytes(item) + 3 * encoded.length;
+    const row = { item, recordKey, memoryBytes };
     const before = this.rows.get(item.name);
     if (before === undefined) this.sorted = undefined;
     else this.count(before, -1);
@@ -96,11 +86,9 @@ export class StoredTable<Item extends { readonly name: string }> {
     this.rows.set(item.name, row);
   }
 
-  private count({ item: { name }, memoryBytes, bodyBytes }: Row<Item>, sign: 1 | -1): void {
+  private count({ item: { name }, memoryBytes }: Row<Item>, sign: 1 | -1): void {
     this.memoryBytes += sign * memoryBytes;
     this.nameCharacters += sign * name.length;
-    this.bodyBytes += sign * bodyBytes;
-    this.gapBytes += sign * (pageGapBytes(name.length) + pageGapBytes(name.length + bodyBytes));
   }
 }
 

@@ -16,9 +16,9 @@ import type { Later } from "../../base/later.js";
 import { RequestField } from "../../core/apply/raft-request.js";
 import type { Caller } from "../../core/auth/caller.js";
 import { type CallContext, isGoClient, noConnection } from "../../http2/rpc.js";
-import { passingShortage } from "../../member/context.js";
 import type { Member } from "../../member/contract.js";
 import { raiseAlarm } from "../../member/upkeep/alarm-request.js";
+import { passingShortage } from "../../memory/admission.js";
 import { errorText } from "./error-table.js";
 
 /** Most bytes that the store needs for a request in addition to the request's own; etcd's estimate for a key. */

@@ -1,16 +1,41 @@
-/** What connects a member to the memory budget: the metrics of what clients hold, and the measurements that apply causes. */
+/** What connects a member to its memory: the sizes of its data, the metrics of what clients hold, and the measurements that apply causes. */
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
 import type { MemberCore } from "../../core/member/core.js";
+import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type { MemoryBudget } from "../../memory/budget.js";
 import { MemoryUse } from "../../memory/budget.js";
+import type { DataSizes } from "../../memory/data-admission.js";
 import { Pressure } from "../../memory/gauge.js";
 import type { MemoryPort } from "../../memory/port.js";
 
 /** A lease with its countdown and its record. */
-const leaseBytes = 450;
+const leaseBytes = 400;
+/** A snapshot holds the names of all users and roles at once: to sort them, and in its leaf and branch pages. */
+const snapshotNameCopies = 3;
+/** A tombstone takes up to 12 bytes in the key index, and 20 in the columns of the pending revisions. */
+const tombstoneBytes = 32;
+/** A key with a lease is also listed on the heap while it is deleted. */
+const listedKeyBytes = 48;
+
+/** `copiedBytes`: of the data that other threads keep a copy of. */
+export function dataSizes(
+  core: Pick<MemberCore, "state">,
+  store: RevisionStore,
+  copiedBytes: number,
+): DataSizes {
+  const { mvcc, auth } = core.state;
+  return {
+    keys: mvcc.index.live,
+    keyBytes: mvcc.pageBytes + copiedBytes,
+    deletionBytes: tombstoneBytes * mvcc.index.live + listedKeyBytes * mvcc.leased.count,
+    recordBytes: recordBytes(core) + snapshotNameCopies * auth.nameCharacters,
+    storedBytes: store.sizeInUseBytes + store.pendingBytes,
+    cachedBytes: store.cachedBytes,
+  };
+}
 
 /** About the memory of leases, users and roles. */
-export function recordBytes({ state }: Pick<MemberCore, "state">): number {
+function recordBytes({ state }: Pick<MemberCore, "state">): number {
   return state.leases.count * leaseBytes + state.auth.memoryBytes;
 }
 

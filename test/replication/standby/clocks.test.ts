@@ -17,7 +17,7 @@ async function sitesWith(aheadMs: number) {
     },
     {
       clock: { ...quietClock, nowMs: () => Date.now() + aheadMs },
-      ...{ logger: silentLogger, holdsProcess: false, alone: true, guardsHeap: false },
+      ...{ logger: silentLogger, holdsProcess: false, alone: true, guardsMemory: false },
       turned: () => {},
       reach: (connect) => connect,
     },

@@ -224,7 +224,7 @@ test("a primary that was frozen for 2 s holds the first write that it reads, bef
     { "data-dir": dataDir, "listen-client-urls": endpoint, "advertise-client-urls": "http://127.0.0.1:1" },
     {
       clock: { ...quietClock, monotonicMs: () => quietClock.monotonicMs() + frozenMs },
-      ...{ logger: silentLogger, holdsProcess: false, alone: true, guardsHeap: false },
+      ...{ logger: silentLogger, holdsProcess: false, alone: true, guardsMemory: false },
       turned: () => {},
       reach: (connect) => connect,
     },

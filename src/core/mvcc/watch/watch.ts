@@ -1,7 +1,6 @@
 /** One watch: its keys, its options, and how far it has been served. */
 
 import type { Revision } from "../../../base/brand.js";
-import { pageGapBytes } from "../../../base/heap-pages.js";
 import type { KeySpan } from "../../../base/key-interval.js";
 import { limits } from "../../../base/limits.js";
 import type { EncodedEvents } from "./event-batch.js";
@@ -86,9 +85,13 @@ export function watchMemoryBytes(keys: WatchKeys): number {
   return limits.watchBytes + Math.max(keys.key.length, 1) + keys.rangeEnd.length + watchGapBytes(keys);
 }
 
-/** The part of that which V8's figures leave out. */
+/** The gaps that shorter strings leave in the heap are negligible. */
+const longKeyBytes = 8 * 1024;
+
+/** The most that V8's figures leave out: a long string can leave as much of its page empty as it takes. */
 export function watchGapBytes({ key, rangeEnd }: WatchKeys): number {
-  return pageGapBytes(key.length) + pageGapBytes(rangeEnd.length);
+  const bytes = key.length + rangeEnd.length;
+  return bytes < longKeyBytes ? 0 : bytes;
 }
 
 /** All watches of an index on the same key or range. */

@@ -11,9 +11,9 @@ import { ownServer } from "../../../core/auth/caller.js";
 import { wholeRange } from "../../../core/mvcc/requests.js";
 import { onlyGet, respond, respondError, respondText } from "../../../http2/respond.js";
 import type { HttpRequest, HttpResponse } from "../../../http2/server-contract.js";
-import { passingShortage } from "../../../member/context.js";
 import type { Member } from "../../../member/contract.js";
 import { corruptionAdvice } from "../../../member/corruption/corruption-checks.js";
+import { passingShortage } from "../../../memory/admission.js";
 import { degradationText, unreadyText } from "../degradation.js";
 import { toRpcStatus } from "../error-table.js";
 

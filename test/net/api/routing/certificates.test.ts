@@ -164,7 +164,7 @@ async function startPair(scheme: "http" | "https", ...ownFlags: readonly [Server
       logger: silentLogger,
       holdsProcess: true,
       alone: false,
-      guardsHeap: false,
+      guardsMemory: false,
       reach: (dial) => dial,
       turned: () => {},
     };
