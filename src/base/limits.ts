@@ -180,14 +180,18 @@ export const limits = {
   walFirstFillBytes: 8 * mib,
   /** Least reserve on the disk: room for one flush of LevelDB, its log and a table, with its list of tables. */
   diskReserveBytesMin: 4 * mib,
-  /** What the reserve holds beyond that for a merge of tables: LevelDB merges about four new tables with those below. */
-  diskMergeBytesMax: 32 * mib,
+  /** What the reserve holds beyond that: LevelDB merges about four new tables, and a sparse file of blocks has up to 39 MiB to move. */
+  diskMergeBytesMax: 40 * mib,
   /** The reserve grows by this much at once, in about 2 ms. */
   diskReserveStepBytes: 1 * mib,
   /** Free space below which clients can add no data: one request of each of a few clients. */
   diskMarginBytesMin: 4 * mib,
   /** The same on a large disk: what a fast disk takes until the next look at it. */
   diskMarginBytesMax: 64 * mib,
+  /** With less free space, a member reports it to the others: more than the largest backlog of uncommitted entries takes. */
+  diskReportBytes: 1_024 * mib,
+  /** A transfer of a whole store that found the disk full is repeated after this time. */
+  diskFullRetryMs: 5_000,
   /** Write buffer that is kept between writes. A larger batch gets a temporary one. */
   walBufferKeptBytesMax: 4 * mib,
   /** After so many applied bytes, the entries in memory are measured against these bounds. */

@@ -69,7 +69,6 @@ export class StoreKeeper {
     this.current = store;
     deps.headroom.keepRoomFor(() => ({
       flushBytes: this.current.flushBytes + this.deletingBytes,
-      secondCopyBytes: this.current.flushBytes - this.current.pendingBytes,
       leaseBytes: leasedTombstoneBytes(deps.core.state.mvcc),
     }));
     deps.driver.on("behind", ({ snapshotMessages }) => {
@@ -276,8 +275,8 @@ export class StoreKeeper {
     const fits = (): boolean => headroom.fits(this.current.flushBytes, "used");
     if (!fits()) return Promise.resolve();
     const flush = headroom
-      // `lend` has measured again.
-      .lend(() => (fits() ? this.current.flush((index) => backlog.whenDurable(index)) : Promise.resolve()))
+      .measure()
+      .then(() => (fits() ? this.current.flush((index) => backlog.whenDurable(index)) : Promise.resolve()))
       .finally(() => {
         this.flushing = undefined;
       });

@@ -76,6 +76,7 @@ export async function openMember(config: ServerConfig, deps: Common): Promise<Op
   });
   const close = async (): Promise<void> => {
     stopChecks();
+    headroom.stop();
     await member.stop();
     // The caller may remove the directory, or start another member in it.
     await Promise.all([checked, lineage.saved]);

@@ -1,29 +1,38 @@
 /**
  * Foresees a full disk (ports/disk-headroom.ts). The disk of a member is divided like this:
  *
- *   data | free for clients | margin | reserve
+ *   data | free for clients | margin | reserve: to lend | reserve: for the next start
  *
- * The reserve is a file whose space is allocated, so that no other program can take it. It is as large as what a compaction
- * may need at once: LevelDB writes merged tables before it deletes the old ones. A start, a flush, a compaction and the Raft
- * log get this space when the rest does not suffice. The file grows again when they are done and there is free space.
+ * The reserve is a file whose space is allocated, so that no other program can take it. It is as large as what the store may write
+ * before it frees anything. A write borrows only what the disk lacks for it, and the reserve takes back what is left right afterwards,
+ * because another program may take every free byte. Only a start gets the last share: LevelDB then turns its log into a table.
  *
  * Clients can add no data once the margin is touched, and can again when twice the margin is free. If a flush after the end of all
  * leases would need more than the reserve, because the store lags or has many leased keys, the margin begins that much earlier.
- * Deletes may take the margin, or half of what is left with the reserve.
+ * A follower takes entries for half of the margin. Deletes may take the margin, and most of what the reserve can lend.
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
+import { isDiskFull } from "./write-with-reserve.js";
 import { InOrder } from "../base/in-order.js";
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { oneAtATime } from "../base/one-at-a-time.js";
-import type { DiskHeadroom, FlushNeeds } from "../core/ports/disk-headroom.js";
+import { copiesWritten, type DiskHeadroom, type FlushNeeds } from "../core/ports/disk-headroom.js";
 import type { Space } from "./disk-space.js";
 
 /** Of the fuller disk, if the Raft log is on another one than the store. */
 export interface MemberSpace extends Space {
   /** Of the store's disk. */
   readonly storeFreeBytes: number;
+}
+
+/** Sizes above limits.diskMergeBytesMax need not be exact. */
+export interface StoreSizes {
+  readonly levelLogBytes: number;
+  readonly tableBytes: number;
+  /** The largest file of blocks. Its live blocks move before it is removed. */
+  readonly blockFileBytes: number;
 }
 
 /** The files that matter here (reserve-file.ts). Tests use a simulated disk. */
@@ -34,23 +43,18 @@ export interface ReserveDisk {
   reserve(bytes: number): Promise<void>;
   /** Frees so much of the reserve, from its end. */
   release(bytes: number): Promise<void>;
-  /** Bytes that a compaction may write before it frees any: at most limits.diskMergeBytesMax. */
-  mergeBytes(): Promise<number>;
+  storeSizes(): Promise<StoreSizes>;
   logBytes(): Promise<number>;
 }
 
 const caller = "storage/disk-headroom";
 const mib = 1024 * 1024;
-/** What a flush leaves free when it uses the reserve. */
-const lastBytes = mib;
-/** A client's data is written to the Raft log, to LevelDB's log and to a table. */
-const copiesWritten = 3;
+/** What a start or a compaction writes besides data: LevelDB's list of tables, a few records, and entries of the Raft log. */
+const recordBytes = mib;
+/** Added to each loan: a file system allocates whole blocks, and the Raft log may grow by a step meanwhile. */
+const slackBytes = 2 * limits.walFillBytes;
 /** The margin is this part of the disk, within limits. */
 const marginPart = 1 / 16;
-/** A write that found the disk full gets this part of the reserve. If another program takes it, the write gets the next one. */
-const givenPart = 1 / 4;
-/** Checks before a reserve that was freed grows again. Otherwise a busy member would write it again and again. */
-const restChecks = 10;
 /** More than a reserve and a margin can need together. */
 const plentyBytes = limits.diskReserveBytesMin + limits.diskMergeBytesMax + 2 * limits.diskMarginBytesMax;
 /** A check of an idle member looks at its files only if other programs changed the free space by this part of what is left. */
@@ -68,14 +72,17 @@ export class ReservedHeadroom implements DiskHeadroom {
     flushBytes: 0,
     leaseBytes: 0,
   };
-  private needs = (): FlushNeeds => ({ flushBytes: 0, secondCopyBytes: 0, leaseBytes: 0 });
+  private needs = (): FlushNeeds => ({ flushBytes: 0, leaseBytes: 0 });
   /** `wantedBytes` is the size that the reserve should have. */
-  private files = { wantedBytes: limits.diskReserveBytesMin, logBytes: 0 };
+  private files = { wantedBytes: limits.diskReserveBytesMin, logBytes: 0, levelLogBytes: 0, tableBytes: 0 };
   /** What clients will write for the requests that were accepted since the last measurement began. */
   private acceptedBytes = 0;
-  private loans = 0;
+  /** `runningBytes`: what the writes under way need. `owedBytes`: what the reserve has lent and not got back. */
+  private readonly loans = { runningBytes: 0, owedBytes: 0 };
+  /** Writes wait only between `prepare` and `stop`, because no check would wake them. "waiting": the log has said that one does. */
+  private phase: "starting" | "running" | "waiting" | "stopped" = "starting";
   private readonly checkWaiters: (() => void)[] = [];
-  private checksToRest = 0;
+  private readonly shortageListeners: (() => void)[] = [];
   /** The free space at the last check; undefined if the member has written since, or the reserve may still grow. */
   private settledBytes: number | undefined;
   /** Changes of the reserve and measurements of the free space run one after the other, so that they add up. */
@@ -88,15 +95,27 @@ export class ReservedHeadroom implements DiskHeadroom {
 
   /** Makes the least reserve. To be called before the member serves clients, because the start may have used it. */
   prepare(): Promise<void> {
-    this.checksToRest = 0;
+    this.phase = "running";
     return this.check();
+  }
+
+  /** Writes wait no longer, so that the member can stop. */
+  stop(): void {
+    this.phase = "stopped";
+    for (const wake of this.checkWaiters.splice(0)) wake();
   }
 
   /** Measures the disk, and lets the reserve grow. To be called now and then. */
   readonly check = oneAtATime(async () => {
     if (!(await this.isAsBefore())) await this.measureAndGrow();
+    if (this.reason !== undefined) for (const listener of this.shortageListeners) listener();
+    if (this.phase === "waiting" && this.checkWaiters.length === 0) this.phase = "running";
     for (const wake of this.checkWaiters.splice(0)) wake();
   });
+
+  onShortage(listener: () => void): void {
+    this.shortageListeners.push(listener);
+  }
 
   nextCheck(): Promise<void> {
     return new Promise((resolve) => this.checkWaiters.push(resolve));
@@ -106,8 +125,8 @@ export class ReservedHeadroom implements DiskHeadroom {
     await this.measureFiles();
     await this.tasks.run(async () => {
       await this.look();
-      if (--this.checksToRest >= 0 || this.loans > 0) return;
-      if (await this.growReserve()) await this.look();
+      if (this.loans.runningBytes > 0) return;
+      if ((await this.refillReserve()) || (await this.resizeReserve())) await this.look();
       else if (this.reason === undefined && this.acceptedBytes === 0)
         this.settledBytes = this.space.freeBytes;
     });
@@ -135,19 +154,29 @@ export class ReservedHeadroom implements DiskHeadroom {
     return this.reason;
   }
 
+  get clientRoomBytes(): number {
+    if (this.reason !== undefined) return 0;
+    return Math.max(0, this.roomBytes - marginOf(this.space.totalBytes) - this.acceptedBytes);
+  }
+
+  admitEntries(bytes: number, reserve: "kept" | "used"): boolean {
+    this.settledBytes = undefined;
+    const isInMargin = this.roomBytes - this.acceptedBytes >= marginOf(this.space.totalBytes) / 2;
+    const fits = (isInMargin || reserve === "used") && copiesWritten * bytes <= this.deleteRoomBytes;
+    if (fits) this.acceptedBytes += copiesWritten * bytes;
+    if (this.acceptedBytes > this.clientRoomBytes) void this.measureSpace();
+    return fits;
+  }
+
   keepRoomFor(needs: () => FlushNeeds): void {
     this.needs = needs;
   }
 
   get deleteRoomBytes(): number {
-    const { storeFreeBytes, reservedBytes, flushBytes } = this.space;
     // A lease may have ended since the measurement.
-    const needs = this.needs();
-    const dueBytes = Math.max(flushBytes + this.acceptedBytes, needs.flushBytes);
-    const leftBytes = storeFreeBytes + reservedBytes;
-    // A compaction needs at most as much as the deletes take. The second copy of puts fits into its half.
-    const halfBytes = (leftBytes - lastBytes) / 2 + needs.secondCopyBytes;
-    return Math.max(leftBytes - this.files.wantedBytes, halfBytes) - dueBytes;
+    const dueBytes = Math.max(this.space.flushBytes + this.acceptedBytes, this.needs().flushBytes);
+    // The compaction must be recorded afterwards, and LevelDB may turn its log into a table for that.
+    return this.usableBytes - dueBytes - recordBytes - this.files.levelLogBytes;
   }
 
   countDelete(bytes: number): void {
@@ -163,54 +192,80 @@ export class ReservedHeadroom implements DiskHeadroom {
     await this.measureSpace();
   }
 
-  async lend<Result>(work: () => Promise<Result>): Promise<Result> {
-    this.loans++;
+  async lend<Result>(bytes: number | "merge", work: () => Promise<Result>): Promise<Result> {
     this.settledBytes = undefined;
+    if (this.space.storeFreeBytes >= plentyBytes + (bytes === "merge" ? 0 : bytes)) return work();
+    await (bytes === "merge" ? this.measure() : this.measureSpace());
+    // Of a merge, only the table for the log is certain.
+    while (!this.fits(bytes === "merge" ? this.files.levelLogBytes : bytes, "used"))
+      if (!(await this.waitForSpace())) break;
+    const { loans, files } = this;
+    const loanBytes = slackBytes + (bytes === "merge" ? files.levelLogBytes + files.tableBytes : bytes);
+    loans.runningBytes += loanBytes;
     try {
-      await this.measure();
-      if (this.isTight) await this.tasks.run(() => this.release(this.disk.reservedBytes));
+      await this.tasks.run(() => this.release(loans.runningBytes - this.space.storeFreeBytes, this.startBytes));
       return await work();
     } finally {
-      this.loans--;
+      loans.runningBytes -= loanBytes;
+      if (loans.owedBytes > 0) await this.tasks.run(() => this.takeBack());
     }
   }
 
   fits(bytes: number, reserve: "kept" | "used"): boolean {
-    const { storeFreeBytes, reservedBytes } = this.space;
-    if (reserve === "kept") return storeFreeBytes >= limits.diskReserveBytesMin + bytes;
-    return storeFreeBytes + reservedBytes >= lastBytes + bytes;
+    if (reserve === "kept") return this.space.storeFreeBytes >= limits.diskReserveBytesMin + bytes;
+    return this.usableBytes >= bytes;
   }
 
   get isTight(): boolean {
-    return this.space.storeFreeBytes < this.files.wantedBytes;
+    const { storeFreeBytes, reservedBytes, totalBytes } = this.space;
+    const clientsNeedBytes = this.keptBytes + 2 * marginOf(totalBytes) - reservedBytes;
+    return storeFreeBytes < Math.max(this.files.wantedBytes, clientsNeedBytes);
   }
 
-  giveUp(): Promise<boolean> {
-    return this.tasks.run(async () => {
-      const { reservedBytes } = this.disk;
-      if (reservedBytes === 0) return false;
-      await this.release(Math.max(Math.ceil(reservedBytes * givenPart), mib));
-      const fields = { "reserve-bytes": this.disk.reservedBytes };
-      this.logger.warn(caller, "the disk is full; a part of the reserve was freed for a write", fields);
-      return this.disk.reservedBytes < reservedBytes;
+  async giveUp(bytes: number): Promise<boolean> {
+    const isFreed = await this.tasks.run(async () => {
+      if (this.phase === "starting") return this.release(bytes + this.files.levelLogBytes + slackBytes, 0);
+      await this.look();
+      // Less than the write needs would only go to the program that fills the disk.
+      return this.fits(bytes, "used") && this.release(bytes + slackBytes, this.startBytes);
     });
+    return isFreed || this.waitForSpace();
   }
 
-  private async release(bytes: number): Promise<void> {
-    if (bytes === 0) return;
-    await this.disk.release(bytes);
+  /** Resolves after the next check. False if there will be none. */
+  private async waitForSpace(): Promise<boolean> {
+    if (this.phase === "starting" || this.phase === "stopped") return false;
+    if (this.phase === "running") this.logger.warn(caller, "the disk is full; writes wait for free space");
+    this.phase = "waiting";
+    await this.nextCheck();
+    return true;
+  }
+
+  /** Frees up to `bytes` of the reserve, and leaves it `leftBytes`. False if nothing was freed. */
+  private async release(bytes: number, leftBytes: number): Promise<boolean> {
+    const { reservedBytes } = this.disk;
+    if (bytes <= 0 || reservedBytes <= leftBytes) return false;
+    await this.disk.release(Math.min(bytes, reservedBytes - leftBytes));
+    this.loans.owedBytes += reservedBytes - this.disk.reservedBytes;
     this.settledBytes = undefined;
-    this.checksToRest = restChecks;
     // Clients must not use it up before the next check.
     await this.look();
+    return this.disk.reservedBytes < reservedBytes;
+  }
+
+  private async takeBack(): Promise<void> {
+    await this.look();
+    if (this.loans.runningBytes === 0 && (await this.refillReserve())) await this.look();
   }
 
   private readonly measureSpace = oneAtATime(() => this.tasks.run(() => this.look()));
 
   /** Takes a look at each file of the store, so the free space does not wait for it. */
   private readonly measureFiles = oneAtATime(async () => {
-    const wantedBytes = limits.diskReserveBytesMin + (await this.disk.mergeBytes());
-    this.files = { wantedBytes, logBytes: await this.disk.logBytes() };
+    const { levelLogBytes, tableBytes, blockFileBytes } = await this.disk.storeSizes();
+    const mergeBytes = Math.min(levelLogBytes + tableBytes + blockFileBytes, limits.diskMergeBytesMax);
+    const wantedBytes = limits.diskReserveBytesMin + mergeBytes;
+    this.files = { wantedBytes, levelLogBytes, tableBytes, logBytes: await this.disk.logBytes() };
   });
 
   private async look(): Promise<void> {
@@ -222,10 +277,22 @@ export class ReservedHeadroom implements DiskHeadroom {
     this.judge();
   }
 
+  /** The share of the reserve that only a start gets. */
+  private get startBytes(): number {
+    return recordBytes + this.files.levelLogBytes;
+  }
+
+  /** What the store can write, with all that the reserve can lend. */
+  private get usableBytes(): number {
+    return this.space.storeFreeBytes + this.space.reservedBytes - this.startBytes;
+  }
+
   /** What starts, flushes and compactions need. */
   private get keptBytes(): number {
     const { flushBytes, leaseBytes } = this.space;
-    return Math.max(this.files.wantedBytes, limits.diskReserveBytesMin + flushBytes + leaseBytes);
+    // LevelDB's log becomes a table in a flush, and the share of the start must stay meanwhile.
+    const leastBytes = limits.diskReserveBytesMin + 2 * this.files.levelLogBytes;
+    return Math.max(this.files.wantedBytes, leastBytes + flushBytes + leaseBytes);
   }
 
   /** The free space if all that is kept were in the reserve. */
@@ -248,18 +315,39 @@ export class ReservedHeadroom implements DiskHeadroom {
     else this.logger.info(caller, "the disk has free space again; accepting requests that add data", fields);
   }
 
-  /** False if the reserve is as large as it can be. */
-  private async growReserve(): Promise<boolean> {
-    const { freeBytes, totalBytes, reservedBytes } = this.space;
-    // The least reserve is made at once and takes all that is left, because another program may fill the disk.
-    const urgentBytes = Math.min(limits.diskReserveBytesMin - reservedBytes, freeBytes);
-    const spareBytes = freeBytes - marginOf(totalBytes) / 2;
-    const missingBytes = this.files.wantedBytes - reservedBytes;
-    const stepBytes = Math.min(missingBytes, spareBytes, limits.diskReserveStepBytes);
-    const bytes = Math.floor(Math.max(urgentBytes, stepBytes));
-    if (bytes < mib) return false;
+  /**
+   * Makes the least reserve, and takes back what was lent. That may take all that is left, because another program may fill the disk.
+   * False if the reserve has not grown.
+   */
+  private async refillReserve(): Promise<boolean> {
+    const { disk, files, loans } = this;
+    const { reservedBytes } = disk;
+    const leastBytes = limits.diskReserveBytesMin + mib * Math.floor(files.levelLogBytes / mib);
+    const targetBytes = Math.min(Math.max(leastBytes, reservedBytes + loans.owedBytes), files.wantedBytes);
     try {
-      await this.disk.reserve(bytes);
+      // Until the system refuses: it shows no free space while only the blocks for root are left.
+      for (let bytes = targetBytes - reservedBytes; bytes > 0; bytes -= limits.diskReserveStepBytes)
+        await disk.reserve(Math.min(bytes, limits.diskReserveStepBytes));
+    } catch (error) {
+      if (!isDiskFull(error)) this.logger.warn(caller, "failed to reserve disk space", { error });
+    }
+    loans.owedBytes = Math.max(0, targetBytes - disk.reservedBytes);
+    return disk.reservedBytes > reservedBytes;
+  }
+
+  /** Takes a step towards the size that the reserve should have. False if there is none to take. */
+  private async resizeReserve(): Promise<boolean> {
+    const { freeBytes, totalBytes, reservedBytes } = this.space;
+    const missingBytes = this.files.wantedBytes - reservedBytes;
+    const stepBytes = limits.diskReserveStepBytes;
+    // Clients count on what a store that has shrunk no longer needs.
+    if (-missingBytes >= stepBytes && this.isTight && this.reason === undefined) {
+      await this.disk.release(-missingBytes);
+      return true;
+    }
+    if (Math.min(missingBytes, freeBytes - marginOf(totalBytes) / 2) < stepBytes) return false;
+    try {
+      await this.disk.reserve(stepBytes);
     } catch (error) {
       this.logger.warn(caller, "failed to reserve disk space", { error });
     }

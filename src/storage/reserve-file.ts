@@ -5,7 +5,7 @@ import { appendFile, readdir, rm, stat, truncate } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { allocateBytes } from "../base/bytes.js";
 import { limits } from "../base/limits.js";
-import type { MemberSpace, ReserveDisk } from "./disk-headroom.js";
+import type { MemberSpace, ReserveDisk, StoreSizes } from "./disk-headroom.js";
 import { type Space, spaceOf } from "./disk-space.js";
 import { sortedSegments } from "./wal/segment-name.js";
 
@@ -59,18 +59,19 @@ export class ReserveFile implements ReserveDisk {
   }
 
   /** One file after the other, so that a disk that hangs keeps one thread. */
-  async mergeBytes(): Promise<number> {
+  async storeSizes(): Promise<StoreSizes> {
     const { storeDir } = this.paths;
-    let bytes = 0;
+    const sizes = { levelLogBytes: 0, tableBytes: 0, blockFileBytes: 0 };
     for (const database of await namesIn(storeDir)) {
       const directory = join(storeDir, database);
-      bytes += await moveBytes(join(directory, "blocks"));
+      sizes.blockFileBytes = Math.max(sizes.blockFileBytes, await largestIn(join(directory, "blocks")));
       for (const name of await namesIn(directory)) {
-        if (/\.(ldb|log)$/.test(name)) bytes += await sizeOf(join(directory, name));
-        if (bytes >= limits.diskMergeBytesMax) return limits.diskMergeBytesMax;
+        if (name.endsWith(".log")) sizes.levelLogBytes += await sizeOf(join(directory, name));
+        else if (name.endsWith(".ldb") && sizes.tableBytes < limits.diskMergeBytesMax)
+          sizes.tableBytes += await sizeOf(join(directory, name));
       }
     }
-    return Math.min(bytes, limits.diskMergeBytesMax);
+    return sizes;
   }
 
   async logBytes(): Promise<number> {
@@ -78,8 +79,7 @@ export class ReserveFile implements ReserveDisk {
   }
 }
 
-/** The blocks of a file move before the file is removed, and one file is emptied after the other. */
-async function moveBytes(directory: string): Promise<number> {
+async function largestIn(directory: string): Promise<number> {
   let bytes = 0;
   for (const name of await namesIn(directory)) {
     bytes = Math.max(bytes, await sizeOf(join(directory, name)));

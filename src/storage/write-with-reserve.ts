@@ -4,18 +4,19 @@
  */
 
 /** See `DiskHeadroom.giveUp`. */
-export type ReleaseReserve = () => Promise<boolean> | boolean;
+export type ReleaseReserve = (bytes: number) => Promise<boolean> | boolean;
 
 /** `write` must be repeatable: a failed one has changed nothing but its own place. */
 export async function writeWithReserve<Result>(
   releaseReserve: ReleaseReserve,
+  bytes: number,
   write: () => Promise<Result>,
 ): Promise<Result> {
   for (;;) {
     try {
       return await write();
     } catch (error) {
-      if (!isDiskFull(error) || !(await releaseReserve())) throw error;
+      if (!isDiskFull(error) || !(await releaseReserve(bytes))) throw error;
     }
   }
 }

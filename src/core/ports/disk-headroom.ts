@@ -1,12 +1,18 @@
 /**
- * The headroom on the disk of a member. A write that finds the disk full may leave its content uncertain, and then the process
- * must end. So a shortage is foreseen: clients can add no more data, and a reserve is left for all other writes.
+ * The headroom on the disk of a member. A shortage is foreseen: clients can add no more data, and a reserve is left for all other
+ * writes. A write that does not fit even so waits.
  *
  * The disk may hang, so what is synchronous here answers from the last measurement.
  */
 export interface DiskHeadroom {
   /** The reason why a client can not add `bytes` now; undefined if it can. They count as used from then on. */
   shortage(bytes: number): string | undefined;
+  /** Disk space that clients may still take; 0 during a shortage. */
+  readonly clientRoomBytes: number;
+  /** Calls `listener` at each periodic measurement that finds a shortage. */
+  onShortage(listener: () => void): void;
+  /** True if `bytes` of the leader's entries fit, and the reserve is kept, or used. They count as used from then on. */
+  admitEntries(bytes: number, reserve: "kept" | "used"): boolean;
   /** Clients leave room for the next flush. Without a flush, nothing on the disk can be freed. */
   keepRoomFor(needs: () => FlushNeeds): void;
   /** Disk space that deletes may still take, with the room for leases. */
@@ -17,23 +23,27 @@ export interface DiskHeadroom {
   measure(): Promise<void>;
   /** Resolves after the next periodic measurement. There is none once the member stops. */
   nextCheck(): Promise<void>;
-  /** Measures the disk, and runs `work`, which writes to the store. On a nearly full disk it gets the reserve. */
-  lend<Result>(work: () => Promise<Result>): Promise<Result>;
-  /** True if the store can write `bytes` and the reserve is kept, or used up. If not, a flush is put off. */
+  /**
+   * Runs `work`, which writes `bytes` to the store, or has LevelDB merge its tables. The reserve lends what the disk lacks for that.
+   * While that does not suffice, `work` waits.
+   */
+  lend<Result>(bytes: number | "merge", work: () => Promise<Result>): Promise<Result>;
+  /** True if the store can write `bytes` and the reserve is kept, or used up to the share of the next start. */
   fits(bytes: number, reserve: "kept" | "used"): boolean;
-  /** True if the free space is less than a compaction may need. */
+  /** True if the store's disk has less free space than the reserve should have, or too little for clients. */
   readonly isTight: boolean;
-  /** Frees a part of the reserve for a write that found the disk full. False if nothing is left. */
-  giveUp(): Promise<boolean>;
+  /** For a write of `bytes` that found the disk full: frees them from the reserve, or waits a while. False if the write must fail. */
+  giveUp(bytes: number): Promise<boolean>;
   /** True if the Raft log takes much of a disk that is nearly full. The log is then cut earlier. */
   readonly logIsLarge: boolean;
 }
 
+/** A client's data is written to the Raft log, to LevelDB's log and to a table. */
+export const copiesWritten = 3;
+
 export interface FlushNeeds {
   /** What the next flush writes, at most. */
   readonly flushBytes: number;
-  /** The part of that which repeats another: puts are written twice. */
-  readonly secondCopyBytes: number;
   /** What the end of all leases would add. It cannot be refused. */
   readonly leaseBytes: number;
 }
@@ -41,12 +51,15 @@ export interface FlushNeeds {
 /** A disk that never gets full. */
 export const ampleRoom: DiskHeadroom = {
   shortage: () => undefined,
+  clientRoomBytes: Number.POSITIVE_INFINITY,
+  onShortage: () => {},
+  admitEntries: () => true,
   keepRoomFor: () => {},
   deleteRoomBytes: Number.POSITIVE_INFINITY,
   countDelete: () => {},
   measure: async () => {},
   nextCheck: async () => {},
-  lend: (work) => work(),
+  lend: (_bytes, work) => work(),
   fits: () => true,
   isTight: false,
   giveUp: async () => false,

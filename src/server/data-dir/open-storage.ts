@@ -58,8 +58,8 @@ export async function openStorage(
 ): Promise<{ readonly store: RevisionStore; readonly log: Promise<OpenedLog> }> {
   const { headroom, storeDeps } = deps;
   const storeDir = storeDirectory(config);
-  const wal = { ...deps.wal, releaseReserve: () => headroom.giveUp() };
-  const open = () => headroom.lend(() => openRevisionStore(storeDir, storeDeps.memory.shares, storeDeps));
+  const wal = { ...deps.wal, releaseReserve: (bytes: number) => headroom.giveUp(bytes) };
+  const open = () => headroom.measure().then(() => openRevisionStore(storeDir, storeDeps.memory.shares, storeDeps));
   await discardNamedData(config, { logger: storeDeps.logger, checkUnused: () => checkUnused(open) });
   const opening = open();
   const log = openOrCreateLog(config, opening, { ...deps, wal })

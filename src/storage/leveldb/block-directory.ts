@@ -68,7 +68,8 @@ export class BlockDirectory implements BlockDisk {
   }
 
   async append(writes: readonly BlockAppend[]): Promise<void> {
-    await writeWithReserve(this.releaseReserve, () => this.writeAll(writes));
+    const bytes = writes.flatMap(({ parts }) => parts).reduce((sum, { length }) => sum + length, 0);
+    await writeWithReserve(this.releaseReserve, bytes, () => this.writeAll(writes));
     if (!this.syncsEach) for (const { file } of writes) this.unsynced.add(file);
     else if (writes.some(({ offset }) => offset === 0)) await syncDirectory(this.directory);
   }

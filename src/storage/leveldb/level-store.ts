@@ -8,16 +8,18 @@
  * - A synced batch syncs only LevelDB's current log, and earlier batches may still be in the previous one. So every batch is
  *   synced.
  * - `compactRange` reports no failure. LevelDB remembers it and refuses every later write, so one follows.
+ * - A merge in its background that finds the disk full has the same effect. So on a nearly full disk, merges run within a loan.
  * - It ignores refusals of the system when it opens (level-files.ts).
  */
 
+import { ampleRoom, type DiskHeadroom } from "../../core/ports/disk-headroom.js";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
 import type { MemoryShares } from "../../memory/port.js";
-import { type ReleaseReserve, writeWithReserve } from "../write-with-reserve.js";
+import { isDiskFull, writeWithReserve } from "../write-with-reserve.js";
 import { BlockDirectory } from "./block-directory.js";
 import type { BlockDisk } from "./block-disk.js";
 import { openFailure, useFailure } from "./level-failure.js";
@@ -43,11 +45,13 @@ const fetchedEntriesMax = 1_000;
 const levelCacheBytes = 1024 * 1024;
 const lowestKey = Uint8Array.of(0);
 
+type LevelHeadroom = Pick<DiskHeadroom, "lend" | "giveUp" | "isTight">;
+
 export interface LevelOptions {
   readonly shares: Pick<MemoryShares, "storeWriteBufferBytes">;
   readonly create: boolean;
   /** Without it, a full disk makes a write fail. */
-  readonly releaseReserve?: ReleaseReserve;
+  readonly headroom?: LevelHeadroom;
   /** The database is used only after `close`, and deleted if the process dies before: blocks need no sync of their own. */
   readonly isReceived?: true;
   /** The member is starting, so the files may be listed on the event loop, which is faster. */
@@ -59,15 +63,29 @@ export interface LevelOptions {
  * StoreError FailedPrecondition if it is already open, here or in another process; DamageError; RefusalError.
  */
 export async function openLevelStore(directory: string, options: LevelOptions): Promise<OrderedStore> {
-  const level = await openDatabase(directory, options);
-  const releaseReserve = options.releaseReserve ?? (() => false);
+  const { headroom = ampleRoom } = options;
+  const releaseReserve = (bytes: number) => headroom.giveUp(bytes);
+  const { isTight } = headroom;
+  const level = await headroom.lend("merge", async () => {
+    const opened = await writeWithReserve(releaseReserve, 0, () => openDatabase(directory, options));
+    if (isTight) await finishMerges(opened);
+    return opened;
+  });
   const blockDisk = new BlockDirectory(
     join(directory, "blocks"),
     releaseReserve,
     options.isReceived !== true,
     options.mayBlock,
   );
-  return new LevelStore(directory, level, { blockDisk, releaseReserve });
+  return new LevelStore(directory, level, options.shares.storeWriteBufferBytes, { blockDisk, headroom });
+}
+
+/** Turns LevelDB's log into a table, and waits for the merges that follow: a compaction of no keys queues after the one that runs. */
+async function finishMerges(level: Database): Promise<void> {
+  for (let before: string | undefined; before !== level.getProperty("leveldb.sstables"); ) {
+    before = level.getProperty("leveldb.sstables");
+    await level.compactRange(lowestKey, lowestKey);
+  }
 }
 
 async function openDatabase(directory: string, options: LevelOptions): Promise<Database> {
@@ -105,15 +123,16 @@ class LevelView implements OrderedView {
 
 class LevelStore implements OrderedStore {
   readonly blockDisk: BlockDisk;
-  private readonly releaseReserve: ReleaseReserve;
+  private readonly headroom: LevelHeadroom;
 
   constructor(
     readonly location: string,
     private readonly level: Database,
-    { blockDisk, releaseReserve }: { readonly blockDisk: BlockDisk; readonly releaseReserve: ReleaseReserve },
+    private readonly writeBufferBytes: number,
+    { blockDisk, headroom }: { readonly blockDisk: BlockDisk; readonly headroom: LevelHeadroom },
   ) {
     this.blockDisk = blockDisk;
-    this.releaseReserve = releaseReserve;
+    this.headroom = headroom;
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
@@ -167,9 +186,13 @@ class LevelStore implements OrderedStore {
 
   async reclaim(range: KeyRange): Promise<void> {
     try {
-      await this.level.compactRange(range.from, range.to);
+      await this.headroom.lend("merge", async () => {
+        const { isTight } = this.headroom;
+        await this.level.compactRange(range.from, range.to);
+        if (isTight) await finishMerges(this.level);
+      });
       // Deletes a key that never exists, to learn whether LevelDB refuses writes since the compaction.
-      await this.write([{ key: lowestKey, value: undefined }]);
+      await this.writeWithReserve([{ key: lowestKey, value: undefined }]);
     } catch (error) {
       throw this.failure(error);
     }
@@ -226,15 +249,27 @@ class LevelStore implements OrderedStore {
 
   /**
    * A write that found the disk full may have left a part of itself in LevelDB's log, and a start would not find what follows
-   * it. A compaction begins another log.
+   * it. So the next attempt begins another log.
    */
-  private writeWithReserve(operations: readonly StoreOperation[]): Promise<void> {
-    let isFirst = true;
-    return writeWithReserve(this.releaseReserve, async () => {
-      if (!isFirst) await this.level.compactRange(lowestKey, lowestKey);
-      isFirst = false;
-      await this.write(operations);
-    });
+  private async writeWithReserve(operations: readonly StoreOperation[]): Promise<void> {
+    const { headroom, level } = this;
+    const bytes = operations.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0);
+    for (let failure: string | undefined; ; ) {
+      if (failure !== undefined || (headroom.isTight && this.isMemtableFull))
+        await headroom.lend("merge", () => finishMerges(level));
+      try {
+        return await headroom.lend(bytes, () => this.write(operations));
+      } catch (error) {
+        // The text names the file. If it repeats, LevelDB has remembered the failure.
+        if (!isDiskFull(error) || String(error) === failure || !(await headroom.giveUp(bytes))) throw error;
+        failure = String(error);
+      }
+    }
+  }
+
+  /** True if the next write may start a merge. */
+  private get isMemtableFull(): boolean {
+    return Number(this.level.getProperty("leveldb.approximate-memory-usage")) > this.writeBufferBytes;
   }
 
   private failure(error: unknown): Error {

@@ -48,10 +48,9 @@ async function openActive(
   if (isStart) makeDirectory(directory);
   const active = await readActive(directory);
   const name = active ?? (await firstDatabase(directory));
-  const releaseReserve = () => deps.headroom.giveUp();
   const ordered = await openLevelStore(join(directory, name), {
     create: active === undefined,
-    releaseReserve,
+    headroom: deps.headroom,
     mayBlock: isStart,
     shares: deps.memory.shares,
   });

@@ -32,8 +32,13 @@ export class SegmentFile {
   /** Creates or empties the file and sets its size. Space on disk is allocated later. */
   static async create(path: string, sizeBytes: number): Promise<SegmentFile> {
     const file = new SegmentFile(await openFile(path, "w", fileMode));
-    await setSize(file.fd, sizeBytes);
-    await syncFile(file.fd);
+    try {
+      await setSize(file.fd, sizeBytes);
+      await syncFile(file.fd);
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
     return file;
   }
 

@@ -7,7 +7,7 @@
  * one, the next is written: otherwise the disk would wait for a copy of megabytes. After a
  * failed write or sync the content of the disk is unknown, and a second fsync would not reveal it. The log then
  * refuses all further calls, and the process is expected to stop. There is one exception: a write that finds the disk
- * full is repeated if a reserve can be freed, because it has changed nothing but its own place.
+ * full is repeated when there is space, because it has changed nothing but its own place.
  */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
@@ -199,7 +199,7 @@ export class Wal implements DurableLog {
   private async writePlanned({ parts, lengthBytes, offsetBytes }: PlannedWrite): Promise<void> {
     const { clock, observer } = this.deps;
     const start = clock.monotonicMs();
-    await writeWithReserve(this.deps.releaseReserve, () => this.file.write(parts, offsetBytes));
+    await writeWithReserve(this.deps.releaseReserve, lengthBytes, () => this.file.write(parts, offsetBytes));
     observer.wrote(lengthBytes, clock.monotonicMs() - start);
   }
 
@@ -256,11 +256,11 @@ export class Wal implements DurableLog {
     if (!wasSynced) await this.file.sync();
     const { directory, segmentBytes } = this.parts;
     const path = join(directory, temporaryName);
-    const file = await writeWithReserve(this.deps.releaseReserve, () =>
+    const file = await writeWithReserve(this.deps.releaseReserve, 0, () =>
       SegmentFile.create(path, segmentBytes),
     );
     const start = clock.monotonicMs();
-    await writeWithReserve(this.deps.releaseReserve, () => file.write(planned.parts, planned.offsetBytes));
+    await writeWithReserve(this.deps.releaseReserve, planned.lengthBytes, () => file.write(planned.parts, planned.offsetBytes));
     observer.wrote(planned.lengthBytes, clock.monotonicMs() - start);
     await sleepAt("walBeforeSync");
     const before = clock.monotonicMs();
