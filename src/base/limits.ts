@@ -188,10 +188,6 @@ export const limits = {
   diskMarginBytesMin: 4 * mib,
   /** The same on a large disk: what a fast disk takes until the next look at it. */
   diskMarginBytesMax: 64 * mib,
-  /** With less free space, a member reports it to the others: more than the largest backlog of uncommitted entries takes. */
-  diskReportBytes: 1_024 * mib,
-  /** A transfer of a whole store that found the disk full is repeated after this time. */
-  diskFullRetryMs: 5_000,
   /** Write buffer that is kept between writes. A larger batch gets a temporary one. */
   walBufferKeptBytesMax: 4 * mib,
   /** After so many applied bytes, the entries in memory are measured against these bounds. */

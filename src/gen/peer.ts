@@ -188,6 +188,16 @@ export interface VitalsResponse {
   brokenLinks: bigint[];
 }
 
+/** See src/member/space/quorum-space.ts. */
+export interface SpaceRequest {
+  member: bigint;
+  clientRoomBytes: number;
+  deleteRoomBytes: number;
+}
+
+export interface SpaceResponse {
+}
+
 export interface ClockRequest {
 }
 
@@ -1945,6 +1955,112 @@ export const VitalsResponse: MessageFns<VitalsResponse> = {
   },
 };
 
+function createBaseSpaceRequest(): SpaceRequest {
+  return { member: 0n, clientRoomBytes: 0, deleteRoomBytes: 0 };
+}
+
+export const SpaceRequest: MessageFns<SpaceRequest> = {
+  encode(message: SpaceRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.member !== 0n) {
+      if (BigInt.asUintN(64, message.member) !== message.member) {
+        throw new globalThis.Error("value provided for field message.member of type uint64 too large");
+      }
+      writer.uint32(8).uint64(message.member);
+    }
+    if (message.clientRoomBytes !== 0) {
+      writer.uint32(17).double(message.clientRoomBytes);
+    }
+    if (message.deleteRoomBytes !== 0) {
+      writer.uint32(25).double(message.deleteRoomBytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SpaceRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSpaceRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.member = reader.uint64() as bigint;
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.clientRoomBytes = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.deleteRoomBytes = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSpaceResponse(): SpaceResponse {
+  return {};
+}
+
+export const SpaceResponse: MessageFns<SpaceResponse> = {
+  encode(_: SpaceResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SpaceResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSpaceResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseClockRequest(): ClockRequest {
   return {};
 }
@@ -3020,6 +3136,14 @@ export const PeersDefinition = {
       requestType: VitalsRequest as typeof VitalsRequest,
       requestStream: false,
       responseType: VitalsResponse as typeof VitalsResponse,
+      responseStream: false,
+      options: {},
+    },
+    space: {
+      name: "Space",
+      requestType: SpaceRequest as typeof SpaceRequest,
+      requestStream: false,
+      responseType: SpaceResponse as typeof SpaceResponse,
       responseStream: false,
       options: {},
     },

@@ -50,6 +50,12 @@ export interface Trouble {
     /** A member has the data of another cluster than its peers, and keeps them. */
     { $case: "foreign"; value: DataConflict }
     | //
+    /** The disk of the member is full, or nearly so. */
+    { $case: "disk"; value: string }
+    | //
+    /** Its memory for keys is nearly full: the reason, "; ", and what to do. */
+    { $case: "memory"; value: string }
+    | //
     /** This primary rejects writes, because it cannot ask whether its standby was promoted, for this reason. */
     { $case: "fenced"; value: string }
     | //
@@ -147,6 +153,12 @@ export const Trouble: MessageFns<Trouble> = {
         break;
       case "foreign":
         DataConflict.encode(message.kind.value, writer.uint32(90).fork()).join();
+        break;
+      case "disk":
+        writer.uint32(98).string(message.kind.value);
+        break;
+      case "memory":
+        writer.uint32(106).string(message.kind.value);
         break;
       case "fenced":
         writer.uint32(162).string(message.kind.value);
@@ -266,6 +278,22 @@ export const Trouble: MessageFns<Trouble> = {
             }
 
             message.kind = { $case: "foreign", value: DataConflict.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.kind = { $case: "disk", value: reader.string() };
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.kind = { $case: "memory", value: reader.string() };
             continue;
           }
           case 20: {

@@ -44,6 +44,8 @@ import { RaftOutput } from "./raft-output.js";
 import { repeat } from "./repeat.js";
 import { MemberRequests } from "./requests/requests.js";
 import type { AssembleOptions, MemberIdentity } from "./settings.js";
+import { DiskIntake } from "./space/disk-intake.js";
+import { QuorumSpace } from "./space/quorum-space.js";
 import { hurryFirstElection } from "./start/first-election.js";
 import { Joining } from "./start/joining.js";
 import { load } from "./start/load.js";
@@ -77,6 +79,7 @@ export async function assembleMember<Peers extends MemberPeers>(
     mayApply: applyPause.mayApply,
     awaited: (id): boolean => requests.awaits(id),
     carriesEntries: (peer): boolean => peers.carriesEntries(peer),
+    admitAppend: (message): typeof message | undefined => intake.admit(message),
     givenUp: (ids): typeof ids => requests.givenUp(ids),
   });
   const driver = new Driver(own, { core, clock, fail });
@@ -89,7 +92,8 @@ export async function assembleMember<Peers extends MemberPeers>(
   // The store and the log.
   const joining = new Joining(core, knownPeers);
   const backlog = new LogBacklog();
-  const keeper = new StoreKeeper(ports.store, { ...context, backlog, joining, rebuild });
+  const space = new QuorumSpace(own, context);
+  const keeper = new StoreKeeper(ports.store, { ...context, backlog, joining, space, rebuild });
   const snapshots = new ArrivedSnapshots({ ...context, keeper });
   const output = new RaftOutput(own, { ...context, backlog, ...withFailpoints({ ...context, snapshots }) });
   const compactor = new Compactor({ ...context, keeper });
@@ -121,6 +125,7 @@ export async function assembleMember<Peers extends MemberPeers>(
   const health = new MemberHealth(own, { requests });
   const monitor = new HealthMonitor(own, { ...context, health, backlog, output, requests, cluster });
   const election = new EarlyElection(own, context);
+  const intake = new DiskIntake(own, { ...context, space, cluster });
   replaceStalledLeader(own, context);
 
   // Upkeep.
@@ -130,11 +135,11 @@ export async function assembleMember<Peers extends MemberPeers>(
   const saved = { keeper, requests, cluster, health, timelines, hashes };
   const backups = openBackups(loaded, ports, { ...context, ...saved });
   new LogCompactor({ ...context, keeper, output, archive: backups });
-  const upkeep = new LocalUpkeep(own, { ...context, keeper, cluster, compactor, hashes, requests, backups });
-  const asked = { cluster, leases, decisions, hashes, backups, stores, monitor, identity, lifecycle };
+  const upkeep = new LocalUpkeep(own, { ...context, ...saved, compactor, backups, space, intake });
+  const asked = { cluster, leases, decisions, hashes, backups, stores, monitor, identity, lifecycle, space };
 
   const parts = {
-    ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines },
+    ...{ core, driver, peers, keeper, snapshots, output, compactor, stores, timelines, space, intake },
     ...{ leaders, requests, leases, hub, keys, cluster, health, decisions, changes, versions },
     ...{ election, warnings, hashes, checks, backups, identity, lifecycle },
     answers: peerAnswers(own, { ...context, ...asked }),

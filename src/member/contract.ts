@@ -70,6 +70,8 @@ export interface MemberStatus {
   readonly backup: BackupStatus | undefined;
   /** Why this member serves no data; undefined if it does. */
   readonly apart: string | undefined;
+  /** Set while its disk is full, or nearly so. */
+  readonly diskProblem?: string | undefined;
 }
 
 export interface HashKvResult {
@@ -244,11 +246,15 @@ export type DeleteAdmission = "ample" | "refused" | { readonly release: () => vo
 export interface Upkeep {
   status(): MemberStatus;
   alarms(): readonly AlarmRecord[];
-  /** The reason why this member has no room for `bytes` more of a client, on its disk or in memory; undefined if it has. */
+  /** The reason why there is no room for `bytes` more of a client, in this member's memory or on the disks; undefined if there is. */
   shortage(bytes: number): string | undefined;
   /** The same for memory alone. */
   memoryShortage(kind: DataKind): string | undefined;
-  /** Whether the disk of this member has space for the tombstones of these keys. */
+  /** The same for the disks alone: those of this member, the leader and a quorum. */
+  diskShortage(bytes: number): string | undefined;
+  /** Calls `listener` again and again while the disk of this member is nearly full, until the result is called. */
+  onDiskShortage(listener: () => void): () => void;
+  /** Whether the disks have space for the tombstones of these keys. */
   admitDelete(spans: readonly KeySpan[]): DeleteAdmission;
   /** Resolves when the newest compaction has freed its space. */
   compactionFinished(): Promise<void>;

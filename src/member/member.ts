@@ -46,6 +46,8 @@ import type { MemberLifecycle } from "./lifecycle/self-management.js";
 import type { LocalKeys } from "./local-keys.js";
 import type { RaftOutput } from "./raft-output.js";
 import type { MemberRequests } from "./requests/requests.js";
+import type { DiskIntake } from "./space/disk-intake.js";
+import type { QuorumSpace } from "./space/quorum-space.js";
 import type { Publisher } from "./start/publisher.js";
 import type { StoreKeeper } from "./store-keeper.js";
 import type { StoreSwitch } from "./switch-store.js";
@@ -63,6 +65,8 @@ export interface MemberParts<Peers extends MemberPeers = MemberPeers> {
   readonly output: RaftOutput;
   readonly snapshots: ArrivedSnapshots;
   readonly keeper: StoreKeeper;
+  readonly space: QuorumSpace;
+  readonly intake: DiskIntake;
   readonly compactor: Compactor;
   readonly leaders: LeaderWatch;
   readonly warnings: RaftWarnings;

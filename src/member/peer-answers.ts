@@ -12,6 +12,7 @@ import type { HealthMonitor } from "./health/health-monitor.js";
 import type { LeaseRouter } from "./leases/lease-router.js";
 import type { MemberLifecycle } from "./lifecycle/self-management.js";
 import type { Settings } from "./settings.js";
+import type { QuorumSpace } from "./space/quorum-space.js";
 import type { StoreSwitch } from "./switch-store.js";
 
 export function peerAnswers(
@@ -25,6 +26,7 @@ export function peerAnswers(
     backups,
     stores,
     monitor,
+    space,
     identity,
     lifecycle,
     clock,
@@ -36,6 +38,7 @@ export function peerAnswers(
     readonly backups: MemberBackups;
     readonly stores: StoreSwitch;
     readonly monitor: HealthMonitor;
+    readonly space: QuorumSpace;
     readonly identity: ClusterIdentity;
     readonly lifecycle: MemberLifecycle;
   },
@@ -62,6 +65,7 @@ export function peerAnswers(
     knows: (id) => core.state.membership.member(id) !== undefined,
     nextStore: ({ id, member }) => stores.sendSoon(id, member),
     vitals: () => ({ ...monitor.vitals(), brokenLinks: cluster.brokenLinks() }),
+    space: (report) => void space.hear(report),
     clock: () => clock.nowMs(),
     ...lifecycle.answers,
     confirmJoin: () => false,

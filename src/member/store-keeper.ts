@@ -18,6 +18,7 @@ import type { Message } from "../core/raft/message.js";
 import type { PartContext } from "./context.js";
 import type { DeleteAdmission } from "./contract.js";
 import type { LogBacklog } from "./log-backlog.js";
+import type { QuorumSpace } from "./space/quorum-space.js";
 import type { Joining } from "./start/joining.js";
 
 const caller = "member/store";
@@ -37,6 +38,7 @@ const dropUnreadTicks = 120;
 export interface StoreKeeperDeps
   extends PartContext<"core" | "driver" | "peers" | "logger" | "headroom" | "memory" | "fail"> {
   readonly backlog: Pick<LogBacklog, "whenDurable">;
+  readonly space: Pick<QuorumSpace, "deleteRoomBytes" | "countDelete">;
   readonly joining: Pick<Joining, "waitReason">;
   /** Builds the state in memory over a store that was just installed. */
   readonly rebuild: (store: RevisionStore) => Promise<ReplicatedState>;
@@ -118,16 +120,17 @@ export class StoreKeeper {
     return !this.busy && !this.closed;
   }
 
-  /** Admits a delete that is small, or whose flush will fit on the disk. Without that flush, no compaction could free anything. */
+  /** Admits a delete that is small, or whose flush will fit on the disks. Without that flush, no compaction could free anything. */
   admitDelete(spans: readonly KeySpan[]): DeleteAdmission {
-    const { core, headroom } = this.deps;
+    const { core, space } = this.deps;
     const { mvcc } = core.state;
-    const bytesMax = Math.max(headroom.deleteRoomBytes, smallDeleteBytesMax);
+    const entryBytes = spans.reduce((sum, { key, rangeEnd }) => sum + key.length + rangeEnd.length, 0);
+    const bytesMax = Math.max(space.deleteRoomBytes - entryBytes, smallDeleteBytesMax);
     // The keys are unknown while the store is being replaced.
     if (this.busy || allTombstoneBytes(mvcc) <= bytesMax) return "ample";
     const bytes = tombstonesOf(mvcc, spans, bytesMax);
     if (bytes > bytesMax) return "refused";
-    headroom.countDelete(bytes);
+    space.countDelete(entryBytes + bytes);
     this.deletingBytes += bytes;
     return {
       release: () => {

@@ -202,7 +202,7 @@ export function peerServices(
       message: (message) => driver.push({ type: "message", message }),
       snapshot: (message, snapshot) => member.parts.snapshots.take(message, snapshot),
     },
-    snapshots: snapshotReceiver(config, member.parts.keeper, deps),
+    snapshots: snapshotReceiver(config, member, deps),
     answers: member.parts.answers,
     logger,
     refusals: new RefusalLog(logger),

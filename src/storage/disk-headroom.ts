@@ -13,13 +13,14 @@
  *
  * The disk may hang, so it is measured in the background, and requests are judged by the last measurement less what was accepted since.
  */
-import { isDiskFull } from "./write-with-reserve.js";
+
 import { InOrder } from "../base/in-order.js";
 import { limits } from "../base/limits.js";
 import type { Logger } from "../base/logger.js";
 import { oneAtATime } from "../base/one-at-a-time.js";
 import { copiesWritten, type DiskHeadroom, type FlushNeeds } from "../core/ports/disk-headroom.js";
 import type { Space } from "./disk-space.js";
+import { isDiskFull } from "./write-with-reserve.js";
 
 /** Of the fuller disk, if the Raft log is on another one than the store. */
 export interface MemberSpace extends Space {
@@ -82,7 +83,7 @@ export class ReservedHeadroom implements DiskHeadroom {
   /** Writes wait only between `prepare` and `stop`, because no check would wake them. "waiting": the log has said that one does. */
   private phase: "starting" | "running" | "waiting" | "stopped" = "starting";
   private readonly checkWaiters: (() => void)[] = [];
-  private readonly shortageListeners: (() => void)[] = [];
+  private readonly shortageListeners = new Set<() => void>();
   /** The free space at the last check; undefined if the member has written since, or the reserve may still grow. */
   private settledBytes: number | undefined;
   /** Changes of the reserve and measurements of the free space run one after the other, so that they add up. */
@@ -113,12 +114,9 @@ export class ReservedHeadroom implements DiskHeadroom {
     for (const wake of this.checkWaiters.splice(0)) wake();
   });
 
-  onShortage(listener: () => void): void {
-    this.shortageListeners.push(listener);
-  }
-
-  nextCheck(): Promise<void> {
-    return new Promise((resolve) => this.checkWaiters.push(resolve));
+  onShortage(listener: () => void): () => void {
+    this.shortageListeners.add(listener);
+    return () => this.shortageListeners.delete(listener);
   }
 
   private async measureAndGrow(): Promise<void> {
@@ -203,7 +201,9 @@ export class ReservedHeadroom implements DiskHeadroom {
     const loanBytes = slackBytes + (bytes === "merge" ? files.levelLogBytes + files.tableBytes : bytes);
     loans.runningBytes += loanBytes;
     try {
-      await this.tasks.run(() => this.release(loans.runningBytes - this.space.storeFreeBytes, this.startBytes));
+      await this.tasks.run(() =>
+        this.release(loans.runningBytes - this.space.storeFreeBytes, this.startBytes),
+      );
       return await work();
     } finally {
       loans.runningBytes -= loanBytes;
@@ -237,7 +237,7 @@ export class ReservedHeadroom implements DiskHeadroom {
     if (this.phase === "starting" || this.phase === "stopped") return false;
     if (this.phase === "running") this.logger.warn(caller, "the disk is full; writes wait for free space");
     this.phase = "waiting";
-    await this.nextCheck();
+    await new Promise<void>((resolve) => this.checkWaiters.push(resolve));
     return true;
   }
 

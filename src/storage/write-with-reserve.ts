@@ -3,6 +3,9 @@
  * and a write.
  */
 
+/** A transfer of a whole store that found the disk full is repeated after this time. */
+export const diskFullRetryMs = 5_000;
+
 /** See `DiskHeadroom.giveUp`. */
 export type ReleaseReserve = (bytes: number) => Promise<boolean> | boolean;
 

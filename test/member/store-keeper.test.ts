@@ -39,6 +39,7 @@ function keeperOf(
     rebuild: async () => cluster.leader.core.state,
     logger: silentLogger,
     headroom,
+    space: headroom,
     fail: (error) => failures.push(error),
   };
   const idle: Partial<RevisionStore> = {
@@ -93,6 +94,7 @@ test("on a full disk a flush is put off until there is room, and gets the reserv
   expect(flushes).toBe(1);
   headroom.kept = true;
   wait();
+  await new Promise((resolve) => setImmediate(resolve));
   expect(flushes).toBe(2);
 });
 
@@ -157,6 +159,7 @@ test("a caller that comes while an older flush runs waits for no other write", a
   const { keeper } = keeperOf({ flush, pendingBytes: 0 });
   const first = keeper.flushTo(1);
   const second = keeper.flushTo(2);
+  await new Promise((resolve) => setImmediate(resolve));
   ends[0]!();
   await first;
   await new Promise((resolve) => setImmediate(resolve));

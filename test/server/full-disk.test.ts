@@ -191,6 +191,25 @@ describe.skipIf(isLeftOut(refusal))(title, () => {
     expect((await putUntilRefused("b")).length).toBeGreaterThan(10);
   });
 
+  test("is freed although a snapshot has broken off, which could be resumed", async () => {
+    await start();
+    await putUntilRefused("a");
+    await new Promise((onEnd) => {
+      const events = { onMessage: () => stream.cancel(), onDrain() {}, onEnd };
+      const stream: ReturnType<RawClient["openStream"]> = client!.openStream(
+        "/etcdserverpb.Maintenance/Snapshot",
+        {},
+        events,
+      );
+      stream.write(pb.SnapshotRequest.encode({ name: "file", receivedBytes: 0n }).finish());
+      stream.end();
+    });
+    await fillDisk(other);
+    await putUntilRefused("a");
+    await deleteAll("a");
+    await member.healthy();
+  });
+
   test("of long keys refuses a delete whose tombstones would not fit, and is freed in parts", async () => {
     await start();
     const keys = await putUntilRefused("a".repeat(mib), 0);

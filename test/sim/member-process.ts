@@ -32,6 +32,7 @@ import { testMemory } from "../support/test-memory.js";
 import type { Branch, Coverage } from "./coverage.js";
 import { Dice } from "./dice.js";
 import { LocalClock } from "./local-clock.js";
+import { measuredHeadroom } from "./measured-headroom.js";
 import { SimulatedNextStores } from "./next-stores.js";
 import type { SimOptions } from "./options.js";
 import {
@@ -214,7 +215,9 @@ export class MemberProcess implements Process {
     return {
       store,
       log: Promise.resolve(opened),
-      headroom: { ...ampleRoom, logIsLarge: this.hasFullDisk() },
+      headroom: deps.options.faults.has("fullQuorum")
+        ? measuredHeadroom(machine, clock)
+        : { ...ampleRoom, logIsLarge: this.hasFullDisk() },
       nextStores: new SimulatedNextStores(this, deps),
       saveWrites: (name, lines) => saveLines(this, `given-up/${name}.jsonl`, lines),
       backups: (member) => deps.backups?.(this, member) ?? noBackups,
@@ -256,14 +259,14 @@ export class MemberProcess implements Process {
       hashed: () => {},
       promotionRefused: () => {},
       restored: (store, state) => checks.restored(this, store, state),
-      assembled: ({ core, hub, decisions, peers, election, requests }) => {
+      assembled: ({ core, hub, decisions, peers, election, requests, space, intake }) => {
         const lastIndex = recovered.entries.at(-1)?.index ?? recovered.snapshotRecord.index;
         if (lastIndex > 0 && opened.durableApplied.index > lastIndex)
           coverage.hit("log/store ahead of log at start");
         checks.core(core);
         sabotage.core(core);
         sabotage.decisions(decisions);
-        sabotage.parts({ election, requests, peers });
+        sabotage.parts({ election, requests, peers, space, intake });
         countWatchPlaces(hub, coverage);
         sabotage.hub(hub);
         SpecRecorder.current?.watch({ process: this, core, peers });

@@ -3,7 +3,7 @@ import { Dice } from "./dice.js";
 import type { PlantedBug } from "./planted-bugs.js";
 
 /** Faults that follow a script. It needs three voters, and its checks apply only without other faults and other writers. */
-const scriptedFaults = ["catchUp", "firewall", "distance", "badLink"] as const;
+const scriptedFaults = ["catchUp", "firewall", "distance", "badLink", "fullQuorum"] as const;
 
 export const faults = [
   ...scriptedFaults,

@@ -22,6 +22,10 @@ export const plantedAvailabilityBugs = [
   "relayed-link-counted",
   "queue-taken-for-cut",
   "cancelled-write-proposed",
+  "only-own-disk-counted",
+  "full-follower-takes-all",
+  "full-follower-blocks-quorum",
+  "full-leader-stays",
 ] as const;
 
 export const availabilitySabotages: Readonly<
@@ -36,6 +40,22 @@ export const availabilitySabotages: Readonly<
   "cancelled-write-proposed": {
     parts: ({ requests }) => void Object.assign(requests, { givenUp: () => [] }),
   },
+
+  /** A member admits puts as long as it has room itself. */
+  "only-own-disk-counted": {
+    parts: ({ space }) => void Object.assign(space, { commonRoom: () => Number.POSITIVE_INFINITY }),
+  },
+
+  /** A follower takes entries without a look at its disk. */
+  "full-follower-takes-all": { parts: ({ intake }) => void Object.assign(intake, { fits: () => true }) },
+
+  /** A full follower ignores a put although nothing after it can be committed then. */
+  "full-follower-blocks-quorum": {
+    parts: ({ intake }) => void Object.assign(intake, { isNeeded: () => false }),
+  },
+
+  /** The only member with a full disk keeps its leadership. */
+  "full-leader-stays": { parts: ({ intake }) => void Object.assign(intake, { leaveFullDisk() {} }) },
 
   /** The checks of a change take a relayed link for a sound one. */
   "relayed-link-counted": {

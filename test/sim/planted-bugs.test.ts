@@ -44,6 +44,7 @@ function degraded(members: number, ...degradedKinds: DegradedKind[]): Overrides 
 const catchUp: Overrides = { faults: new Set(["catchUp"]) };
 const distance: Overrides = { faults: new Set(["distance"]), watchers: 0, durationMs: 14_000 };
 const badLink: Overrides = { faults: new Set(["badLink"]), watchers: 0 };
+const fullQuorum: Overrides = { faults: new Set(["fullQuorum"]), watchers: 0 };
 const firewall: Overrides = { faults: new Set(["firewall"]) };
 
 interface Expectation {
@@ -237,6 +238,10 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   "cancelled-write-proposed": { seeds: 5, foundBy: ["cancelled writes"], overrides: manyReads },
   "relayed-link-counted": { seeds: 3, foundBy: ["quorum kept"], overrides: badLink },
   "queue-taken-for-cut": { seeds: 5, foundBy: ["busy link"], overrides: badLink },
+  "only-own-disk-counted": { seeds: 10, foundBy: ["quorum has room"], overrides: fullQuorum },
+  "full-follower-takes-all": { seeds: 10, foundBy: ["quorum has room"], overrides: fullQuorum },
+  "full-follower-blocks-quorum": { seeds: 10, foundBy: ["quorum has room"], overrides: fullQuorum },
+  "full-leader-stays": { seeds: 10, foundBy: ["quorum has room"], overrides: fullQuorum },
   "forwarding-loop": {
     seeds: 10,
     foundBy: ["one hop"],

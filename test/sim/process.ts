@@ -32,6 +32,8 @@ export interface Machine {
   clusterId?: bigint;
   /** True if the next start has --force-new-cluster. */
   isForced?: boolean;
+  /** True while another program has all free space (full-quorum.ts). */
+  isFull?: boolean;
 }
 
 export interface Links extends MemberPeers {

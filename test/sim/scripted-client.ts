@@ -91,7 +91,7 @@ export class ScriptedClient {
     return changed !== undefined;
   }
 
-  private async write(at: MemberProcess, field: RequestField, body: Uint8Array): Promise<boolean> {
+  async write(at: MemberProcess, field: RequestField, body: Uint8Array): Promise<boolean> {
     return (
       (await this.call(at, ({ requests }, caller) => requests.propose(field, body, caller))) !== undefined
     );

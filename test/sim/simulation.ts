@@ -2,6 +2,7 @@
  * One run: a cluster, its clients and its faults, on one thread and from one seed. Then all faults end, and the cluster
  * must recover and must have kept its promises.
  */
+
 import type { MemberId } from "../../src/base/brand.js";
 import { Admin } from "./admin.js";
 import { AvailabilityChecks } from "./availability-checks.js";
@@ -17,6 +18,7 @@ import { Dice } from "./dice.js";
 import { Distance } from "./distance.js";
 import { Ending } from "./ending.js";
 import { Firewall } from "./firewall.js";
+import { FullQuorum } from "./full-quorum.js";
 import { History } from "./history.js";
 import { LeaseChecks } from "./lease-checks.js";
 import { LeaseClient } from "./lease-clients.js";
@@ -197,6 +199,7 @@ class Simulation {
     void new Firewall({ ...world, leases: this.leaseChecks }).run();
     void new BadLink({ ...world, leases: this.leaseChecks }).run();
     void new Distance({ ...world, leases: this.leaseChecks }).run();
+    void new FullQuorum({ ...world, leases: this.leaseChecks }).run();
     admin.start();
     this.userAdmin.start();
     const isOver = (): boolean => this.violation !== undefined;

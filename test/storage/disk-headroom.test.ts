@@ -13,6 +13,7 @@ class SimulatedDisk implements ReserveDisk {
   reservedBytes = 0;
   merge = 0;
   log = 0;
+  levelLog = 0;
   refuses = false;
 
   get freeBytes(): number {
@@ -22,14 +23,20 @@ class SimulatedDisk implements ReserveDisk {
     return { freeBytes: this.freeBytes, totalBytes: this.totalBytes, storeFreeBytes: this.freeBytes };
   }
   async reserve(bytes: number): Promise<void> {
-    if (this.refuses || bytes > this.freeBytes) throw new Error("No space left on device");
-    this.reservedBytes += bytes;
+    if (this.refuses) throw new Error("Permission denied");
+    const { freeBytes } = this;
+    this.reservedBytes += Math.min(bytes, freeBytes);
+    if (bytes > freeBytes) throw new Error("No space left on device");
   }
   async release(bytes: number): Promise<void> {
     this.reservedBytes -= Math.min(bytes, this.reservedBytes);
   }
-  async mergeBytes(): Promise<number> {
-    return this.merge;
+  async storeSizes() {
+    return { levelLogBytes: this.levelLog, tableBytes: this.merge, blockFileBytes: 0 };
+  }
+  /** Another program takes all that is left. */
+  fill(): void {
+    this.usedBytes += this.freeBytes;
   }
   async logBytes(): Promise<number> {
     return this.log;
@@ -83,7 +90,7 @@ describe("requests that add data", () => {
   test("leave room for the flush of a store that lags behind the log", async () => {
     // Only the log is written. A flush would write all of it twice.
     const flushBytes = (): number => 2 * disk.usedBytes;
-    headroom.keepRoomFor(() => ({ flushBytes: flushBytes(), secondCopyBytes: 0, leaseBytes: 0 }));
+    headroom.keepRoomFor(() => ({ flushBytes: flushBytes(), leaseBytes: 0 }));
     await headroom.prepare();
     while (disk.freeBytes > 0 && headroom.shortage(mib) === undefined) {
       disk.usedBytes += mib;
@@ -95,7 +102,7 @@ describe("requests that add data", () => {
 
   test("cause a look at the files again after an idle member had left them alone", async () => {
     await checks(3);
-    const merge = vi.spyOn(disk, "mergeBytes");
+    const merge = vi.spyOn(disk, "storeSizes");
     await checks(10);
     expect(merge).not.toHaveBeenCalled();
     // Another program fills the disk.
@@ -158,60 +165,65 @@ describe("the reserve", () => {
     expect(disk.reservedBytes).toBe(3 * mib);
   });
 
-  test("is there again when the member serves, although its start needed it", async () => {
-    await headroom.prepare();
-    disk.usedBytes = disk.totalBytes - disk.reservedBytes;
-    await headroom.lend(async () => {});
-    expect(disk.reservedBytes).toBe(0);
-    await headroom.prepare();
-    expect(disk.reservedBytes).toBe(limits.diskReserveBytesMin);
-  });
-
-  test("is freed for a flush that needs its space, and made again later", async () => {
-    await checks(10);
-    const reservedBytes = disk.reservedBytes;
-    // Another program takes all that is left.
-    disk.usedBytes = disk.totalBytes - reservedBytes;
-    const freeBytes = await headroom.lend(async () => disk.freeBytes);
-    expect(freeBytes).toBe(reservedBytes);
-    disk.usedBytes = 0;
+  test("lends a write only what the disk lacks, and takes back the rest at once", async () => {
+    disk.merge = 20 * mib;
     await checks(30);
-    expect(disk.reservedBytes).toBe(reservedBytes);
-  });
-
-  test("stays when a flush has enough room without it", async () => {
-    await checks(10);
-    const during = await headroom.lend(async () => disk.reservedBytes);
-    expect(during).toBe(limits.diskReserveBytesMin);
-  });
-
-  test("does not grow during a compaction that has it", async () => {
-    await checks(10);
-    disk.usedBytes = 59 * mib;
-    await headroom.lend(async () => {
-      disk.usedBytes = 30 * mib;
-      await checks(30);
-      expect(disk.reservedBytes).toBe(0);
+    disk.fill();
+    await headroom.lend(2 * mib, async () => {
+      await checks(3);
+      expect(disk.freeBytes).toBe(2.5 * mib);
+      disk.usedBytes += mib;
     });
+    expect([disk.freeBytes, disk.reservedBytes]).toEqual([0, 23 * mib]);
+    expect(await headroom.lend("merge", async () => disk.freeBytes)).toBe(20.5 * mib);
   });
 
-  test("goes in parts to writes that found the disk full, because another program may take the first ones", async () => {
+  test("stays when a write has enough room without it", async () => {
     await checks(10);
-    let parts = 0;
-    for (let isFree = true; isFree; parts++) {
-      disk.usedBytes = disk.totalBytes - disk.reservedBytes;
-      isFree = await headroom.giveUp();
-      expect(disk.freeBytes > 0).toBe(isFree);
-      expect(headroom.shortage(1)).toContain("nearly full");
-    }
-    expect(parts).toBeGreaterThan(3);
-    expect(disk.reservedBytes).toBe(0);
+    expect(await headroom.lend(mib, async () => disk.reservedBytes)).toBe(limits.diskReserveBytesMin);
   });
 
-  test("that can not be freed is no room for a write", async () => {
-    await checks(10);
+  test("keeps the share of the next start from a program that takes each loan", async () => {
+    disk.levelLog = 2 * mib;
+    await headroom.prepare();
+    disk.fill();
+    for (let count = 0; count < 20; count++) await headroom.lend(0, async () => disk.fill());
+    expect(disk.reservedBytes).toBe(3 * mib);
+    const next = new ReservedHeadroom(disk, silentLogger);
+    await next.measure();
+    expect(await next.giveUp(0)).toBe(true);
+    expect(disk.freeBytes).toBeGreaterThan(disk.levelLog);
+  });
+
+  test("that is too small for a write makes it wait for free space", async () => {
+    await headroom.prepare();
+    disk.fill();
+    const written = headroom.lend(5 * mib, async () => disk.freeBytes);
+    await nextTurn();
+    await checks(3);
+    expect(messages.filter((message) => message.includes("writes wait"))).toHaveLength(1);
+    expect(disk.reservedBytes).toBe(limits.diskReserveBytesMin);
+    disk.usedBytes -= 10 * mib;
+    await checks(1);
+    expect(await written).toBe(10 * mib);
+  });
+
+  test("that can not be freed makes a write wait until the member stops", async () => {
+    await headroom.prepare();
     disk.release = async () => {};
-    expect(await headroom.giveUp()).toBe(false);
+    const mayRepeat = headroom.giveUp(1);
+    expect(await Promise.race([mayRepeat, nextTurn().then(() => "waits")])).toBe("waits");
+    headroom.stop();
+    expect([await mayRepeat, await headroom.giveUp(1)]).toEqual([true, false]);
+  });
+
+  test("shrinks with the store if clients need its space", async () => {
+    disk.merge = 20 * mib;
+    await checks(30);
+    disk.merge = 0;
+    disk.fill();
+    await checks(1);
+    expect(disk.freeBytes).toBe(20 * mib);
   });
 
   test("that can not be made does not stop the member", async () => {

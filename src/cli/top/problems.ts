@@ -55,7 +55,7 @@ export function problemsOf(view: ClusterView): readonly Problem[] {
   const apart = said.filter(({ kind }) => kind === "apart");
   // All that answer know of no cluster, and so where nobody else is.
   if (apart.length > 0 && apart.length + silent.length === members.length) return apart;
-  problems.push(...apart);
+  problems.push(...apart, ...said.filter(({ kind }) => kind === "disk"));
   for (const { alarm, memberID } of alarms) {
     if (alarm === "CORRUPT")
       problems.push({
@@ -86,7 +86,7 @@ export function problemsOf(view: ClusterView): readonly Problem[] {
     ...paceProblems(view),
     ...spaceProblems(members, alarms),
     ...clockProblems(members),
-    ...said.filter(({ kind }) => kind !== "apart"),
+    ...said.filter(({ kind }) => kind !== "apart" && kind !== "disk"),
     ...exposureProblems(members),
   );
   return problems;

@@ -9,6 +9,10 @@ export interface TroubleProblem extends Problem {
   readonly kind: Kind["$case"];
 }
 
+/** The procedure with which docs/operate/space.md opens. */
+const fullDiskAdvice =
+  "1. Delete the keys that you do not need; quorate size shows what takes the space. 2. Run etcdctl compact with the revision from etcdctl endpoint status -w fields. 3. If a member stays full, remove other files from its disk, or enlarge it. Writes and replication resume by themselves";
+
 /** What several members say of another cluster is one problem. */
 export function troubleProblems(members: readonly MemberView[]): readonly TroubleProblem[] {
   const own = members.flatMap(({ urls }) => urls).join(",");
@@ -66,6 +70,9 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
           ? "The others serve its clients, but one more failure would slow or stop the cluster. Repair its host, or replace the member"
           : "Its clients feel that, because it has --degraded-mitigation=false. Repair its host, or stop the member",
       };
+    case "disk":
+    case "memory":
+      return { about: name, page: "space", ...shortageProblem(kind.$case, kind.value, name) };
     case "backup":
       return {
         about: name,
@@ -136,6 +143,12 @@ function problemOf(kind: Kind, name: string, own: string): Problem & { readonly 
         advice: "It has a later release than this program, and the program of that release knows more",
       };
   }
+}
+
+function shortageProblem(kind: "disk" | "memory", said: string, name: string): Problem {
+  if (kind === "disk") return { text: `${name} lacks disk space: ${said}`, advice: fullDiskAdvice };
+  const [reason, ...advice] = said.split("; ");
+  return { text: `${name} refuses new data: ${reason}`, advice: `It says: ${advice.join("; ")}` };
 }
 
 /** What would make a failover or a failback fail. `name`: the member that reports it. */

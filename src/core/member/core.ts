@@ -18,7 +18,7 @@ import { requestFieldOf } from "../apply/raft-request.js";
 import type { KeptSeconds } from "../lease/renewal.js";
 import type { SnapshotRecord } from "../ports/durable-log.js";
 import type { MemoryLog } from "../raft/log-store.js";
-import { noMember } from "../raft/message.js";
+import { type AppendMessage, type Message, noMember } from "../raft/message.js";
 import type { RaftNode } from "../raft/node.js";
 import { type Entry, EntryType } from "../raft/types.js";
 import { ApplyBacklog } from "./apply-backlog.js";
@@ -54,6 +54,8 @@ export interface CoreDeps {
   readonly awaited: Awaited;
   /** As `PeerTransport.carriesEntries`. Raft repeats no proposal, so none may leave while it would be dropped. */
   readonly carriesEntries: (peer: MemberId) => boolean;
+  /** The part of an append for which the disk has room; undefined for none. */
+  readonly admitAppend: (message: AppendMessage) => AppendMessage | undefined;
   /** Those of these requests that are cancelled or past their deadline. Their clients may have written newer values since. */
   readonly givenUp: (ids: readonly RequestId[]) => readonly RequestId[];
 }
@@ -234,7 +236,7 @@ export class MemberCore {
         this.leases.renew(event);
         return;
       case "message":
-        if (this.backlog.admits(event.message, this.applied)) this.forwarded.receive(event.message);
+        this.receive(event.message);
         return;
       case "persisted":
         for (const response of event.responses) raft.step(response);
@@ -335,6 +337,12 @@ export class MemberCore {
     this.leases.adopt(state.leases);
     this.effects.membershipChanged = true;
     this.effects.compactionDue = true;
+  }
+
+  private receive(message: Message): void {
+    if (!this.backlog.admits(message, this.applied)) return;
+    const admitted = message.type === "MsgApp" ? this.deps.admitAppend(message) : message;
+    if (admitted !== undefined) this.forwarded.receive(admitted);
   }
 
   private propose(): void {

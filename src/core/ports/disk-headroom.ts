@@ -9,8 +9,8 @@ export interface DiskHeadroom {
   shortage(bytes: number): string | undefined;
   /** Disk space that clients may still take; 0 during a shortage. */
   readonly clientRoomBytes: number;
-  /** Calls `listener` at each periodic measurement that finds a shortage. */
-  onShortage(listener: () => void): void;
+  /** Calls `listener` at each periodic measurement that finds a shortage, until the result is called. */
+  onShortage(listener: () => void): () => void;
   /** True if `bytes` of the leader's entries fit, and the reserve is kept, or used. They count as used from then on. */
   admitEntries(bytes: number, reserve: "kept" | "used"): boolean;
   /** Clients leave room for the next flush. Without a flush, nothing on the disk can be freed. */
@@ -21,8 +21,6 @@ export interface DiskHeadroom {
   countDelete(bytes: number): void;
   /** Measures the disk again. */
   measure(): Promise<void>;
-  /** Resolves after the next periodic measurement. There is none once the member stops. */
-  nextCheck(): Promise<void>;
   /**
    * Runs `work`, which writes `bytes` to the store, or has LevelDB merge its tables. The reserve lends what the disk lacks for that.
    * While that does not suffice, `work` waits.
@@ -52,13 +50,12 @@ export interface FlushNeeds {
 export const ampleRoom: DiskHeadroom = {
   shortage: () => undefined,
   clientRoomBytes: Number.POSITIVE_INFINITY,
-  onShortage: () => {},
+  onShortage: () => () => {},
   admitEntries: () => true,
   keepRoomFor: () => {},
   deleteRoomBytes: Number.POSITIVE_INFINITY,
   countDelete: () => {},
   measure: async () => {},
-  nextCheck: async () => {},
   lend: (_bytes, work) => work(),
   fits: () => true,
   isTight: false,

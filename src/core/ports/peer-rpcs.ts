@@ -10,6 +10,7 @@ import type { JoinAnswer, JoinRequest } from "../lifecycle/join.js";
 import type { ChangedMembers, ChangeRefusal, MemberChange } from "../membership/change.js";
 import type { MemberRecord } from "../membership/member-record.js";
 import type { Origin } from "../replication/identity.js";
+import type { DiskHeadroom } from "./disk-headroom.js";
 
 export interface PeerRpcs {
   /** For the leader. One outcome for each lease, in order. */
@@ -28,6 +29,8 @@ export interface PeerRpcs {
   readonly nextStore: Rpc<{ readonly id: string; readonly member: MemberId }, boolean>;
   /** How healthy the member is, and whom it does not reach directly. */
   readonly vitals: Rpc<undefined, Vitals & { readonly brokenLinks: readonly MemberId[] }>;
+  /** Tells the member how much disk space the asker has left. */
+  readonly space: Rpc<SpaceReport, undefined>;
   /** The time at the member. Its round trip is measured too. */
   readonly clock: Rpc<undefined, EpochMs>;
   /** For the leader, from a process that wants to become a member. */
@@ -64,6 +67,10 @@ export type PeerAnswers = {
     timeoutMs: number,
   ) => AnswerOf<Name> | PromiseLike<AnswerOf<Name>>;
 };
+
+export interface SpaceReport extends Pick<DiskHeadroom, "clientRoomBytes" | "deleteRoomBytes"> {
+  readonly member: MemberId;
+}
 
 export interface LeaseTimesRequest {
   readonly lease: LeaseId;

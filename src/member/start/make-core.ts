@@ -12,7 +12,7 @@ export function makeCore(
   options: AssembleOptions & MemberIdentity,
   { store, random, logger, observer, memory: { shares } }: MemberPorts,
   { memoryLog, state }: Loaded,
-  asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries" | "givenUp">,
+  asked: Pick<CoreDeps, "mayApply" | "awaited" | "carriesEntries" | "givenUp" | "admitAppend">,
 ): MemberCore {
   const { electionTicks } = options;
   const raft = new RaftNode({

@@ -12,6 +12,8 @@ import type { Asker, DeleteAdmission, HashKvResult, MemberStatus, Upkeep } from 
 import type { Hashes } from "../corruption/hash.js";
 import type { MemberRequests } from "../requests/requests.js";
 import type { Settings } from "../settings.js";
+import type { DiskIntake } from "../space/disk-intake.js";
+import type { QuorumSpace } from "../space/quorum-space.js";
 import type { StoreKeeper } from "../store-keeper.js";
 import type { Compactor } from "./compactor.js";
 
@@ -24,6 +26,8 @@ export class LocalUpkeep implements Upkeep {
       readonly keeper: StoreKeeper;
       readonly cluster: ClusterControl;
       readonly compactor: Compactor;
+      readonly space: QuorumSpace;
+      readonly intake: DiskIntake;
       readonly hashes: Hashes;
       readonly requests: MemberRequests;
       readonly backups: MemberBackups;
@@ -31,7 +35,7 @@ export class LocalUpkeep implements Upkeep {
   ) {}
 
   status(): MemberStatus {
-    const { core, keeper, cluster, backups } = this.deps;
+    const { core, keeper, cluster, backups, intake } = this.deps;
     const { clusterId, memberId, name, quotaBytes } = this.options;
     const raft = core.raft.state;
     const { membership, mvcc } = core.state;
@@ -52,6 +56,7 @@ export class LocalUpkeep implements Upkeep {
       downgradeTarget: membership.downgradeTarget,
       backup: backups.status(),
       apart: keeper.apart,
+      diskProblem: intake.problem,
     };
   }
 
@@ -63,11 +68,19 @@ export class LocalUpkeep implements Upkeep {
     const { index, revision, compactedRevision } = this.deps.core.state.mvcc;
     // Only a compaction above their revision frees deleted keys. With nothing left to delete, that revision needs one put.
     const needsRevision = compactedRevision === revision && index.hasOnlyTombstones;
-    return (needsRevision ? undefined : this.memoryShortage("keys")) ?? this.deps.headroom.shortage(bytes);
+    return (needsRevision ? undefined : this.memoryShortage("keys")) ?? this.diskShortage(bytes);
   }
 
   memoryShortage(kind: DataKind): string | undefined {
     return this.deps.memoryShortage(kind);
+  }
+
+  diskShortage(bytes: number): string | undefined {
+    return this.deps.space.shortage(bytes);
+  }
+
+  onDiskShortage(listener: () => void): () => void {
+    return this.deps.headroom.onShortage(listener);
   }
 
   admitDelete(spans: readonly KeySpan[]): DeleteAdmission {

@@ -14,6 +14,7 @@ import {
   MaintenanceDefinition,
   type StatusResponse,
 } from "../../gen/etcdserver.js";
+import { passingShortage } from "../../member/context.js";
 import type { Member } from "../../member/contract.js";
 import { administration, type CallRow } from "./call-row.js";
 import { degradationText } from "./degradation.js";
@@ -95,6 +96,10 @@ function statusOf(member: Member, { serverVersion }: MaintenanceOptions): Status
     if (member.health.canServe) troubles.push({ kind });
     else kinds.push(kind);
   }
+  if (status.diskProblem !== undefined) troubles.push({ kind: { $case: "disk", value: status.diskProblem } });
+  const memory = member.upkeep.memoryShortage("keys");
+  if (memory !== undefined && memory !== passingShortage)
+    troubles.push({ kind: { $case: "memory", value: memory } });
   if (backup?.problem !== undefined) kinds.push({ $case: "backup", value: backup.problem });
   const response = {
     header: generatedHeader(member),

@@ -7,7 +7,7 @@
  * flags and in the size of their stores, but all must apply an entry alike. Requests before the alarm in the log
  * still succeed.
  *
- * A member whose disk or memory is nearly full refuses the same requests without an alarm, and accepts them again by itself.
+ * While memory or the disks are nearly full, a member refuses the same requests without an alarm, and accepts them again by itself.
  * The status is the same, and the text continues with the reason.
  */
 

@@ -3,7 +3,7 @@
  *
  * A client of quorate gives its file a name. If the transfer breaks off, the member keeps its view of the store for a while, and the next
  * call with this name gets the rest of the same file. A compaction frees no space of an open view, so only
- * the newest file is kept.
+ * the newest file is kept, and none while the disk is nearly full.
  */
 
 import { createHash } from "node:crypto";
@@ -103,6 +103,7 @@ interface OpenFile {
 class OpenFiles {
   private newest: OpenFile | undefined;
   private forgetting: NodeJS.Timeout | undefined;
+  private unwatchDisk: (() => void) | undefined;
 
   constructor(private readonly member: Member) {}
 
@@ -132,13 +133,19 @@ class OpenFiles {
     if (file !== this.newest) return closeUnused(file);
     if (!isBroken) return this.keep(undefined);
     clearTimeout(this.forgetting);
-    const forget = () => void this.keep(undefined).catch(() => {});
-    this.forgetting = setTimeout(forget, keptMsMax).unref();
+    this.forgetting = setTimeout(() => this.forget(), keptMsMax).unref();
+  }
+
+  /** Calls that send the file continue. */
+  private forget(): void {
+    this.keep(undefined).catch(() => {});
   }
 
   private async keep(file: OpenFile | undefined): Promise<void> {
     const before = this.newest;
     this.newest = file;
+    this.unwatchDisk?.();
+    this.unwatchDisk = file && this.member.upkeep.onDiskShortage(() => this.forget());
     clearTimeout(this.forgetting);
     if (before !== undefined) await closeUnused(before);
   }

@@ -35,6 +35,8 @@ function sentenceOf(kind: TroubleKind): string {
       return `handed over to ${kind.value.endpoints.join(",")}`;
     case "saved":
       return `gave up ${kind.value.count} writes: ${kind.value.file}`;
+    case "disk":
+    case "memory":
     case "flag":
       return kind.value;
     case "fenced":

@@ -219,6 +219,13 @@ const forms: {
           : (degradations.find((known) => known === degradation) ?? degradations[0]),
     }),
   },
+  space: {
+    asker: "member",
+    toRequest: (report) => report,
+    fromRequest: (report) => report,
+    toAnswer: () => ({}),
+    fromAnswer: () => undefined,
+  },
   clock: {
     asker: "member",
     toRequest: () => ({}),

@@ -12,6 +12,7 @@ import { AuthError, QuorateClientError, TlsError } from "../../client/errors.js"
 import { RequestField } from "../../core/apply/raft-request.js";
 import { ownServer } from "../../core/auth/caller.js";
 import { EntryType } from "../../core/raft/types.js";
+import { stepAddsData } from "../../core/replication/adds-data.js";
 import { openEnded } from "../../core/replication/precedence.js";
 import type { ReplicationState } from "../../core/replication/state.js";
 import { storeEntryKind } from "../../core/replication/store-entries.js";
@@ -25,6 +26,7 @@ import {
 } from "../../gen/quorate.js";
 import type { Member } from "../../member/contract.js";
 import { randomId } from "../../member/timelines.js";
+import { diskFullRetryMs, isDiskFull } from "../../storage/write-with-reserve.js";
 import type { Conditions } from "./conditions.js";
 import {
   divergedRevision,
@@ -46,6 +48,9 @@ const retryMs = 500;
 const reconnectMs = 50;
 
 type Answers = AsyncIterable<StandbyTakeResponse>;
+
+/** The disks of this standby have no room for more data. */
+class NoRoom extends Error {}
 
 export interface ReplicatorDeps extends Pick<StandbyPorts, "openLog"> {
   readonly member: Member;
@@ -90,12 +95,19 @@ export class Replicator {
         if (signal.aborted) break;
         source.leave?.();
         this.noteFailure(error);
-        await conditions.sleep(retryMs, signal);
+        await this.pauseAfter(error, signal);
       }
     }
     this.primaryRevision = 0;
     this.problem = "";
     this.refused = undefined;
+  }
+
+  /** Without free space, it asks the primary for nothing: each request costs that an entry, or a view of its store. */
+  private async pauseAfter(error: unknown, signal: AbortSignal): Promise<void> {
+    const { conditions, member } = this.deps;
+    do await conditions.sleep(isDiskFull(error) ? diskFullRetryMs : retryMs, signal);
+    while (error instanceof NoRoom && !signal.aborted && member.upkeep.diskShortage(0) !== undefined);
   }
 
   /** Another object after the store was replaced. */
@@ -278,12 +290,17 @@ export class Replicator {
       throw new Error(`entry ${last.index} did not get into the log of the standby`);
   }
 
-  /** Resolves when all have an outcome. An error of the primary's log is one, too. */
+  /** Resolves when all have an outcome. An error of the primary's log is one, too. Errors: NoRoom. */
   private async write(steps: readonly StandbyStep[]): Promise<void> {
-    const { requests } = this.deps.member;
-    const outcomes = steps.map((step) =>
-      requests.propose(RequestField.Standby, StandbyEntry.encode({ step }).finish(), ownServer),
-    );
+    const { requests, upkeep } = this.deps.member;
+    const outcomes: PromiseLike<unknown>[] = [];
+    let shortage: string | undefined;
+    for (const step of steps) {
+      const body = StandbyEntry.encode({ step }).finish();
+      shortage = upkeep.diskShortage(body.length);
+      if (shortage !== undefined && stepAddsData(step)) break;
+      outcomes.push(requests.propose(RequestField.Standby, body, ownServer));
+    }
     for (const outcome of outcomes) {
       try {
         await outcome;
@@ -291,6 +308,7 @@ export class Replicator {
         ignoreAnswer(error);
       }
     }
+    if (outcomes.length < steps.length) throw new NoRoom(shortage);
   }
 
   /** Somebody at the primary waits until a revision is on the disks here. What is applied is on those of a majority. */

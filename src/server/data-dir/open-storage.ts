@@ -59,7 +59,8 @@ export async function openStorage(
   const { headroom, storeDeps } = deps;
   const storeDir = storeDirectory(config);
   const wal = { ...deps.wal, releaseReserve: (bytes: number) => headroom.giveUp(bytes) };
-  const open = () => headroom.measure().then(() => openRevisionStore(storeDir, storeDeps.memory.shares, storeDeps));
+  const open = () =>
+    headroom.measure().then(() => openRevisionStore(storeDir, storeDeps.memory.shares, storeDeps));
   await discardNamedData(config, { logger: storeDeps.logger, checkUnused: () => checkUnused(open) });
   const opening = open();
   const log = openOrCreateLog(config, opening, { ...deps, wal })

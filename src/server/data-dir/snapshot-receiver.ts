@@ -2,21 +2,24 @@
 
 import { getHeapStatistics } from "node:v8";
 import type { MetricRegistry } from "../../base/etcd/metrics.js";
+import { limits } from "../../base/limits.js";
 import { collectNow } from "../../base/runtime/garbage-collector.js";
 import type { Clock } from "../../core/ports/clock.js";
-import type { RevisionStore } from "../../core/ports/revision-store.js";
 import type {
   EtcdSnapshotReceiver,
   NextStores,
   ReceivedSnapshot,
   SnapshotReceiver,
 } from "../../core/ports/snapshot-store.js";
+import type { RunningMember } from "../../member/member.js";
+import { pause } from "../../member/pause.js";
 import { receiveEtcdSnapshot } from "../../storage/etcd/receive-etcd-snapshot.js";
 import type { RevisionStoreDeps } from "../../storage/leveldb/store-deps.js";
 import { silentStoreObserver } from "../../storage/leveldb/store-observer.js";
 import { NextStoresOnDisk } from "../../storage/snapshot/next-stores.js";
 import { PartialSnapshots } from "../../storage/snapshot/partial-snapshots.js";
 import { receiveSnapshot, type SnapshotOnDisk } from "../../storage/snapshot/receive-snapshot.js";
+import { diskFullRetryMs, isDiskFull, writeWithReserve } from "../../storage/write-with-reserve.js";
 import type { ServerConfig } from "../flags/server-config.js";
 import { reopenStore, storeDirectory } from "./open-storage.js";
 
@@ -26,22 +29,30 @@ export interface SnapshotReceiverDeps {
   readonly registry: MetricRegistry;
 }
 
-/** `keeper` shows how much has arrived. */
 export function snapshotReceiver(
   config: ServerConfig,
-  keeper: { incomingBytes: number; readonly store: Pick<RevisionStore, "shareBlocks"> },
+  { parts: { keeper, intake }, upkeep }: Pick<RunningMember, "parts" | "upkeep">,
   { storeDeps, clock, registry }: SnapshotReceiverDeps,
 ): SnapshotReceiver & EtcdSnapshotReceiver {
   const seconds = registry.histogram("etcd_snap_db_save_total_duration_seconds");
   const directory = storeDirectory(config);
+  const failed = async (error: unknown): Promise<never> => {
+    if (!isDiskFull(error)) throw error;
+    intake.pause();
+    // The leader sends the next snapshot as soon as it gets this error.
+    await pause(clock, diskFullRetryMs);
+    throw error;
+  };
   const timed = async <Result>(
     chunks: AsyncIterable<Uint8Array>,
     receive: (chunks: AsyncIterable<Uint8Array>) => Promise<Result>,
   ): Promise<Result> => {
     const startedMs = clock.monotonicMs();
-    const result = await receive(counted(chunks, keeper)).finally(() => {
-      keeper.incomingBytes = 0;
-    });
+    const result = await receive(counted(chunks, keeper))
+      .finally(() => {
+        keeper.incomingBytes = 0;
+      })
+      .catch(failed);
     seconds.observe((clock.monotonicMs() - startedMs) / 1_000);
     return result;
   };
@@ -49,8 +60,9 @@ export function snapshotReceiver(
     installableOn(config, storeDeps, snapshot);
   const { shares } = storeDeps.memory;
   const begun = new PartialSnapshots(directory, clock, shares);
+  upkeep.onDiskShortage(() => begun.dropUnlisted());
   return {
-    held: () => begun.held((target) => keeper.store.shareBlocks(target)),
+    held: () => begun.held((target) => keeper.store.shareBlocks(target)).catch(failed),
     receive: async (chunks) =>
       installable(await timed(chunks, (arriving) => receiveSnapshot(directory, arriving, shares, begun))),
     receiveFromEtcd: async (body) => {
@@ -73,7 +85,11 @@ export function nextStores(config: ServerConfig, storeDeps: RevisionStoreDeps): 
     make: (id, fill) => stores.make(id, fill),
     open: (id) => stores.open(id),
     copy: async (id, finish) => {
-      const snapshot = await stores.copy(id, finish);
+      const snapshot = await writeWithReserve(
+        (bytes) => storeDeps.headroom.giveUp(bytes),
+        limits.diskReserveBytesMin,
+        () => stores.copy(id, finish),
+      );
       return snapshot && installableOn(config, storeDeps, snapshot);
     },
     removeUpTo: (id) => stores.removeUpTo(id),
@@ -88,7 +104,7 @@ function installableOn(
   return {
     applied: snapshot.applied,
     install: async () => {
-      await snapshot.install();
+      await storeDeps.headroom.lend(0, () => snapshot.install());
       // A collection that began before the old state was freed would keep it, and V8 would end the process when the new one fills the rest.
       if (getHeapStatistics().used_heap_size > storeDeps.memory.limits.heapLimitBytes / 3) collectNow();
       return reopenStore(config, storeDeps);

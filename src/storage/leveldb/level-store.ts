@@ -12,12 +12,12 @@
  * - It ignores refusals of the system when it opens (level-files.ts).
  */
 
-import { ampleRoom, type DiskHeadroom } from "../../core/ports/disk-headroom.js";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { Level } from "level";
 import { StoreError } from "../../base/etcd/errors.js";
 import { limits } from "../../base/limits.js";
+import { ampleRoom, type DiskHeadroom } from "../../core/ports/disk-headroom.js";
 import type { MemoryShares } from "../../memory/port.js";
 import { isDiskFull, writeWithReserve } from "../write-with-reserve.js";
 import { BlockDirectory } from "./block-directory.js";

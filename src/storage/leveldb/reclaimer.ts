@@ -241,7 +241,8 @@ export class Reclaimer {
     const { content } = this.store;
     await content.measure();
     const { onDisk, inUse } = content.levelBytes;
-    if (onDisk - 2 * inUse < limits.storeGarbageBytesMax) return;
+    const bytesMax = this.deps.headroom.isTight ? limits.diskMarginBytesMin : limits.storeGarbageBytesMax;
+    if (onDisk - 2 * inUse < bytesMax) return;
     await this.mergeTables("dropped compacted revisions from disk");
   }
 

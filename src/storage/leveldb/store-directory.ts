@@ -105,8 +105,7 @@ export async function findNext(directory: string, id: string): Promise<string | 
 const neverRewritten = /\.(ldb|sst|blocks)$/;
 
 /** Copies a next store that is closed. Files that never change get a second name instead. */
-export async function copyNext(directory: string, path: string): Promise<Incoming> {
-  const incoming = await makeIncoming(directory);
+export async function copyNext(path: string, incoming: Incoming): Promise<void> {
   const folders = [incoming.path];
   for (const entry of await readdir(path, { recursive: true, withFileTypes: true })) {
     const from = join(entry.parentPath, entry.name);
@@ -118,7 +117,6 @@ export async function copyNext(directory: string, path: string): Promise<Incomin
     else if (entry.name !== "LOCK") await copyWhole(from, to);
   }
   for (const folder of folders) await syncDirectory(folder);
-  return incoming;
 }
 
 async function copyWhole(from: string, to: string): Promise<void> {

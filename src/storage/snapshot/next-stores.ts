@@ -8,7 +8,7 @@ import type { RevisionStore, StoreSnapshot } from "../../core/ports/revision-sto
 import { openLevelStore } from "../leveldb/level-store.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";
 import type { RevisionStoreDeps } from "../leveldb/store-deps.js";
-import { copyNext, findNext, removeNextUpTo } from "../leveldb/store-directory.js";
+import { copyNext, findNext, makeIncoming, removeNextUpTo } from "../leveldb/store-directory.js";
 import { receiveStore, type SnapshotOnDisk, snapshotIn } from "./receive-snapshot.js";
 
 /** Each file of such a store is read once, from its beginning to its end. */
@@ -50,12 +50,8 @@ export class NextStoresOnDisk {
     const opened = await this.openCopy(id);
     if (opened === undefined) return undefined;
     const { copy, store } = opened;
-    try {
-      await finish(store);
-      return snapshotIn(this.directory, copy, store.durableApplied);
-    } finally {
-      await store.close();
-    }
+    await removedOnFailure(copy.path, () => finish(store).finally(() => store.close()));
+    return snapshotIn(this.directory, copy, store.durableApplied);
   }
 
   removeUpTo(id: string): Promise<void> {
@@ -66,9 +62,20 @@ export class NextStoresOnDisk {
   private async openCopy(id: string) {
     const path = await findNext(this.directory, id);
     if (path === undefined) return undefined;
-    const copy = await copyNext(this.directory, path);
-    const ordered = await openLevelStore(copy.path, { create: false, shares: this.deps.memory.shares });
-    const store = await LevelRevisionStore.open(options, { ...this.deps, ordered });
-    return { copy, store };
+    const copy = await makeIncoming(this.directory);
+    return removedOnFailure(copy.path, async () => {
+      await copyNext(path, copy);
+      const ordered = await openLevelStore(copy.path, { create: false, shares: this.deps.memory.shares });
+      const store = await LevelRevisionStore.open(options, { ...this.deps, ordered });
+      return { copy, store };
+    });
   }
+}
+
+/** On a full disk, each attempt would otherwise take more of it. */
+function removedOnFailure<Result>(path: string, work: () => Promise<Result>): Promise<Result> {
+  return work().catch(async (error: unknown) => {
+    await rm(path, { recursive: true, force: true });
+    throw error;
+  });
 }

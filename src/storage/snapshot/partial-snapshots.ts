@@ -17,6 +17,7 @@ const keptMsMax = 600_000;
 
 export class PartialSnapshots {
   private next: Incoming | undefined;
+  private isListed = false;
 
   constructor(
     private readonly directory: string,
@@ -27,11 +28,9 @@ export class PartialSnapshots {
   /** The list of blocks for the sender. `share` puts those of the store in use into a new database. */
   async held(share: (target: BlockTaker) => Promise<void>): Promise<Uint8Array> {
     const begun = this.take() ?? (await this.begin(share));
-    try {
-      return await listBlocks(begun, this.shares);
-    } finally {
-      await this.keep(begun);
-    }
+    const list = await listBlocks(begun, this.shares).finally(() => this.keep(begun));
+    this.isListed = true;
+    return list;
   }
 
   /** Undefined if nothing was begun. The caller then owns the database. */
@@ -45,12 +44,21 @@ export class PartialSnapshots {
   async keep(begun: Incoming): Promise<void> {
     if (this.next !== undefined) return remove(begun);
     this.next = begun;
+    this.isListed = false;
     this.clock.after(keptMsMax, () => {
-      if (this.next !== begun) return;
-      this.next = undefined;
-      // The next start would remove it too.
-      remove(begun).catch(() => {});
+      if (this.next === begun) this.drop();
     });
+  }
+
+  /** Frees the space of a snapshot that broke off, unless a sender has just been told of its blocks. */
+  dropUnlisted(): void {
+    if (!this.isListed) this.drop();
+  }
+
+  private drop(): void {
+    const begun = this.take();
+    // The next start would remove it too.
+    if (begun !== undefined) remove(begun).catch(() => {});
   }
 
   private async begin(share: (target: BlockTaker) => Promise<void>): Promise<Incoming> {

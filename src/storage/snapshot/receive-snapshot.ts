@@ -17,6 +17,7 @@ import type { StoreMark } from "../leveldb/mark.js";
 import { LevelRevisionStore } from "../leveldb/revision-store.js";
 import type { RevisionStoreDeps } from "../leveldb/store-deps.js";
 import { activateIncoming, type Incoming, keepAsNext, makeIncoming } from "../leveldb/store-directory.js";
+import { isDiskFull } from "../write-with-reserve.js";
 import type { PartialSnapshots } from "./partial-snapshots.js";
 import { refusedSnapshot, SnapshotReader } from "./snapshot-reader.js";
 import { writeSnapshot } from "./write-snapshot.js";
@@ -97,8 +98,8 @@ async function receive(
   try {
     applied = await write(incoming.path);
   } catch (error) {
-    // What is wrong must not come back.
-    if (begun === undefined || error instanceof StoreError)
+    // What is wrong must not come back, and what has filled the disk must not stay.
+    if (begun === undefined || error instanceof StoreError || isDiskFull(error))
       await rm(incoming.path, { recursive: true, force: true });
     else await begun.keep(incoming);
     throw error;

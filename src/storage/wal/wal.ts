@@ -260,7 +260,9 @@ export class Wal implements DurableLog {
       SegmentFile.create(path, segmentBytes),
     );
     const start = clock.monotonicMs();
-    await writeWithReserve(this.deps.releaseReserve, planned.lengthBytes, () => file.write(planned.parts, planned.offsetBytes));
+    await writeWithReserve(this.deps.releaseReserve, planned.lengthBytes, () =>
+      file.write(planned.parts, planned.offsetBytes),
+    );
     observer.wrote(planned.lengthBytes, clock.monotonicMs() - start);
     await sleepAt("walBeforeSync");
     const before = clock.monotonicMs();

@@ -136,6 +136,7 @@ export class TestMember {
         state,
         applyObserver: { begin() {}, applied() {} },
         mayApply: this.applyPause.mayApply,
+        admitAppend: (message) => message,
         awaited: () => true,
         carriesEntries: (peer) => peer === id || this.carriesEntries,
         givenUp: (ids) => this.givenUp(ids),

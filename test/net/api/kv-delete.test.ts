@@ -17,7 +17,7 @@ const mib = 1024 * 1024;
 const refusal = /database space exceeded: .* delete them in parts/;
 
 /** A member with 2 MiB of keys under each of the prefixes a to h, and a short key. Deleting one prefix takes 2 MiB. */
-async function memberWith(freeMib: number, leasedPrefixes = "", mergeMib = 0) {
+async function memberWith(freeMib: number, leasedPrefixes = "", levelLogMib = 0) {
   const { store: mvcc, leases } = freshStore();
   leases.grant(1n);
   for (const prefix of "abcdefgh")
@@ -30,11 +30,16 @@ async function memberWith(freeMib: number, leasedPrefixes = "", mergeMib = 0) {
   const disk: Partial<ReserveDisk> = {
     space: async () => ({ freeBytes: freeMib * mib, totalBytes: 64 * mib, storeFreeBytes: freeMib * mib }),
     reservedBytes: 0,
-    mergeBytes: async () => mergeMib * mib,
+    storeSizes: async () => ({ levelLogBytes: levelLogMib * mib, tableBytes: 0, blockFileBytes: 0 }),
     logBytes: async () => 0,
   };
   const headroom = new ReservedHeadroom(disk as ReserveDisk, silentLogger);
-  const deps = { core: { state: { mvcc } }, driver: fakeDriver(), headroom } as unknown as StoreKeeperDeps;
+  const deps = {
+    core: { state: { mvcc } },
+    driver: fakeDriver(),
+    headroom,
+    space: headroom,
+  } as unknown as StoreKeeperDeps;
   const keeper = new StoreKeeper({ flushBytes: 0, pendingBytes: 0 } as RevisionStore, deps);
   await headroom.measure();
   const member = { upkeep: keeper } as unknown as Member;
@@ -52,28 +57,20 @@ test("a disk without space to delete all keys accepts puts, and deletes that fit
 });
 
 test.each([0, -1])(
-  "a delete is accepted exactly if as much again fits, for its compaction or for small deletes (%i bytes to spare)",
+  "a delete is accepted exactly if its entry and its tombstones fit (%i bytes to spare)",
   async (spareBytes) => {
     const keys = Array.from({ length: 2_000 }, (_, number) => `k${1_000 + number}`);
     const flushBytes = keys.length * (directoryEntryBytes + tombstoneBytes(keys[0]!.length));
-    const { mvcc, headroom, remove } = await memberWith(1 + (2 * flushBytes + spareBytes) / mib);
+    const { mvcc, remove } = await memberWith(2 + ("kl".length + flushBytes + spareBytes) / mib);
     for (const key of keys) mvcc.put(put(key, ""));
-    expect(headroom.fits(2 * flushBytes, "used")).toBe(spareBytes === 0);
     if (spareBytes === 0) expect(await remove([del("k", "l")])).toBe("deleted");
     else expect(() => remove([del("k", "l")])).toThrow(refusal);
   },
 );
 
-test.each([
-  { freeMib: 2, roomMib: 0.5 },
-  { freeMib: 6, roomMib: 2.5 },
-  { freeMib: 14, roomMib: 6.5 },
-  { freeMib: 20, roomMib: 9.5 },
-  { freeMib: 30, roomMib: 14.5 },
-  { freeMib: 50, roomMib: 30 },
-])("of $freeMib MiB, deletes get $roomMib if a compaction may need 20", async ({ freeMib, roomMib }) => {
-  const { headroom } = await memberWith(freeMib, "", 16);
-  expect(headroom.deleteRoomBytes).toBe(roomMib * mib);
+test("deletes leave room to turn LevelDB's log into a table, for the compaction and for a start", async () => {
+  const { headroom } = await memberWith(20, "", 3);
+  expect(headroom.deleteRoomBytes).toBe(12 * mib);
 });
 
 test("a full disk of the Raft log stops puts, but no delete, flush or compaction", async () => {
@@ -88,14 +85,8 @@ test("a full disk of the Raft log stops puts, but no delete, flush or compaction
 test("a delete right after the end of a lease leaves the space of that lease's tombstones", async () => {
   const { headroom } = await memberWith(13);
   const before = headroom.deleteRoomBytes;
-  headroom.keepRoomFor(() => ({ flushBytes: 5 * mib, secondCopyBytes: 0, leaseBytes: 0 }));
+  headroom.keepRoomFor(() => ({ flushBytes: 5 * mib, leaseBytes: 0 }));
   expect(headroom.deleteRoomBytes).toBe(before - 5 * mib);
-});
-
-test("puts that wait for a flush count once against the half that deletes get", async () => {
-  const { headroom } = await memberWith(7);
-  headroom.keepRoomFor(() => ({ flushBytes: 2 * mib, secondCopyBytes: mib, leaseBytes: 0 }));
-  expect(headroom.deleteRoomBytes).toBe(2 * mib);
 });
 
 test("puts leave the space that the end of all leases needs, until their keys are gone or have no lease", async () => {

@@ -107,6 +107,7 @@ describe("a learner", () => {
     upkeep: {
       status: () => status,
       alarms: () => [],
+      memoryShortage: () => undefined,
       defragment: async () => {},
       hash: async () => 1,
       hashKv: async () => ({ hash: 1, compactRevision: 0, hashRevision: 1 }),

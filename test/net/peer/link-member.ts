@@ -336,6 +336,7 @@ export class Member {
       join: () => ({ kind: "notLeader", leaderUrls: [] }),
       confirmJoin: () => false,
       sizeFile: () => 0,
+      space: () => undefined,
       nextStore: async () => false,
       vitals: () => ({
         brokenLinks: [3n],

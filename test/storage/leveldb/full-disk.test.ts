@@ -1,7 +1,9 @@
 /** If this fails, a batch after a full disk is lost with the next start, because LevelDB skips what follows a damaged record. */
+
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { ampleRoom } from "../../../src/core/ports/disk-headroom.js";
 import { openLevelStore } from "../../../src/storage/leveldb/level-store.js";
 import { planCluster } from "../../support/cluster.js";
 import { isLeftOut } from "../../support/leave-out.js";
@@ -18,7 +20,7 @@ test.skipIf(isLeftOut(refusal))(
     try {
       const other = join(disk.directory(members[0]!), "other");
       let calls = 0;
-      const releaseReserve = () => {
+      const giveUp = async () => {
         calls++;
         rmSync(other);
         return true;
@@ -26,7 +28,7 @@ test.skipIf(isLeftOut(refusal))(
       const database = join(disk.directory(members[0]!), "database");
       const store = await openLevelStore(database, {
         create: true,
-        releaseReserve,
+        headroom: { ...ampleRoom, giveUp },
         shares: testMemory.shares,
       });
       const keys = [1, 2, 3].map((key) => Uint8Array.of(key));

@@ -339,6 +339,22 @@ describe("the next snapshot for a member", () => {
     return { chunks: chunks(), count, close: () => snapshot.close() };
   }
 
+  it("that broke off is dropped for free space, but not once a sender relies on its blocks", async () => {
+    await withDirectory(async (directory) => {
+      const use = await openIn(directory);
+      const begun = new PartialSnapshots(directory, clock, testMemory.shares);
+      const names = await readdir(directory);
+      await begun.held((target) => use.shareBlocks(target));
+      begun.dropUnlisted();
+      const listed = begun.take();
+      expect(listed).toBeDefined();
+      await begun.keep(listed!);
+      begun.dropUnlisted();
+      await expect.poll(() => readdir(directory)).toEqual(names);
+      await use.close();
+    });
+  });
+
   it("resumes where the last one broke off, although the store has changed meanwhile", async () => {
     await withDirectory(async (directory) => {
       const use = await openIn(directory);

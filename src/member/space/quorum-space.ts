@@ -1,0 +1,139 @@
+/**
+ * The free disk space of the cluster. A member with little of it reports it to the others. One without a report counts as having
+ * enough: etcd and release 0.3 send none.
+ *
+ * A write is admitted only if the leader and a quorum have room for it. Otherwise its entry could not be committed, and neither could the
+ * delete after it. Example: A leads, and has room. While only B is full, puts continue. When C is full too, A refuses them.
+ */
+import type { MemberId } from "../../base/brand.js";
+import { quorumOf } from "../../base/quorum.js";
+import { copiesWritten } from "../../core/ports/disk-headroom.js";
+import type { SpaceReport } from "../../core/ports/peer-rpcs.js";
+import { askOthers } from "../ask-others.js";
+import type { PartContext } from "../context.js";
+import type { Settings, Timers } from "../settings.js";
+
+/** A member with so much room sends no report: it is more than the largest backlog of uncommitted entries takes. */
+const ampleBytes = 1024 ** 3;
+/** A report is repeated after each election timeout, and counts for so many: its member may come back with an older release. */
+const reportElections = 5;
+
+/** A report, less what this member has admitted since. */
+interface Room {
+  clientRoomBytes: number;
+  deleteRoomBytes: number;
+  ticksLeft: number;
+}
+
+export class QuorumSpace {
+  /** Only of the other members that have little space. */
+  private readonly rooms = new Map<MemberId, Room>();
+  /** The last own report, if it was of little space. */
+  private sent: Room | undefined;
+
+  constructor(
+    private readonly options: Settings<"memberId"> & Timers,
+    private readonly deps: PartContext<"core" | "driver" | "peers" | "headroom">,
+  ) {
+    deps.driver.onTick(() => {
+      for (const [id, room] of this.rooms) if (--room.ticksLeft === 0) this.rooms.delete(id);
+      this.report();
+    });
+  }
+
+  hear({ member, ...room }: SpaceReport): void {
+    if (room.clientRoomBytes >= ampleBytes) this.rooms.delete(member);
+    else this.rooms.set(member, { ...room, ticksLeft: reportElections * this.options.electionTicks });
+  }
+
+  /** As `DiskHeadroom.shortage`, for this member, the leader and a quorum. */
+  shortage(bytes: number): string | undefined {
+    const { core, headroom } = this.deps;
+    if (this.rooms.size === 0) return headroom.shortage(bytes);
+    const diskBytes = copiesWritten * bytes;
+    const isFull = (id: MemberId): boolean => this.putRoomOf(id) <= diskBytes;
+    if (this.commonRoom((id) => this.putRoomOf(id)) <= diskBytes) {
+      const full = core.state.membership.members().filter(({ id }) => isFull(id));
+      const names = full.map(({ id, name }) => name || id.toString(16)).join(", ");
+      return headroom.shortage(0) ?? `the disk of the data directory is nearly full at ${names}`;
+    }
+    const own = headroom.shortage(bytes);
+    if (own === undefined) this.count(diskBytes);
+    return own;
+  }
+
+  /** As `DiskHeadroom.deleteRoomBytes`, for this member, the leader and a quorum. */
+  get deleteRoomBytes(): number {
+    const own = this.deps.headroom.deleteRoomBytes;
+    if (this.rooms.size === 0) return own;
+    const roomOf = (id: MemberId): number => this.rooms.get(id)?.deleteRoomBytes ?? own;
+    return Math.min(own, this.commonRoom(roomOf));
+  }
+
+  countDelete(bytes: number): void {
+    this.deps.headroom.countDelete(bytes);
+    this.count(bytes);
+  }
+
+  /** The other voters that have room for new data, if they are a quorum without this member. Otherwise none. */
+  quorumOfOthers(): readonly MemberId[] {
+    const others = this.activeVoters().filter((id) => id !== this.options.memberId && this.putRoomOf(id) > 0);
+    return others.length >= this.quorum ? others : [];
+  }
+
+  /** The disk space that one request may take at another member. It may reach into the margin, as at that member itself. */
+  private putRoomOf(id: MemberId): number {
+    const room = this.rooms.get(id);
+    if (room === undefined) return Number.POSITIVE_INFINITY;
+    return room.clientRoomBytes > 0 ? room.deleteRoomBytes : 0;
+  }
+
+  /** What the leader and a quorum have at least. If no quorum runs, a write fails for that reason, and not for space. */
+  private commonRoom(roomOf: (id: MemberId) => number): number {
+    const descending = this.activeVoters()
+      .map(roomOf)
+      .sort((a, b) => b - a);
+    const quorumBytes = descending[this.quorum - 1] ?? Number.POSITIVE_INFINITY;
+    return Math.min(quorumBytes, roomOf(this.deps.core.raft.state.leader));
+  }
+
+  private activeVoters(): readonly MemberId[] {
+    const { core, peers } = this.deps;
+    return core.raft.state.tracker.config.voters.filter((id) => peers.about(id).isActive);
+  }
+
+  private get quorum(): number {
+    return quorumOf(this.deps.core.raft.state.tracker.config.voters.length);
+  }
+
+  private count(bytes: number): void {
+    for (const room of this.rooms.values()) {
+      room.clientRoomBytes -= bytes;
+      room.deleteRoomBytes -= bytes;
+    }
+  }
+
+  private report(): void {
+    const { core, peers, headroom } = this.deps;
+    const { memberId, electionTicks, heartbeatMs } = this.options;
+    const { sent } = this;
+    const { clientRoomBytes } = headroom;
+    const isAmple = clientRoomBytes >= ampleBytes;
+    if (isAmple && sent === undefined) return;
+    const room = { clientRoomBytes, deleteRoomBytes: headroom.deleteRoomBytes };
+    const isKnown =
+      sent?.clientRoomBytes === clientRoomBytes && sent.deleteRoomBytes === room.deleteRoomBytes;
+    if (isKnown && --sent.ticksLeft > 0) return;
+    this.sent = isAmple ? undefined : { ...room, ticksLeft: electionTicks };
+    // Without a link, each RPC would open a connection of its own.
+    const members = core.state.membership.members().filter(({ id }) => {
+      const { isActive, isUncallable } = peers.about(id);
+      return isActive && !isUncallable;
+    });
+    void askOthers("space", { member: memberId, ...room }, electionTicks * heartbeatMs, {
+      memberId,
+      members,
+      peers,
+    });
+  }
+}
