@@ -63,7 +63,7 @@ async function picture(
   await context.close();
 }
 
-const screen = { width: 1_440, height: 900 };
+const screen = { width: 1_280, height: 900 };
 const charts = (page: Page) => page.locator(".plot svg").first();
 await picture("dashboard-overview", { viewport: screen, colorScheme: "light" }, (page) =>
   charts(page).hover({ position: { x: 250, y: 60 } }),

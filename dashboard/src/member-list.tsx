@@ -3,6 +3,7 @@ import { type ClusterView, type MemberView, shownName } from "../../src/cli/top/
 import { toleranceOf } from "../../src/cli/top/link-problems.js";
 import { happeningsOf } from "./events.js";
 import type { History } from "./load-sample.js";
+import { Addresses, MemberId } from "./member-cells.js";
 import { MemberGraph } from "./member-graph.js";
 import { bytesText, clockText } from "./numbers.js";
 import { Card } from "./parts/page.js";
@@ -39,7 +40,7 @@ export function Members({ cluster: { members, newestIndex, revision }, history }
               cell: (member) => (
                 <div>
                   <span class={`member-${members.indexOf(member) % 7}`}>{shownName(member)}</span>
-                  <code class="id">{BigInt(member.id).toString(16)}</code>
+                  <MemberId id={member.id} />
                 </div>
               ),
             },
@@ -54,16 +55,7 @@ export function Members({ cluster: { members, newestIndex, revision }, history }
             },
             { title: "Data", isNumber: true, cell: ({ status }) => status && bytesText(status.usedBytes) },
             { title: "Version", cell: ({ status }) => status?.version },
-            {
-              title: "Address",
-              cell: ({ urls }) => (
-                <div>
-                  {urls.map((url) => (
-                    <code key={url}>{url}</code>
-                  ))}
-                </div>
-              ),
-            },
+            { title: "Address", cell: ({ urls }) => <Addresses urls={urls} /> },
           ]}
         />
       </div>

@@ -6,6 +6,7 @@ import type { ClusterView, MemberView } from "../../src/cli/top/cluster-view.js"
 import { toleranceOf } from "../../src/cli/top/link-problems.js";
 import { loadCluster } from "./cluster.js";
 import { call } from "./gateway.js";
+import { Addresses, MemberId } from "./member-cells.js";
 import { promoteMember, type StartSettings } from "./member-changes.js";
 import { NewMemberForm } from "./member-form.js";
 import { Remove, Repair, Replace } from "./member-questions.js";
@@ -73,7 +74,16 @@ interface ColumnOptions {
 
 function columnsOf(view: ClusterView, options: ColumnOptions): readonly Column<MemberView>[] {
   return [
-    { title: "Member", sortBy: nameOf, cell: nameOf },
+    {
+      title: "Member",
+      sortBy: nameOf,
+      cell: (member) => (
+        <div>
+          {nameOf(member)}
+          {member.name && <MemberId id={member.id} />}
+        </div>
+      ),
+    },
     {
       title: "Role",
       cell: (member) => <RoleBadge member={member} />,
@@ -84,7 +94,10 @@ function columnsOf(view: ClusterView, options: ColumnOptions): readonly Column<M
       cell: ({ status }) => status && `${Math.max(0, view.newestIndex - status.appliedIndex)} entries`,
     },
     { title: "Data", isNumber: true, cell: ({ status }) => status && bytesText(status.usedBytes) },
-    { title: "Address", cell: ({ urls }) => urls.join(" ") || "has not started yet" },
+    {
+      title: "Address",
+      cell: ({ urls }) => (urls.length > 0 ? <Addresses urls={urls} /> : "has not started yet"),
+    },
     ...(options.readOnly
       ? []
       : [{ title: "", cell: (member: MemberView) => <Actions {...{ member, view, ...options }} /> }]),

@@ -18,6 +18,32 @@ test("the first page shows the members; letters open the others", async () => {
   await page.getByText("All members answer").waitFor();
 });
 
+test("a laptop shows the IDs and the whole addresses of the members, without scrolling", async () => {
+  const page = await dashboard.open("", { width: 1_280, height: 720 });
+  const { header } = await dashboard.server.client().maintenance.status();
+  const address = "https://127.0.0.1:23790";
+  const name = "https://quorate-1.quorate-headless.default.svc.cluster.localhost:2379";
+  const members = [
+    { ID: `${header.memberId}`, name: "m1", clientURLs: [dashboard.server.endpoint] },
+    { ID: "2", name: "m2", clientURLs: [address, name] },
+  ];
+  const release = { quorate: "0.3.0", quoratecommit: "0123456789ab" };
+  await page.context().route("**/version", (route) => route.fulfill({ json: release }));
+  await page.context().route(/^https:/, (route) => route.abort());
+  await page.context().route(/^http:.*member\/list/, (route) => route.fulfill({ json: { members } }));
+  await page.reload();
+  for (const title of ["Overview", "Members"]) {
+    await page.getByRole("navigation").getByRole("link", { name: title }).click();
+    await page.getByRole("heading", { name: title, level: 1 }).waitFor();
+    const table = page.getByRole("table");
+    await table.getByText(header.memberId.toString(16)).waitFor();
+    const box = async (text: string) => (await table.getByText(text).boundingBox())!;
+    expect((await box(address)).height).toBe((await box(dashboard.server.endpoint)).height);
+    const [inner, outer] = [await table.boundingBox(), await table.locator("..").boundingBox()];
+    expect(inner!.width).toBeLessThanOrEqual(outer!.width);
+  }
+});
+
 test("the first page says why the cluster is slow, as quorate why does", async () => {
   const page = await dashboard.open("");
   let ms = 0;
