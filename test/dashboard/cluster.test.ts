@@ -24,7 +24,7 @@ test("a laptop shows the IDs and the whole addresses of the members, without scr
   const address = "https://127.0.0.1:23790";
   const name = "https://quorate-1.quorate-headless.default.svc.cluster.localhost:2379";
   const members = [
-    { ID: `${header.memberId}`, name: "m1", clientURLs: [dashboard.server.endpoint] },
+    { ID: `${header!.memberId}`, name: "m1", clientURLs: [dashboard.server.endpoint] },
     { ID: "2", name: "m2", clientURLs: [address, name] },
   ];
   const release = { quorate: "0.3.0", quoratecommit: "0123456789ab" };
@@ -36,7 +36,7 @@ test("a laptop shows the IDs and the whole addresses of the members, without scr
     await page.getByRole("navigation").getByRole("link", { name: title }).click();
     await page.getByRole("heading", { name: title, level: 1 }).waitFor();
     const table = page.getByRole("table");
-    await table.getByText(header.memberId.toString(16)).waitFor();
+    await table.getByText(header!.memberId.toString(16)).waitFor();
     const box = async (text: string) => (await table.getByText(text).boundingBox())!;
     expect((await box(address)).height).toBe((await box(dashboard.server.endpoint)).height);
     const [inner, outer] = [await table.boundingBox(), await table.locator("..").boundingBox()];
