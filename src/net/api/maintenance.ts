@@ -14,8 +14,8 @@ import {
   MaintenanceDefinition,
   type StatusResponse,
 } from "../../gen/etcdserver.js";
-import { passingShortage } from "../../member/context.js";
 import type { Member } from "../../member/contract.js";
+import { passingShortage } from "../../memory/admission.js";
 import { administration, type CallRow } from "./call-row.js";
 import { degradationText } from "./degradation.js";
 import { errorText } from "./error-table.js";
