@@ -220,6 +220,8 @@ export const limits = {
    * of two clients took twice as long while ten others read everything.
    */
   sliceKeysMax: 1_000,
+  /** Keys and revisions that a start sorts at once, about 200,000: several for each page of a large key index. */
+  restoreRunBytes: 16 * mib,
   /** A transaction that only reads ranges with more keys than this reads them in slices. With fewer it is faster at once. */
   txnKeysAtOnceMax: 100,
   /** Keys that one step of a long log entry writes: about 1 ms. A small request waits for some such steps. */

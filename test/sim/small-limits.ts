@@ -21,6 +21,7 @@ const small = {
   sliceBlocksMax: 8,
   reclaimReadBytesMax: 4 * 1024,
   reclaimStepBytes: 1024,
+  restoreRunBytes: 1_000,
   watchSliceBytes: 2_000,
   watchNearRevisions: 30,
   watchSendsPerStep: 4,

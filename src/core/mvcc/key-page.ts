@@ -85,16 +85,15 @@ export class KeyPage extends Extent {
     return this.entryEnd(to - 1) - this.entryStart(from) + (to - from) * (this.prefixBytes - prefixBytes);
   }
 
-  /** Returns the slot of `key`. If it is missing, returns `~slot` for the slot at which it belongs. */
-  search(key: string): number {
+  /** Returns the slot of `key`. If it is missing, returns `~slot` for the slot at which it belongs. It looks at `near` first. */
+  search(key: string, near = this.size >>> 1): number {
     const { bytes, view, start, prefixBytes, slotsStart } = this;
     const shared = this.sharedPrefix(key);
     if (shared < prefixBytes)
       return shared === key.length || key.charCodeAt(shared) < bytes[start + shared]! ? ~0 : ~this.size;
     let low = 0;
     let high = this.size;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
+    for (let middle = Math.min(near, high - 1); low < high; middle = (low + high) >>> 1) {
       const at = start + prefixBytes + view.getUint16(slotsStart + middle * slotBytes, true);
       const order = compareKey(key, prefixBytes, bytes, at + lengthBytes, view.getUint16(at, true));
       if (order === 0) return middle;

@@ -40,7 +40,7 @@ export class KeyTree {
 
   /** Sets `leaf` and `slot`. Returns true if the tree has `key`, alive or deleted. Fastest near the last seek. */
   seek(key: string): boolean {
-    let found = this.leaf.page.search(key);
+    let found = this.leaf.page.search(key, this.slot);
     if (found === ~0 || (found === ~this.leaf.page.size && this.leaf.next !== undefined)) {
       let node = this.root;
       while (node instanceof KeyBranch) node = node.children[node.childFor(key)]!;
@@ -136,7 +136,8 @@ export class KeyTree {
   private makeFit(key: string): boolean {
     const { page } = this.leaf;
     if (page.size === 0) return true;
-    const shared = page.sharedPrefix(key);
+    const isInside = this.slot > 0 && this.slot < page.size;
+    const shared = isInside ? page.prefixBytes : page.sharedPrefix(key);
     const entriesBytes = page.entriesBytesWith(shared) + key.length - shared;
     if (page.size === pageKeysMax || entriesBytes > entriesBytesMax) return false;
     if (shared < page.prefixBytes)

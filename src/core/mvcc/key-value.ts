@@ -171,6 +171,7 @@ export function sumInHead(head: Uint8Array): PairSum {
  */
 export class KeyValueHead {
   key = "";
+  keyLength = 0;
   createRevision: Revision = 0;
   version = 0;
   lease: LeaseId = 0n;
@@ -179,7 +180,14 @@ export class KeyValueHead {
 
   /** Reads the pair, or the head of a pair, that lies in `bytes` from `start` to `end`. Errors: ProtoError. */
   read(bytes: Uint8Array, start = 0, end = bytes.length): void {
-    this.key = "";
+    const keyStart = this.readNumbers(bytes, start, end);
+    this.key = bytesToLatin1(bytes, keyStart, keyStart + this.keyLength);
+  }
+
+  /** The same, but leaves `key` as it is. Returns where the key begins. */
+  readNumbers(bytes: Uint8Array, start: number, end: number): number {
+    let keyStart = start;
+    this.keyLength = 0;
     this.createRevision = 0;
     this.version = 0;
     this.lease = 0n;
@@ -199,8 +207,10 @@ export class KeyValueHead {
         this.sizeBytes += number;
       }
       if (at > end || byte >= 0x80) throw new ProtoError("unexpected EOF");
-      if (tag === keyTag) this.key = bytesToLatin1(bytes, at - number, at);
-      else if (tag === createTag) this.createRevision = number;
+      if (tag === keyTag) {
+        keyStart = at - number;
+        this.keyLength = number;
+      } else if (tag === createTag) this.createRevision = number;
       else if (tag === versionTag) this.version = number;
       else if (tag === leaseTag) this.lease = new ProtoReader(bytes, numberAt, end).int64Big();
       else if (tag === valueBytesTag) this.sizeBytes += number;
@@ -208,5 +218,6 @@ export class KeyValueHead {
         throw new ProtoError(`a stored pair has no field ${tag >>> 3}`);
       }
     }
+    return keyStart;
   }
 }

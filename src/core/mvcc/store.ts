@@ -321,7 +321,7 @@ export class MvccStore {
 
   /** Ends a restore. */
   *finishRestoreInSteps({ revision, compactedRevision }: RestoredRevisions): Steps<void> {
-    if (this.restore !== undefined) yield* this.restore.prune();
+    if (this.restore !== undefined) yield* this.restore.moveToIndex({ isLast: true });
     assert(revision >= (this.restore?.newestMain ?? 0), "no stored revision is newer than the store");
     assert(
       revision >= compactedRevision && revision >= 1,

@@ -1,9 +1,13 @@
 /** If this fails, a member that is full of keys cannot delete them, start again, or install a snapshot. */
-import { expect, test } from "vitest";
+
+import { afterEach, expect, test } from "vitest";
 import { isStoreError } from "../../../src/base/etcd/errors.js";
 import { finish } from "../../../src/base/steps.js";
 import { KeyIndex } from "../../../src/core/mvcc/key-index.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { del, freshStore, put, range, sliceOf } from "./fakes.js";
+
+afterEach(() => restoreLimits());
 
 const everything = Number.POSITIVE_INFINITY;
 
@@ -73,7 +77,9 @@ test("a start does not load what an unfinished compaction had dropped from memor
   const compactedRevision = store.put(put("last", "")).revision;
   const { revision } = store.put(put("kept", "newest"));
   const next = freshStore({ log }).store;
-  for (const record of log.records) next.restoreSlice(sliceOf([record]), compactedRevision);
+  changeLimits({ restoreRunBytes: 1_000 });
+  next.restoreSlice(sliceOf(log.records), compactedRevision);
+  expect(next.index.live).toBeGreaterThan(0);
   expect(next.pageBytes).toBeLessThan(store.pageBytes / 10);
   next.finishRestore({ revision, compactedRevision });
   expect([next.index.newestUpTo("gone/0", revision), next.index.get("kept", 3)]).toEqual([

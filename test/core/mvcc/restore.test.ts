@@ -1,8 +1,13 @@
-/** Restarts at sizes where the index has many pages. If one of these tests fails, a restart loses keys. */
-import { expect, test } from "vitest";
+/** Restarts at sizes where the index is filled in several runs. If one of these tests fails, a restart loses keys. */
+
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { seededRandom } from "../../../src/base/prng.js";
 import { storedKey } from "../../../src/core/mvcc/key-value.js";
+import { changeLimits, restoreLimits } from "../../support/changed-limits.js";
 import { type Bench, del, freshStore, put, range, sliceOf } from "./fakes.js";
+
+beforeEach(() => void changeLimits({ restoreRunBytes: 35_000 }));
+afterEach(() => restoreLimits());
 
 /** Random keys; some are written often, and some are deleted. */
 function randomStore(seed: number, keyCount: number, steps: number): Bench {
