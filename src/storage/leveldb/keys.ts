@@ -83,20 +83,29 @@ function encodeFields(key: BlockKey, length: number): Uint8Array {
 }
 
 export function decodeBlockKey(bytes: Uint8Array): BlockKey | undefined {
-  if (bytes.length !== blockKeyBytes || bytes[0] !== recordKinds.block) return undefined;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const main = view.getUint32(1) * 2 ** 32 + view.getUint32(5);
-  if (!Number.isSafeInteger(main)) return undefined;
-  return { main, sub: view.getUint32(9), sizeBytes: view.getUint32(13), checksum: view.getUint32(17) };
+  return bytes.length === blockKeyBytes ? decodeStoredKey(bytes) : undefined;
 }
 
+/** A start calls it three times for each block, so it makes no view and spreads no object. */
 export function decodeStoredKey(bytes: Uint8Array): StoredBlockKey | undefined {
-  const key = decodeBlockKey(withoutLocation(bytes));
-  if (key === undefined || bytes.length === blockKeyBytes) return key && { ...key, location: undefined };
-  if (bytes.length !== placedKeyBytes) return undefined;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const location = { file: view.getUint32(blockKeyBytes), offset: view.getUint32(blockKeyBytes + 4) };
-  return { ...key, location };
+  const isPlaced = bytes.length === placedKeyBytes;
+  if ((!isPlaced && bytes.length !== blockKeyBytes) || bytes[0] !== recordKinds.block) return undefined;
+  const main = uint32At(bytes, 1) * 2 ** 32 + uint32At(bytes, 5);
+  if (!Number.isSafeInteger(main)) return undefined;
+  const location = isPlaced
+    ? { file: uint32At(bytes, blockKeyBytes), offset: uint32At(bytes, blockKeyBytes + 4) }
+    : undefined;
+  return {
+    main,
+    sub: uint32At(bytes, 9),
+    sizeBytes: uint32At(bytes, 13),
+    checksum: uint32At(bytes, 17),
+    location,
+  };
+}
+
+function uint32At(bytes: Uint8Array, at: number): number {
+  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0;
 }
 
 /** The lowest possible key of a block that starts at a revision. */
