@@ -1,4 +1,5 @@
 /** Distributes records over blocks. */
+
 import { limits } from "../../base/limits.js";
 import type { BufferPool } from "../../memory/port.js";
 import {
@@ -8,13 +9,18 @@ import {
   encodeBlock,
   mainDistanceMax,
 } from "./block-codec.js";
-import type { RevisionColumns } from "./revision-columns.js";
+import type { BlockTable } from "./block-table.js";
+import { RevisionColumns } from "./revision-columns.js";
 
-/** Packs consecutive revisions into blocks of up to limits.blockBytesMax. A larger revision gets a block to itself. */
-export function* packBlocks(revisions: RevisionColumns, pool: BufferPool): Generator<Block, void> {
+/** Packs the first `count` revisions into blocks of up to limits.blockBytesMax. A larger revision gets a block to itself. */
+export function* packBlocks(
+  revisions: RevisionColumns,
+  pool: BufferPool,
+  count = revisions.length,
+): Generator<Block, void> {
   let start = 0;
   let size = blockHeaderBytes;
-  for (let at = 0; at < revisions.length; at++) {
+  for (let at = 0; at < count; at++) {
     const bytes = directoryEntryBytes + revisions.valueBytesAt(at);
     const distance = revisions.mainAt(at) - revisions.mainAt(start);
     const full = size + bytes > limits.blockBytesMax || distance > mainDistanceMax;
@@ -25,7 +31,7 @@ export function* packBlocks(revisions: RevisionColumns, pool: BufferPool): Gener
     }
     size += bytes;
   }
-  if (start < revisions.length) yield encodeBlock(revisions, start, revisions.length, pool);
+  if (start < count) yield encodeBlock(revisions, start, count, pool);
 }
 
 /**
@@ -54,4 +60,25 @@ export function trailingBlocksToJoin(
     joined++;
   }
   return joined;
+}
+
+/**
+ * Returns the records of the blocks from position `from` on, and after them the first `count` of `pending`. Without a block it copies
+ * nothing, so a huge delete must join none.
+ */
+export async function joinBlocks(
+  durable: BlockTable,
+  from: number,
+  pending: RevisionColumns,
+  count: number,
+): Promise<{ readonly revisions: RevisionColumns; readonly count: number }> {
+  if (from === durable.index.length) return { revisions: pending, count };
+  const revisions = new RevisionColumns();
+  for (let at = from; at < durable.index.length; at++) {
+    const block = await durable.load(at);
+    durable.pin(at, block);
+    revisions.appendAll(block.records());
+  }
+  revisions.appendFirst(pending, count);
+  return { revisions, count: revisions.length };
 }

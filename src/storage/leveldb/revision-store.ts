@@ -42,7 +42,7 @@ import { shareBlocks } from "../snapshot/share-blocks.js";
 import { LevelSnapshot } from "../snapshot/snapshot-source.js";
 import { BlockCheck } from "./block-check.js";
 import { type Block, blockHeaderBytes } from "./block-codec.js";
-import { packBlocks, trailingBlocksToJoin } from "./block-packer.js";
+import { joinBlocks, packBlocks, trailingBlocksToJoin } from "./block-packer.js";
 import type { BlockSplice } from "./block-table.js";
 import { ContentView } from "./content-view.js";
 import { originsOfBlock } from "./deferred-values.js";
@@ -52,7 +52,6 @@ import type { OrderedStore } from "./ordered-store.js";
 import { type PendingBatch, PendingUnits } from "./pending-units.js";
 import { Reclaimer } from "./reclaimer.js";
 import { ReplacedPairs } from "./replaced-pairs.js";
-import { RevisionColumns } from "./revision-columns.js";
 import type { RevisionStoreDeps } from "./store-deps.js";
 import { Fetches, ValueFetch } from "./value-fetch.js";
 import { WriteTurns } from "./write-turns.js";
@@ -360,25 +359,19 @@ export class LevelRevisionStore implements RevisionStore {
     const { blocks: durable } = this.content;
     const { index } = durable;
     await sleepAt("beforeWritebackBuf");
+    const isTooLarge = recordBytes > this.memory.shares.pendingRevisionBytesMax;
     const joined = trailingBlocksToJoin(blockHeaderBytes + recordBytes, index.length, (fromEnd) => {
       const { sizeBytes, dead } = index.at(index.length - 1 - fromEnd);
       // A block with dead records would lose its marks.
       return dead === undefined ? sizeBytes : Number.POSITIVE_INFINITY;
     });
-    const from = index.length - joined;
-    const revisions = new RevisionColumns();
-    for (let at = from; at < index.length; at++) {
-      const block = await durable.load(at);
-      durable.pin(at, block);
-      revisions.appendAll(block.records());
-    }
-    revisions.appendFirst(this.pending.revisions, recordCount);
+    const from = index.length - (isTooLarge ? 0 : joined);
+    const { revisions, count } = await joinBlocks(durable, from, this.pending.revisions, recordCount);
     const blocks: Block[] = [];
-    const isTooLarge = recordBytes > this.memory.shares.pendingRevisionBytesMax;
     let bytes = 0;
     let packed = 0;
     if (hasDeferredPuts) await this.fetchAll(originsOfBlock(revisions, packed));
-    for (const block of packBlocks(revisions, this.memory.pool)) {
+    for (const block of packBlocks(revisions, this.memory.pool, count)) {
       packed += block.count;
       blocks.push(block);
       bytes += block.sizeBytes;
