@@ -75,7 +75,7 @@ test("a store with dead revisions equals one without, also after a crash at any 
         blockBytesMax: 120,
         blockInFileBytesMin: 60,
         blockFileBytes: 500,
-        restoreRunRevisions: 7,
+        restoreRunBytes: 350,
       });
       changeLimits({
         sliceBlocksMax: 3,
@@ -156,7 +156,7 @@ test("over ten compactions, reclaiming writes at most twice what died, and the f
 });
 
 test("a start takes no memory for the deleted keys of each past compaction", async () => {
-  changeLimits({ restoreRunRevisions: 100 });
+  changeLimits({ restoreRunBytes: 10_000 });
   const { mvcc, ordered, remove, compact } = await start();
   for (let round = 0; round < 300; round++) {
     for (let key = 0; key < 20; key++) mvcc.put(put(`gone/${round}/${key}/`.padEnd(500, "x"), ""));
