@@ -154,6 +154,7 @@ async function overwrites(directory: string): Promise<Figure[]> {
     const start = performance.now();
     await store.compact(last, (record) => record.main > last - keys);
     compacting += performance.now() - start;
+    while (await store.reclaim());
   }
   const figures = [
     {

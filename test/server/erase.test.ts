@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { loopback, Victims } from "../../cluster-test/victims.js";
 import { run } from "../cli/fake-host.js";
+import { fill, openIn, withDirectory } from "../storage/leveldb/fixture.js";
 import { keysAndHash, leaveDeadSecret, secret } from "../support/dead-secret.js";
 import { requireOurBinary } from "../support/server-binary.js";
 
@@ -44,3 +45,14 @@ test.each(["running", "stopped"])(
     expect(await keysAndHash(third)).toEqual(expected);
   },
 );
+
+test("`defrag` erases a short value that LevelDB has only in its log so far", () =>
+  withDirectory(async (directory) => {
+    const store = await openIn(directory);
+    store.append(2, 0, false, Buffer.from(secret));
+    await fill(store, 3, 5);
+    await store.compact(5, ({ main }) => main > 2);
+    await store.defragment();
+    await store.close();
+    expect(hasSecret(directory)).toBe(false);
+  }));

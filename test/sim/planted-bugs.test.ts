@@ -54,6 +54,8 @@ interface Expectation {
   readonly first?: number;
   /** Names of the checks that may report it. */
   readonly foundBy: readonly string[];
+  /** A seed does not count if this check inside the members reports the bug before a client sees it. */
+  readonly passedOver?: string;
   /** Options that make the bug appear earlier. */
   readonly overrides?: Overrides;
 }
@@ -106,7 +108,9 @@ const within: Readonly<Record<PlantedBug, Expectation>> = {
   },
   "tombstone-dropped-before-put": {
     seeds: 30,
+    first: 8,
     foundBy: ["reads"],
+    passedOver: "state machine safety",
     overrides: {
       members: 1,
       keys: 60,
@@ -264,12 +268,12 @@ describe("a planted bug is found", () => {
   });
 
   for (const bug of plantedBugs) {
-    const { seeds, first = 1, foundBy, overrides } = within[bug];
+    const { seeds, first = 1, foundBy, passedOver, overrides } = within[bug];
     test(`${bug}, within ${seeds} seeds`, async () => {
       for (let tried = 0; tried < seeds; tried++) {
         const seed = ((first - 1 + tried) % seeds) + 1;
         const run = await worker.run(sentJob({ seed, overrides: { ...overrides, bug }, twice: false }));
-        if (run.failure === undefined) continue;
+        if (run.failure === undefined || run.failure.check === passedOver) continue;
         expect(foundBy, run.failure.text).toContain(run.failure.check);
         // Without the planted bug, the same seed must succeed. Later faults had no part in the failure.
         const durationMs = Math.min(optionsOf(seed, overrides).durationMs, Math.ceil(run.simulatedMs));

@@ -9,6 +9,7 @@
  *   synced.
  * - `compactRange` reports no failure. LevelDB remembers it and refuses every later write, so one follows.
  * - A merge in its background that finds the disk full has the same effect. So on a nearly full disk, merges run within a loan.
+ * - `compactRange` leaves the deleted records in a table of the last level, unless a newer table overlaps it.
  * - It ignores refusals of the system when it opens (level-files.ts).
  */
 
@@ -186,11 +187,10 @@ class LevelStore implements OrderedStore {
 
   async reclaim(range: KeyRange): Promise<void> {
     try {
-      await this.headroom.lend("merge", async () => {
-        const { isTight } = this.headroom;
-        await this.level.compactRange(range.from, range.to);
-        if (isTight) await finishMerges(this.level);
-      });
+      await this.merge({ from: lowestKey, to: lowestKey });
+      // A new table that spans the range takes all others into its merge.
+      await this.writeWithReserve([range.from, range.to].map((key) => ({ key, value: undefined })));
+      await this.merge(range);
       // Deletes a key that never exists, to learn whether LevelDB refuses writes since the compaction.
       await this.writeWithReserve([{ key: lowestKey, value: undefined }]);
     } catch (error) {
@@ -265,6 +265,15 @@ class LevelStore implements OrderedStore {
         failure = String(error);
       }
     }
+  }
+
+  /** Also turns the memtable into a table. */
+  private merge({ from, to }: KeyRange): Promise<void> {
+    return this.headroom.lend("merge", async () => {
+      const { isTight } = this.headroom;
+      await this.level.compactRange(from, to);
+      if (isTight) await finishMerges(this.level);
+    });
   }
 
   /** True if the next write may start a merge. */

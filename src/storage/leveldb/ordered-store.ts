@@ -48,7 +48,7 @@ export interface OrderedStore {
   entries(range: KeyRange, view: OrderedView | undefined): AsyncIterable<readonly StoreEntry[]>;
   /** Like `entries` without a view, but only the keys; values are not read. */
   keys(range: KeyRange): AsyncIterable<readonly Uint8Array[]>;
-  /** Frees the disk space of replaced and deleted records. */
+  /** Removes replaced and deleted records from the disk. The bounds of `range` must not be keys of records. */
   reclaim(range: KeyRange): Promise<void>;
   /** Bytes of all files, without those of `blockDisk`. */
   diskBytes(): Promise<number>;

@@ -100,12 +100,12 @@ export class Reclaimer {
       if (failure !== undefined) throw new StoreError({ code: "Other", status: "Unknown", text: failure });
       const isErased = await this.eraseDead();
       await sleepAt("defragBeforeRename");
+      const { hasViews } = this.store.content;
       const isMerged = await this.mergeTables("finished defragmenting directory");
-      if (!isErased || !isMerged)
-        logger.warn(
-          caller,
-          "the disk is too full to remove all compacted revisions; free some space and defragment again",
-        );
+      if (hasViews || !isErased || !isMerged) {
+        const reason = hasViews ? "a snapshot or a hash is being read" : "the disk is too full";
+        logger.warn(caller, "compacted revisions may remain on disk; defragment again later", { reason });
+      }
       observer.defragmented(clock.monotonicMs() - startedMs);
     } finally {
       this.defragmentations--;

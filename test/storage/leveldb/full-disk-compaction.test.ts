@@ -87,9 +87,16 @@ test("revisions that were written together are dropped without a free byte", asy
 
 test("a defragmentation that cannot erase everything says so", async () => {
   const warn = vi.spyOn(deps.logger, "warn");
-  const { store, compact } = await storeWith(0);
+  const { store, disk, compact } = await storeWith(0);
   await compact(({ main }) => main % 2 > 0);
   await store.defragment();
-  expect(warn.mock.lastCall?.[1]).toContain("too full to remove all compacted revisions");
+  disk.bytes += fileBytes;
+  await store.defragment();
+  await store.openSnapshot();
+  await store.defragment();
+  expect(warn.mock.calls.map(([, , fields]) => fields)).toEqual([
+    { reason: "the disk is too full" },
+    { reason: "a snapshot or a hash is being read" },
+  ]);
   warn.mockRestore();
 });

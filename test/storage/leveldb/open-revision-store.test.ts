@@ -147,8 +147,9 @@ describe("a store whose files are damaged", () => {
       const store = await openIn(directory);
       store.setState("member/1", bytesOf(1, 1, 100));
       await fill(store, 2, 400, 3_000);
-      await store.defragment();
       await store.close();
+      // A start turns the log into a table. A flip in the length of a key would abort LevelDB; no position below hits one.
+      await (await openIn(directory)).close();
       const sound = `${directory}-sound`;
       await cp(directory, sound, { recursive: true });
       const [table] = await databaseFiles(directory, ".ldb");
