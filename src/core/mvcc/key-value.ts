@@ -152,16 +152,19 @@ export interface PairSum {
   readonly checksum: number;
 }
 
-const readSum = messageReader<{ readonly valueBytes: number; readonly checksum: number }>({
-  valueBytes: field.int64(7),
-  checksum: field.int64(8),
-});
-
-/** Returns the sum of the whole pair of which `head` is the head. */
-export function sumInHead(head: Uint8Array): PairSum {
-  const { valueBytes, checksum } = readSum(new ProtoReader(head));
+/** Returns the sum of the whole pair whose head lies in `bytes` from `start` to `end`. */
+export function sumInHead(bytes: Uint8Array, start = 0, end = bytes.length): PairSum {
+  const reader = new ProtoReader(bytes, start, end);
+  let valueBytes = 0;
+  let checksum = 0;
+  while (reader.more) {
+    const tag = reader.tag();
+    if (tag === valueBytesTag) valueBytes = reader.int64();
+    else if (tag === checksumTag) checksum = reader.uint32();
+    else reader.skip(tag);
+  }
   const valueFieldBytes = valueBytes === 0 ? 0 : bytesFieldSize(valueBytes);
-  const sizeBytes = head.length - int64FieldSize(valueBytes) - int64FieldSize(checksum) + valueFieldBytes;
+  const sizeBytes = end - start - int64FieldSize(valueBytes) - int64FieldSize(checksum) + valueFieldBytes;
   return { sizeBytes, checksum };
 }
 

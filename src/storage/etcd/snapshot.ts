@@ -183,7 +183,7 @@ async function* fillKeys(
     let start = slice.valueStart(0);
     for (let position = 0; position < slice.count; position++) {
       const next = slice.valueStart(position + 1);
-      const end = slice.isHead ? start + sumInHead(slice.bytes.subarray(start, next)).sizeBytes : next;
+      const end = slice.isHead ? start + sumInHead(slice.bytes, start, next).sizeBytes : next;
       newest = slice.mainAt(position);
       writeRevisionKey(key, newest, slice.subAt(position));
       keys.addPart(slice.isTombstone(position) ? tombstoneKey : key, slice.bytes, start, end);

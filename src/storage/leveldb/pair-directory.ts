@@ -29,7 +29,11 @@ export function pairDirectoryOf(heads: Block, blockBytes: number): PairDirectory
   if (scratch.byteLength < count * entryBytes) scratch = new DataView(new ArrayBuffer(count * entryBytes));
   let end = blockHeaderBytes + count * directoryEntryBytes;
   for (let position = 0; position < count; position++) {
-    const { sizeBytes, checksum } = sumInHead(heads.valueAt(position));
+    const { sizeBytes, checksum } = sumInHead(
+      heads.bytes,
+      heads.valueStart(position),
+      heads.valueStart(position + 1),
+    );
     end += sizeBytes;
     const at = position * entryBytes;
     scratch.setUint32(at, heads.mainAt(position) - heads.main);
