@@ -34,27 +34,6 @@ export function* packBlocks(
   if (start < count) yield encodeBlock(revisions, start, count, pool);
 }
 
-/** Reads the last blocks that a flush of `recordBytes` replaces. `from` is the position of the first one. */
-export async function joinedTail(
-  blocks: BlockTable,
-  recordBytes: number,
-): Promise<{ readonly from: number; readonly revisions: RevisionColumns }> {
-  const { index } = blocks;
-  const joined = trailingBlocksToJoin(blockHeaderBytes + recordBytes, index.length, (fromEnd) => {
-    const { sizeBytes, dead } = index.at(index.length - 1 - fromEnd);
-    // A block with dead records would lose its marks.
-    return dead === undefined ? sizeBytes : Number.POSITIVE_INFINITY;
-  });
-  const from = index.length - joined;
-  const revisions = new RevisionColumns();
-  for (let at = from; at < index.length; at++) {
-    const block = await blocks.load(at);
-    blocks.pin(at, block);
-    revisions.appendAll(block.records());
-  }
-  return { from, revisions };
-}
-
 /**
  * Returns how many of the last blocks a flush merges with its own records, which alone would make a block of
  * `flushBytes`.

@@ -41,13 +41,8 @@ import type {
 import { shareBlocks } from "../snapshot/share-blocks.js";
 import { LevelSnapshot } from "../snapshot/snapshot-source.js";
 import { BlockCheck } from "./block-check.js";
-<<<<<<< HEAD
 import { type Block, blockHeaderBytes } from "./block-codec.js";
 import { joinBlocks, packBlocks, trailingBlocksToJoin } from "./block-packer.js";
-=======
-import type { Block } from "./block-codec.js";
-import { joinedTail, packBlocks } from "./block-packer.js";
->>>>>>> ed5c02d4 (Erase short dead values from LevelDB in a defragmentation)
 import type { BlockSplice } from "./block-table.js";
 import { ContentView } from "./content-view.js";
 import { originsOfBlock } from "./deferred-values.js";
@@ -364,7 +359,6 @@ export class LevelRevisionStore implements RevisionStore {
     const { blocks: durable } = this.content;
     const { index } = durable;
     await sleepAt("beforeWritebackBuf");
-<<<<<<< HEAD
     const isTooLarge = recordBytes > this.memory.shares.pendingRevisionBytesMax;
     const joined = trailingBlocksToJoin(blockHeaderBytes + recordBytes, index.length, (fromEnd) => {
       const { sizeBytes, dead } = index.at(index.length - 1 - fromEnd);
@@ -373,10 +367,6 @@ export class LevelRevisionStore implements RevisionStore {
     });
     const from = index.length - (isTooLarge ? 0 : joined);
     const { revisions, count } = await joinBlocks(durable, from, this.pending.revisions, recordCount);
-=======
-    const { from, revisions } = await joinedTail(durable, recordBytes);
-    revisions.appendFirst(this.pending.revisions, recordCount);
->>>>>>> ed5c02d4 (Erase short dead values from LevelDB in a defragmentation)
     const blocks: Block[] = [];
     let bytes = 0;
     let packed = 0;
