@@ -215,10 +215,7 @@ export const limits = {
   answerKeptBytesMax: 8 * mib,
   /** An answer of this size fits into one HTTP/2 frame, and usually leaves at once. */
   answerShortBytesMax: 16 * kib,
-  /**
-   * A sliced job (range, compaction, hash) yields after this many keys, so a usual page takes one step. With 2,000, puts
-   * of two clients took twice as long while ten others read everything.
-   */
+  /** A sliced job (range, compaction, hash) yields after this many keys: a usual page. With 2,000, puts beside scans took twice as long. */
   sliceKeysMax: 1_000,
   /** Keys and revisions that a start sorts at once, about 200,000: several for each page of a large key index. */
   restoreRunBytes: 16 * mib,
