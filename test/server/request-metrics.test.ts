@@ -18,6 +18,7 @@ import { SlowRequests } from "../../src/net/api/slow-requests.js";
 import { applyObserver, LoggedRequestTimes } from "../../src/server/show-metrics.js";
 import { defaultTimers, fakeDriver, type Parts } from "../member/fakes.js";
 import { patientClient } from "../support/callers.js";
+import { testMemory } from "../support/test-memory.js";
 
 let registry: MetricRegistry;
 let nowMs: number;
@@ -50,6 +51,7 @@ describe("requests that go through the log", () => {
       driver: fakeDriver((event: { readonly type: string; readonly id?: bigint }) => ids.push(event.id!)),
       leaders: new LeaderWatch({ electionMs: 1_000, startedMs: 0 }),
       random: seededRandom(1),
+      memory: testMemory,
       requestTimes: new LoggedRequestTimes({ slowMs: 300 }, { registry, logger: silentLogger }),
     };
     const options = { ...defaultTimers, memberId: 2n, requestBytesMax: 1_000, requestTimeoutMs: 5_000 };

@@ -50,7 +50,6 @@ import { isLongResult, TxnReading } from "../../core/mvcc/txn-reading.js";
 import type { Answered, CallContext } from "../../http2/rpc.js";
 import { cancelledStatus } from "../../http2/served-call.js";
 import type { Member } from "../../member/contract.js";
-import type { MemoryLimits } from "../../memory/port.js";
 import { changing, reading } from "./call-row.js";
 import { deleteIfFits, deletesIn } from "./kv-delete.js";
 import { keysIn } from "./kv-txn-keys.js";
@@ -238,16 +237,12 @@ function deleteRangeMethod(member: Member): UnaryService<Received<DeleteRangeReq
  * Returns the error for a transaction that is nested too deeply or has too many operations, by the flag or for memory. If it were thrown here, the client
  * would get the status for malformed bytes and not etcd's.
  */
-function decodeTxn(
-  bytes: Uint8Array,
-  { txnOpsMax }: KvOptions,
-  memory: MemoryLimits,
-): TxnRequest | StoreError {
+function decodeTxn(bytes: Uint8Array, { txnOpsMax }: KvOptions, { memory }: Member): TxnRequest | StoreError {
   try {
     return decodeTxnRequest(
       bytes,
       txnOpsMax,
-      bytes.length > limits.answerShortBytesMax ? opsCounter(memory) : undefined,
+      bytes.length > limits.answerShortBytesMax ? opsCounter(memory.limits) : undefined,
     );
   } catch (error) {
     if (error instanceof StoreError) return error;
@@ -265,8 +260,7 @@ function txnMethod(
   options: KvOptions,
   times: ReadTimes,
 ): UnaryService<Received<TxnRequest | StoreError>, Encoded> {
-  const decode = (bytes: Uint8Array): TxnRequest | StoreError =>
-    decodeTxn(bytes, options, member.memory.limits);
+  const decode = (bytes: Uint8Array): TxnRequest | StoreError => decodeTxn(bytes, options, member);
   const keep = copier(decode);
   const run: UnaryService<Received<TxnRequest | StoreError>, Encoded>["handle"] = (
     received,

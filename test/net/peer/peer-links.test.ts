@@ -22,6 +22,7 @@ import { nodeClock } from "../../../src/server/process/node-clock.js";
 import { openEtcdSnapshot } from "../../../src/storage/etcd/send-etcd-snapshot.js";
 import { openRequest } from "../../support/open-request.js";
 import { patienceMs } from "../../support/patience.js";
+import { testMemory } from "../../support/test-memory.js";
 import {
   asEtcd,
   clusterId,
@@ -138,6 +139,7 @@ function storeImage(rest: () => AsyncIterable<never>, closed = (): void => {}): 
       for (let at = 0; at < 40; at++) yield Buffer.alloc(100_000, at);
       yield* rest();
     },
+    memory: testMemory,
     state: nothing,
     heads: nothing,
     revisions: rest,
