@@ -6,7 +6,6 @@
  * keys with 27 bytes in the index and 32 for their deletion. Fewer fit only if the measured rest outgrows the reserve.
  */
 import { pressureParts } from "../base/limits.js";
-import type { MemoryReadings } from "./readings.js";
 import { dividedBytesOf } from "./shares.js";
 
 /** For queues, caches, clients and garbage. */
@@ -41,7 +40,8 @@ export interface MeasuredRest {
   readonly heapBytes: number;
 }
 
-type Limits = Pick<MemoryReadings, "plannedBytes" | "containerBytes" | "heapLimitBytes">;
+/** As in readings.ts, which needs Node.js. The pure core compiles this file through port.ts. */
+type Limits = Readonly<Record<"plannedBytes" | "containerBytes" | "heapLimitBytes", number>>;
 
 export function dataRoomBytes(containerBytes: number): number {
   return (1 - reservePart) * dividedBytesOf(containerBytes);
