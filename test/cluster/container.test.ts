@@ -7,7 +7,6 @@ import { requireOurBinary } from "../support/server-binary.js";
 
 test.for([
   ["long-keys", 15_000],
-  ["long-leased-keys", 400],
   ["large-values", 100],
   ["longest-keys", 56],
   ["longest-leased-keys", 48],

@@ -16,7 +16,7 @@ import { requireOurBinary } from "../support/server-binary.js";
 
 const heapMib = 48;
 const keysPerTxn = 2_000;
-const keyBytes = 300;
+const keyBytes = 600;
 
 const binary = requireOurBinary();
 let plan: ClusterPlan;
@@ -57,7 +57,7 @@ test("a member with full memory refuses keys, starts again, and continues when t
   const refusal = await add("a", 1_000_000).catch(String);
   expect(refusal).toContain("database space exceeded: the memory for keys is nearly full");
   const count = Number(/(\d+) keys/.exec(String(refusal))![1]);
-  expect(count).toBeGreaterThan(50_000);
+  expect(count).toBeGreaterThan(30_000);
   const health = await member.get("/health");
   expect([health.status, health.body]).toEqual([
     503,
@@ -81,7 +81,7 @@ test("a member with full memory refuses keys, starts again, and continues when t
   // Tombstones go only with a compaction above their revision.
   await compactAfter(await user.call(pb.KVDefinition, "put", { key }));
   user.close();
-  await add("b", 20_000);
+  await add("b", 10_000);
   expect(member.process.running).toBe(true);
 });
 

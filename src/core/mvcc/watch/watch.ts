@@ -85,8 +85,8 @@ export function watchMemoryBytes(keys: WatchKeys): number {
   return limits.watchBytes + Math.max(keys.key.length, 1) + keys.rangeEnd.length + watchGapBytes(keys);
 }
 
-/** The gaps that shorter strings leave in the heap are negligible. */
-const longKeyBytes = 8 * 1024;
+/** The gaps that shorter strings leave fit into what a full heap has left. */
+const longKeyBytes = 16 * 1024;
 
 /** The most that V8's figures leave out: a long string can leave as much of its page empty as it takes. */
 export function watchGapBytes({ key, rangeEnd }: WatchKeys): number {
